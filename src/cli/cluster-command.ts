@@ -4,10 +4,10 @@ import type { Client, ClusterView, NodeStatus } from '../client/index.js';
 import { BaseCommand } from './base-command.js';
 import { type ChosenCluster, type ConnectionFlags, chooseCluster, toClientOptions } from './connection-options.js';
 import type { Context } from './contexts.js';
+import { identityOf, sourceOf } from './envelope.js';
 import { clusterVariables, connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { speakWhenInterrupted } from './interrupted.js';
 import { shellWord } from './shell-word.js';
-import { identityOf, sourceOf } from './status-data.js';
 import { escapeControl } from './style.js';
 
 /** What a command wants of its client beyond what the flags say. */

@@ -1,4 +1,5 @@
 import type { RaftctlError } from '../base/errors.js';
+import type { ClusterView } from '../client/index.js';
 
 /** Which node answered, and how fresh the answer is. */
 export interface Source {
@@ -86,4 +87,15 @@ export function toErrorDocument(error: RaftctlError): ErrorDocument {
     leaderHint: error.leaderHint ?? null,
     hint: error.hint ?? null,
   };
+}
+
+/** Who answered for a view. */
+export function sourceOf(view: ClusterView): Source | undefined {
+  const status = view.leader ?? view.nodes.find((node) => node.status !== undefined)?.status;
+  return status && { node: status.id, consistency: 'local', term: status.hardState?.term ?? null };
+}
+
+/** Which cluster a view is of. */
+export function identityOf({ clusterId, name, incarnation }: ClusterView): ClusterIdentity {
+  return { id: clusterId, name, incarnation };
 }

@@ -1,7 +1,6 @@
 import type { LostEntries } from '../base/lost-entries.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../client/index.js';
 import { type ConfigData, type SetName, setOf, toConfigData } from './config-data.js';
-import type { ClusterIdentity, Source } from './envelope.js';
 import { isActive, type QuorumData, toQuorumData } from './quorum-data.js';
 import { phaseNames, progressNames, roleNames, spaceNames } from './wire-names.js';
 
@@ -175,17 +174,6 @@ function changeStateOf(change: ChangeRecord | undefined, now: Date): ChangeState
     runsMs: Math.max(0, now.getTime() - startedMs),
     stillMs: Math.max(0, now.getTime() - updatedMs),
   };
-}
-
-/** Who answered for a view. */
-export function sourceOf(view: ClusterView): Source | undefined {
-  const status = view.leader ?? view.nodes.find((node) => node.status !== undefined)?.status;
-  return status && { node: status.id, consistency: 'local', term: status.hardState?.term ?? null };
-}
-
-/** Which cluster a view is of. */
-export function identityOf({ clusterId, name, incarnation }: ClusterView): ClusterIdentity {
-  return { id: clusterId, name, incarnation };
 }
 
 function healthOf(view: ClusterView, quorum: QuorumData, nodes: readonly NodeData[]): ClusterStatusData['health'] {

@@ -1,6 +1,7 @@
 import type { ClusterView } from '../client/index.js';
+import { identityOf } from './envelope.js';
 import { statusText } from './render-status.js';
-import { identityOf, toStatusData } from './status-data.js';
+import { toStatusData } from './status-data.js';
 import { nextCommands, statusWarnings } from './status-warnings.js';
 import type { Style } from './style.js';
 import type { TableOptions } from './table.js';

@@ -1,10 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import type { ClusterSight, ClusterView } from '../client/index.js';
-import { toEnvelope, type Warning } from './envelope.js';
+import { identityOf, sourceOf, toEnvelope, type Warning } from './envelope.js';
 import { LineWriter } from './line-writer.js';
 import { documentText } from './output-mode.js';
-import { identityOf, sourceOf } from './status-data.js';
 
 /** What one look at the cluster comes to. */
 export interface Screen {

@@ -1,22 +1,11 @@
-import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
 import { ControlCommand, ControlResult } from '../gen/raftctl/v1/control.js';
-import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
-import { CommandKind } from '../gen/raftctl/v1/proposal.js';
 import { recordEvent } from './audit-records.js';
 import { advanceChange, beginChange, endChange, requestAbort, requestPromotion } from './changes/change-records.js';
-import { applySetMember } from './member-updates.js';
-import { applyInstance } from './members.js';
-import type { CallOptions } from './node-api.js';
-import type { AppliedMark, StateTxn } from './ports.js';
-import type { Proposing } from './proposing.js';
-import { checkHashState } from './state-hashing.js';
-
-/** Where in the log a control command stands: the mark before it is applied, with its own index and term. */
-export type ControlPosition = AppliedMark;
-
-/** What a control command came to: nothing to say, or why it no longer fits. */
-export type ControlOutcome = undefined | { readonly code: ErrorCode; readonly message: string };
+import type { ControlOutcome, ControlPosition } from './keyspace.js';
+import { applyInstance, applySetMember } from './members.js';
+import type { StateTxn } from './ports.js';
+import { checkHashState } from './state-hash.js';
 
 /**
  * Applies a command of the cluster's own to its records (proto/raftctl/v1/control.proto), within the transaction of its turn. Every replica
@@ -81,35 +70,4 @@ export function decodeControl(payload: Uint8Array): ControlCommand {
 /** A command in a few words, for the list of entries. */
 export function describeControl(payload: Uint8Array): string {
   return `control ${decodeControl(payload).command?.$case ?? 'unknown'}`;
-}
-
-/**
- * Writes a command into the log and waits until it is applied here, on the leader.
- * @throws RaftctlError as `Proposing.propose`; the code of the result where the command did not fit any more
- */
-export async function proposeControl(
-  proposing: Proposing,
-  command: ControlCommand,
-  call: CallOptions = {},
-): Promise<{ index: number }> {
-  const payload = ControlCommand.encode(command).finish();
-  const { index, result } = await proposing.propose({ kind: CommandKind.CONTROL, payload }, call);
-  const { errorCode, message } = ControlResult.decode(result);
-  if (errorCode !== '') throw new RaftctlError(errorCode as ErrorCode, message);
-  return { index };
-}
-
-/** Has the leader write an audit record down; resolves when it is applied. @throws RaftctlError as `Proposing.propose` */
-export async function proposeAudit(
-  proposing: Proposing,
-  term: number,
-  event: HistoryEvent,
-  call?: CallOptions,
-): Promise<void> {
-  const record = HistoryEvent.create({ ...event, type: EventType.AUDIT, term });
-  await proposeControl(
-    proposing,
-    ControlCommand.create({ command: { $case: 'recordEvent', value: { event: record } } }),
-    call,
-  );
 }

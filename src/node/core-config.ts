@@ -1,4 +1,5 @@
-import { type Config, NO_LIMIT } from '../raft/config.js';
+import type { Config } from '../raft/config.js';
+import { NO_LIMIT } from '../raft/counts.js';
 import { RawNode } from '../raft/raw-node.js';
 import type { Storage } from '../raft/storage.js';
 import type { NodeOptions } from './node-options.js';

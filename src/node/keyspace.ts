@@ -1,5 +1,6 @@
 import { AssertionError, assert } from '../base/assert.js';
-import type { StateRange, StateRecord, StateTxn, StateView } from './ports.js';
+import type { ErrorCode } from '../base/error-codes.js';
+import type { AppliedMark, StateRange, StateRecord, StateTxn, StateView } from './ports.js';
 
 /**
  * First byte of a key: what belongs to whom in the one keyspace that a node replicates. All of it is in snapshots and hashes.
@@ -130,3 +131,9 @@ export function readU64(bytes: Uint8Array, offset: number): number {
 }
 
 const TWO_32 = 2 ** 32;
+
+/** Where in the log a control command stands: the mark before it is applied, with its own index and term. */
+export type ControlPosition = AppliedMark;
+
+/** What a control command came to: nothing to say, or why it no longer fits. */
+export type ControlOutcome = undefined | { readonly code: ErrorCode; readonly message: string };

@@ -1,14 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
-import type { SetMember } from '../gen/raftctl/v1/control.js';
-import { EventType } from '../gen/raftctl/v1/history.js';
 import { Member, type UpdateMemberRequest, type UpdateMemberResponse } from '../gen/raftctl/v1/member.js';
-import { type ControlOutcome, type ControlPosition, proposeControl } from './control-commands.js';
-import { appendEvent } from './history.js';
-import { putMember, readMembers } from './members.js';
+import { judge } from './members.js';
 import type { CallOptions } from './node-api.js';
 import type { NodeContext } from './node-context.js';
-import type { StateTxn } from './ports.js';
-import type { Proposing } from './proposing.js';
+import { type Proposing, proposeControl } from './proposing.js';
 
 /**
  * Gives a member another name, address, zone or priority, by a command in the log: the configuration stays as it is, and every node
@@ -62,55 +57,4 @@ function changeOf({ id, address, name, zone, priority }: UpdateMemberRequest): M
   if (name === '') throw new RaftctlError('E_USAGE', 'a name must not be empty');
   if (address === '') throw new RaftctlError('E_USAGE', 'an address must not be empty');
   return Member.create({ id, address: address ?? '', name: name ?? '', zone, priority });
-}
-
-/**
- * Applies a command that `MemberUpdates` has written. One that no longer fits changes nothing.
- * @param txn the node's whole keyspace
- */
-export function applySetMember(
-  txn: StateTxn,
-  at: ControlPosition,
-  { member, by, reason, atMs, takesAddress }: SetMember,
-): ControlOutcome {
-  const judged = judge(readMembers(txn), member ?? Member.create(), takesAddress);
-  if ('code' in judged) return judged;
-  if (judged.text === '') return undefined;
-  putMember(txn, judged.member);
-  const { index, term } = at;
-  appendEvent(txn, index, {
-    ...{ type: EventType.MEMBER, cause: 'updated', node: judged.member.id, text: judged.text },
-    ...{ atMs, term, by, reason },
-  });
-  return undefined;
-}
-
-/**
- * The member as it is to be, with what changes of it in words (empty: nothing); or why that cannot be.
- * @param takesAddress whether it may have the address of another member
- */
-function judge(
-  members: readonly Member[],
-  change: Member,
-  takesAddress = false,
-): { member: Member; text: string } | NonNullable<ControlOutcome> {
-  const was = members.find(({ id }) => id === change.id);
-  if (was === undefined) return { code: 'E_NOT_FOUND', message: `node ${change.id} is not a member` };
-  const member: Member = {
-    ...was,
-    address: change.address || was.address,
-    name: change.name || was.name,
-    zone: change.zone === '' ? undefined : (change.zone ?? was.zone),
-    priority: change.priority ?? was.priority,
-  };
-  for (const field of ['address', 'name'] as const) {
-    const owner = members.find((other) => other.id !== was.id && other[field] === member[field]);
-    const isFree = owner === undefined || (field === 'address' && takesAddress);
-    if (isFree || member[field] === was[field]) continue;
-    return { code: 'E_CONFLICT', message: `node ${owner.id} has the ${field} ${member[field]}` };
-  }
-  const fields = ['address', 'name', 'zone', 'priority'] as const;
-  const changed = fields.filter((field) => member[field] !== was[field]);
-  const text = changed.map((field) => `${field} ${was[field] ?? 'none'} -> ${member[field] ?? 'none'}`).join(', ');
-  return { member, text };
 }

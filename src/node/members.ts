@@ -1,10 +1,19 @@
 import { isInstance } from '../base/instance.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
-import type { RecordInstance } from '../gen/raftctl/v1/control.js';
+import type { RecordInstance, SetMember } from '../gen/raftctl/v1/control.js';
+import { EventType } from '../gen/raftctl/v1/history.js';
 import { Member, type MembershipContext } from '../gen/raftctl/v1/member.js';
 import { configuredIds } from '../raft/conf-state.js';
-import type { ControlOutcome } from './control-commands.js';
-import { KeyspacePrefix, prefixed, scopedTxn, scopedView, u64Bytes } from './keyspace.js';
+import { appendEvent } from './history.js';
+import {
+  type ControlOutcome,
+  type ControlPosition,
+  KeyspacePrefix,
+  prefixed,
+  scopedTxn,
+  scopedView,
+  u64Bytes,
+} from './keyspace.js';
 import type { StateRecord, StateTxn, StateView } from './ports.js';
 import { addTombstone, momentOfChange, takeTombstone } from './tombstones.js';
 
@@ -102,4 +111,55 @@ export function memberRecords(members: readonly Member[], voters: readonly numbe
 
 function encodeMember(member: Member): Uint8Array {
   return Member.encode(member).finish();
+}
+
+/**
+ * Applies a command that `MemberUpdates` has written. One that no longer fits changes nothing.
+ * @param txn the node's whole keyspace
+ */
+export function applySetMember(
+  txn: StateTxn,
+  at: ControlPosition,
+  { member, by, reason, atMs, takesAddress }: SetMember,
+): ControlOutcome {
+  const judged = judge(readMembers(txn), member ?? Member.create(), takesAddress);
+  if ('code' in judged) return judged;
+  if (judged.text === '') return undefined;
+  putMember(txn, judged.member);
+  const { index, term } = at;
+  appendEvent(txn, index, {
+    ...{ type: EventType.MEMBER, cause: 'updated', node: judged.member.id, text: judged.text },
+    ...{ atMs, term, by, reason },
+  });
+  return undefined;
+}
+
+/**
+ * The member as it is to be, with what changes of it in words (empty: nothing); or why that cannot be.
+ * @param takesAddress whether it may have the address of another member
+ */
+export function judge(
+  members: readonly Member[],
+  change: Member,
+  takesAddress = false,
+): { member: Member; text: string } | NonNullable<ControlOutcome> {
+  const was = members.find(({ id }) => id === change.id);
+  if (was === undefined) return { code: 'E_NOT_FOUND', message: `node ${change.id} is not a member` };
+  const member: Member = {
+    ...was,
+    address: change.address || was.address,
+    name: change.name || was.name,
+    zone: change.zone === '' ? undefined : (change.zone ?? was.zone),
+    priority: change.priority ?? was.priority,
+  };
+  for (const field of ['address', 'name'] as const) {
+    const owner = members.find((other) => other.id !== was.id && other[field] === member[field]);
+    const isFree = owner === undefined || (field === 'address' && takesAddress);
+    if (isFree || member[field] === was[field]) continue;
+    return { code: 'E_CONFLICT', message: `node ${owner.id} has the ${field} ${member[field]}` };
+  }
+  const fields = ['address', 'name', 'zone', 'priority'] as const;
+  const changed = fields.filter((field) => member[field] !== was[field]);
+  const text = changed.map((field) => `${field} ${was[field] ?? 'none'} -> ${member[field] ?? 'none'}`).join(', ');
+  return { member, text };
 }

@@ -15,17 +15,10 @@ import { planChange, waitsForPromotion } from '../membership/index.js';
 import type { Announcements } from './announcements.js';
 import { quorumAcks } from './changes/acknowledgements.js';
 import { AppliedChanges } from './changes/applied-changes.js';
-import { ChangeWatchers, changeEvent, eventOf, plannedEvent, planOf, sameChange } from './changes/change-events.js';
+import { ChangeWatchers, changeEvent, eventOf, plannedEvent, planOf } from './changes/change-events.js';
 import { ChangeExecutor } from './changes/change-executor.js';
 import { isRunning, isUnchanged } from './changes/change-records.js';
-import {
-  leadershipLost,
-  notFound,
-  outcomeUnknown,
-  requirePlan,
-  staysJoint,
-  tooLate,
-} from './changes/change-refusals.js';
+import { leadershipLost, notFound, outcomeUnknown, staysJoint, tooLate } from './changes/change-refusals.js';
 import { abortObstacle, situationOf } from './changes/change-situation.js';
 import { isLeftBehind, leftBehindRecord, proposeWayOut, rolledBack } from './changes/left-behind.js';
 import { answeredChange, newChange } from './changes/new-change.js';
@@ -33,14 +26,13 @@ import { planHash } from './changes/plan-hash.js';
 import { promoteWaiting } from './changes/promoting.js';
 import { refuseWhileRunning, rests } from './changes/resting-change.js';
 import { answersRequest } from './changes/same-target.js';
-import { proposeControl } from './control-commands.js';
 import type { Leadership } from './leadership.js';
 import type { CallOptions } from './node-api.js';
 import type { NodeContext } from './node-context.js';
-import { planningFacts } from './planning-facts.js';
+import type { SnapshotTransfers } from './peer-progress.js';
+import { planningFacts, requirePlan, sameChange } from './planning-facts.js';
 import type { StateView } from './ports.js';
-import type { Proposing } from './proposing.js';
-import type { SnapshotTransfers } from './snapshots.js';
+import { type Proposing, proposeControl } from './proposing.js';
 
 /**
  * Changes of the members: plans them, begins them, tells of them, takes them back. A change is a record that all nodes have

@@ -3,9 +3,8 @@ import type { Candidacy } from './candidacy.js';
 import type { Fencing } from './fencing.js';
 import type { MembershipChanges } from './membership-changes.js';
 import type { NodeContext } from './node-context.js';
-import type { PeerProgresses } from './peer-progress.js';
+import type { PeerProgresses, SnapshotTransfers } from './peer-progress.js';
 import type { RunningCalls } from './running-calls.js';
-import type { SnapshotTransfers } from './snapshots.js';
 
 const roles = {
   follower: Role.FOLLOWER,

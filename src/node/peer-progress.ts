@@ -2,7 +2,6 @@ import { type PeerProgress, ProgressState } from '../gen/raftctl/v1/cluster.js';
 import type { Raft } from '../raft/raft.js';
 import type { ProgressStatus } from '../raft/status.js';
 import type { MonotonicClock } from './ports.js';
-import type { SnapshotTransfers } from './snapshots.js';
 
 interface Sample {
   match: number;
@@ -99,4 +98,15 @@ export function knownMatch({
   state,
 }: Pick<ProgressStatus, 'matched' | 'nextIdx' | 'state'>): number | undefined {
   return matched > 0 || nextIdx === 1 || state === 'snapshot' ? matched : undefined;
+}
+
+/** Bytes of a running transfer to one peer. */
+export interface SnapshotTransfer {
+  readonly total: number;
+  sent: number;
+}
+
+/** Read access to the transfers under way. */
+export interface SnapshotTransfers {
+  of(id: number): SnapshotTransfer | undefined;
 }

@@ -1,4 +1,6 @@
+import { RaftctlError } from '../base/errors.js';
 import { features } from '../base/features.js';
+import { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
 import type { PlanningFacts, SaidFacts } from '../membership/index.js';
 import { selfAbilities } from './abilities.js';
 import type { Announcements } from './announcements.js';
@@ -68,3 +70,27 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
   for (const [id, announced] of announcements.said()) said.set(id, { ...said.get(id), ...announced });
   return said;
 }
+
+/**
+ * Whether two requests want the same. The configuration that the first one started from may be another one when it is repeated, and
+ * somebody else may be the one who repeats it.
+ */
+export function sameChange(first: ChangeMembersRequest | undefined, again: ChangeMembersRequest): boolean {
+  if (first === undefined) return false;
+  const [left, right] = [first, again].map((request) =>
+    ChangeMembersRequest.encode({ ...request, ...incidental })
+      .finish()
+      .join(),
+  );
+  return left === right;
+}
+
+/** That a request is for the plan that was made now, where it says for which. @throws RaftctlError E_CONFLICT */
+export function requirePlan(request: ChangeMembersRequest, hash: string, configIndex: number): void {
+  if (request.planHash === undefined || request.planHash === '' || request.planHash === hash) return;
+  const message = `the plan is stale: what would be done now is not what it says (the configuration is that of index ${configIndex})`;
+  throw new RaftctlError('E_CONFLICT', message, { hint: 'plan again: raftctl member plan' });
+}
+
+/** Fields that do not say what is wanted. */
+export const incidental = { ifConfigIndex: 0, planHash: undefined, by: undefined, refuseWarnings: undefined };

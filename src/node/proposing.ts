@@ -1,4 +1,7 @@
+import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
+import { ControlCommand, ControlResult } from '../gen/raftctl/v1/control.js';
+import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import { CommandKind } from '../gen/raftctl/v1/proposal.js';
 import type { ProposedEntry } from '../raft/raw-node.js';
@@ -187,4 +190,35 @@ function outcomeUnknown(why: string): RaftctlError {
     changed: 'unknown',
     retryable: true,
   });
+}
+
+/**
+ * Writes a command into the log and waits until it is applied here, on the leader.
+ * @throws RaftctlError as `Proposing.propose`; the code of the result where the command did not fit any more
+ */
+export async function proposeControl(
+  proposing: Proposing,
+  command: ControlCommand,
+  call: CallOptions = {},
+): Promise<{ index: number }> {
+  const payload = ControlCommand.encode(command).finish();
+  const { index, result } = await proposing.propose({ kind: CommandKind.CONTROL, payload }, call);
+  const { errorCode, message } = ControlResult.decode(result);
+  if (errorCode !== '') throw new RaftctlError(errorCode as ErrorCode, message);
+  return { index };
+}
+
+/** Has the leader write an audit record down; resolves when it is applied. @throws RaftctlError as `Proposing.propose` */
+export async function proposeAudit(
+  proposing: Proposing,
+  term: number,
+  event: HistoryEvent,
+  call?: CallOptions,
+): Promise<void> {
+  const record = HistoryEvent.create({ ...event, type: EventType.AUDIT, term });
+  await proposeControl(
+    proposing,
+    ControlCommand.create({ command: { $case: 'recordEvent', value: { event: record } } }),
+    call,
+  );
 }

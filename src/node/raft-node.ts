@@ -26,7 +26,6 @@ import type {
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
 import type { Consistency } from '../gen/raftctl/v1/proposal.js';
 import { checkBootstrap } from './bootstrap.js';
-import { proposeAudit } from './control-commands.js';
 import { describeEntries, termRuns } from './log-reading.js';
 import type {
   CallOptions,
@@ -42,6 +41,7 @@ import type { NodeOptions } from './node-options.js';
 import { NodeParts } from './node-parts.js';
 import { logStatus } from './node-report.js';
 import type { SnapshotSource } from './ports.js';
+import { proposeAudit } from './proposing.js';
 import type { StateHashing } from './state-hashing.js';
 
 /**

@@ -3,18 +3,8 @@ import type { Logger } from '../base/logger.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
 import type { NodeConfig } from './node-config.js';
+import type { SnapshotTransfer, SnapshotTransfers } from './peer-progress.js';
 import type { LogStore, Metrics, MonotonicClock, SnapshotSink, SnapshotSource, Transport } from './ports.js';
-
-/** Bytes of a running transfer to one peer. */
-export interface SnapshotTransfer {
-  readonly total: number;
-  sent: number;
-}
-
-/** Read access to the transfers under way. */
-export interface SnapshotTransfers {
-  of(id: number): SnapshotTransfer | undefined;
-}
 
 /** A snapshot that failed (the disk is full, say) is not tried again at each turn. */
 const pauseAfterFailureMs = 30_000;

@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
-import { u64Bytes } from './keyspace.js';
+import { RaftctlError } from '../base/errors.js';
+import type { HashState } from '../gen/raftctl/v1/control.js';
+import { type ControlOutcome, type ControlPosition, u64Bytes } from './keyspace.js';
 import type { AppliedMark, StateRecord } from './ports.js';
 
 /** Written before everything else, so that another way to hash never comes to the same by chance. */
@@ -42,4 +44,20 @@ export class StateHash {
   digest(): string {
     return this.#hash.digest('hex');
   }
+}
+
+/**
+ * Whether a command to hash the state still fits where it is applied: the state of an earlier entry is no more.
+ * @returns nothing to say, or why it does not
+ */
+export function checkHashState({ index }: ControlPosition, { at }: HashState): ControlOutcome {
+  if (at === 0 || at > index) return undefined;
+  const { code, message } = isPast(at, index);
+  return { code, message };
+}
+
+export function isPast(at: number, last: number): RaftctlError {
+  return new RaftctlError('E_USAGE', `index ${at} is past: the log ends at ${last}`, {
+    hint: 'the state of an index can be hashed only when it is reached: name a later one, or none',
+  });
 }

@@ -1,12 +1,11 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { type GetStateHashResponse, StateHashPhase } from '../gen/raftctl/v1/cluster.js';
 import type { HashState } from '../gen/raftctl/v1/control.js';
-import { type ControlOutcome, type ControlPosition, proposeControl } from './control-commands.js';
 import type { CallOptions } from './node-api.js';
 import type { NodeContext } from './node-context.js';
 import type { AppliedMark, HeldState } from './ports.js';
-import type { Proposing } from './proposing.js';
-import { StateHash } from './state-hash.js';
+import { type Proposing, proposeControl } from './proposing.js';
+import { isPast, StateHash } from './state-hash.js';
 
 /** Bytes of records that are hashed in one go: the node does its other work in between. */
 const SLICE_BYTES = 256 * 1024;
@@ -175,22 +174,6 @@ function successor(key: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(key.length + 1);
   bytes.set(key);
   return bytes;
-}
-
-/**
- * Whether a command to hash the state still fits where it is applied: the state of an earlier entry is no more.
- * @returns nothing to say, or why it does not
- */
-export function checkHashState({ index }: ControlPosition, { at }: HashState): ControlOutcome {
-  if (at === 0 || at > index) return undefined;
-  const { code, message } = isPast(at, index);
-  return { code, message };
-}
-
-function isPast(at: number, last: number): RaftctlError {
-  return new RaftctlError('E_USAGE', `index ${at} is past: the log ends at ${last}`, {
-    hint: 'the state of an index can be hashed only when it is reached: name a later one, or none',
-  });
 }
 
 const reasonUnknown = 'the node did not hash its state there: it was restarted since, or came past it by a snapshot';

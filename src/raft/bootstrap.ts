@@ -1,7 +1,6 @@
 import { ConfChangeType, EntryType } from '../gen/raft/v1/raft.js';
 import { encodeConfChange, intoV2 } from './conf-change.js';
-import { INVALID_ID } from './config.js';
-import { isNodeId } from './counts.js';
+import { INVALID_ID, isNodeId } from './counts.js';
 import { RaftError } from './errors.js';
 import { applyConfChange } from './membership.js';
 import { newEntry } from './messages.js';

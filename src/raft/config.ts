@@ -1,15 +1,8 @@
 import type { Logger } from '../base/logger.js';
 import type { Random } from '../base/random.js';
-import { isCount } from './counts.js';
+import { INVALID_ID, isCount, NO_LIMIT } from './counts.js';
 import { RaftError } from './errors.js';
 import type { Tracer } from './trace.js';
-
-/** No bound. Never on the wire. */
-export const NO_LIMIT = Number.MAX_SAFE_INTEGER;
-/** No node. */
-export const INVALID_ID = 0;
-/** No entry. */
-export const INVALID_INDEX = 0;
 
 /** `safe`: a quorum confirms each round of reads. `lease-based`: answered at once within the leader's lease; needs `checkQuorum`. */
 export type ReadOnlyOption = 'safe' | 'lease-based';

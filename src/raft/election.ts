@@ -1,5 +1,5 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { INVALID_ID } from './config.js';
+import { INVALID_ID } from './counts.js';
 import { RaftError } from './errors.js';
 import { hasAllCommitted } from './lost-entries.js';
 import { CAMPAIGN_TRANSFER, isConfChangeEntry, isTransferCampaign, newMessage, voteResponseType } from './messages.js';

@@ -1,6 +1,5 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { INVALID_ID, INVALID_INDEX } from './config.js';
-import { isNodeId } from './counts.js';
+import { INVALID_ID, INVALID_INDEX, isNodeId } from './counts.js';
 import { startCampaign } from './election.js';
 import { newMessage } from './messages.js';
 import { forwardProposal } from './proposals.js';

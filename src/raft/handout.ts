@@ -1,5 +1,5 @@
 import type { Entry, HardState, Message } from '../gen/raft/v1/raft.js';
-import { NO_LIMIT } from './config.js';
+import { NO_LIMIT } from './counts.js';
 import { FatalRaftError } from './errors.js';
 import { snapshotIndex } from './messages.js';
 import type { Raft, SoftState } from './raft.js';

@@ -68,15 +68,8 @@ export {
   stringifyConfChange,
 } from './conf-change.js';
 export { type ChangedConfiguration, Changer } from './confchange/changer.js';
-export {
-  type Config,
-  defaultConfig,
-  INVALID_ID,
-  INVALID_INDEX,
-  NO_LIMIT,
-  type ReadOnlyOption,
-  validateConfig,
-} from './config.js';
+export { type Config, defaultConfig, type ReadOnlyOption, validateConfig } from './config.js';
+export { INVALID_ID, INVALID_INDEX, NO_LIMIT } from './counts.js';
 export {
   CommitConflictError,
   CompactedError,

@@ -1,5 +1,5 @@
-import { INVALID_ID, maxElectionTick, minElectionTick } from './config.js';
-import { isCount } from './counts.js';
+import { maxElectionTick, minElectionTick } from './config.js';
+import { INVALID_ID, isCount } from './counts.js';
 import { RaftError } from './errors.js';
 import type { Raft } from './raft.js';
 import { releaseEarlyReads } from './reads.js';

@@ -1,5 +1,5 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { INVALID_ID, INVALID_INDEX } from './config.js';
+import { INVALID_ID, INVALID_INDEX } from './counts.js';
 import { newEntry } from './messages.js';
 import { propose } from './proposals.js';
 import type { Raft } from './raft.js';

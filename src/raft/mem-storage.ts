@@ -1,5 +1,5 @@
 import type { ConfState, Entry, HardState, Snapshot } from '../gen/raft/v1/raft.js';
-import { NO_LIMIT } from './config.js';
+import { NO_LIMIT } from './counts.js';
 import {
   CompactedError,
   FatalRaftError,

@@ -8,8 +8,7 @@ import {
 } from '../gen/raft/v1/raft.js';
 import { newConfChangeSingle } from './conf-change.js';
 import { Changer } from './confchange/changer.js';
-import { INVALID_ID } from './config.js';
-import { isNodeId } from './counts.js';
+import { INVALID_ID, isNodeId } from './counts.js';
 import { takeOver } from './election.js';
 import { ProposalDroppedError, RaftError } from './errors.js';
 import { EMPTY, newEntry } from './messages.js';

@@ -7,7 +7,7 @@ import {
   MessageType,
   type Snapshot,
 } from '../gen/raft/v1/raft.js';
-import { NO_LIMIT } from './config.js';
+import { NO_LIMIT } from './counts.js';
 
 /**
  * Makers of the core's records. The generated interfaces are plain objects; built here, and by the generated decoder, with their

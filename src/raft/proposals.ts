@@ -1,6 +1,6 @@
 import { type ConfChangeV2, type Entry, EntryType, MessageType } from '../gen/raft/v1/raft.js';
 import { decodeConfChange, isRollback, leaveJoint } from './conf-change.js';
-import { INVALID_ID } from './config.js';
+import { INVALID_ID } from './counts.js';
 import { ProposalDroppedError } from './errors.js';
 import { EMPTY, isConfChangeEntry, newEntry, newMessage, payloadSize } from './messages.js';
 import type { Raft } from './raft.js';

@@ -1,8 +1,8 @@
 import { randomInt } from '../base/random.js';
 import type { HardState, Message } from '../gen/raft/v1/raft.js';
 import { isReachable, restore } from './confchange/restore.js';
-import { type Config, INVALID_ID, INVALID_INDEX, maxElectionTick, minElectionTick, validateConfig } from './config.js';
-import { isCount } from './counts.js';
+import { type Config, maxElectionTick, minElectionTick, validateConfig } from './config.js';
+import { INVALID_ID, INVALID_INDEX, isCount } from './counts.js';
 import { FatalRaftError } from './errors.js';
 import { type EntryId, RaftLog } from './raft-log.js';
 import { ForwardedReads, type PendingRead, ReadOnly, type ReadState } from './read-only.js';

@@ -1,5 +1,5 @@
 import { MessageType } from '../gen/raft/v1/raft.js';
-import { INVALID_ID } from './config.js';
+import { INVALID_ID } from './counts.js';
 import { newEntry, newMessage } from './messages.js';
 import type { Raft } from './raft.js';
 import type { PendingRead } from './read-only.js';

@@ -1,5 +1,5 @@
 import { type Entry, type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { NO_LIMIT } from './config.js';
+import { NO_LIMIT } from './counts.js';
 import { CompactedError, LogTemporarilyUnavailableError } from './errors.js';
 import { newMessage, payloadSize, snapshotIndex } from './messages.js';
 import type { Raft } from './raft.js';

@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.js';
 import { EntryType } from '../gen/raft/v1/raft.js';
-import { INVALID_ID, INVALID_INDEX } from './config.js';
+import { INVALID_ID, INVALID_INDEX } from './counts.js';
 import { EMPTY, newEntry } from './messages.js';
 import { appendEntries } from './proposals.js';
 import type { Raft } from './raft.js';

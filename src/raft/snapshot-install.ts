@@ -1,6 +1,6 @@
 import { type ConfState, type Message, MessageType, type Snapshot } from '../gen/raft/v1/raft.js';
 import { restore } from './confchange/restore.js';
-import { INVALID_ID, INVALID_INDEX } from './config.js';
+import { INVALID_ID, INVALID_INDEX } from './counts.js';
 import { RaftError } from './errors.js';
 import { emptyConfState, newMessage, snapshotIndex, snapshotTerm } from './messages.js';
 import type { Raft } from './raft.js';

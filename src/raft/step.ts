@@ -1,6 +1,6 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import { stepCandidate } from './candidate.js';
-import { INVALID_ID } from './config.js';
+import { INVALID_ID } from './counts.js';
 import { handleVoteRequest, heardFromLeader, hup } from './election.js';
 import { stepFollower } from './follower.js';
 import { checkQuorum, stepLeader } from './leader.js';

@@ -1,4 +1,4 @@
-import { INVALID_ID } from './config.js';
+import { INVALID_ID } from './counts.js';
 import { forwardTransfer } from './follower.js';
 import { maybeAutoLeave } from './membership.js';
 import type { Raft } from './raft.js';

@@ -1,5 +1,5 @@
 import type { Entry, Snapshot } from '../gen/raft/v1/raft.js';
-import { NO_LIMIT } from './config.js';
+import { NO_LIMIT } from './counts.js';
 import { FatalRaftError, leavesGap } from './errors.js';
 import { entrySize, snapshotIndex, snapshotTerm } from './messages.js';
 

@@ -3,8 +3,9 @@ import type { Entry } from '../gen/raft/v1/raft.js';
 import type { LogBounds } from '../gen/raftctl/v1/storage.js';
 import { CompactedError, UnavailableError } from '../raft/errors.js';
 import { VERIFIED_BYTES_MAX, VERIFIED_ENTRIES_MAX } from './limits.js';
-import { damagedEntry, decodeLogRecord, encodeLogRecord, isIntact, type LogRecord } from './log-record.js';
+import { decodeLogRecord, encodeLogRecord, isIntact, type LogRecord } from './log-record.js';
 import { LogTail } from './log-tail.js';
+import { damagedEntry } from './rebuild-hint.js';
 import { CHECKSUM_BYTES, checksumOf } from './sealed-record.js';
 
 /** Reads the record of an index from the database. */

@@ -1,8 +1,8 @@
 import type { FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import { RaftctlError } from '../base/errors.js';
 import { crc32Joined } from './crc32-joined.js';
 import { SNAPSHOT_FRAME_BYTES_MAX } from './limits.js';
+import { damagedSnapshot } from './rebuild-hint.js';
 import { decodeFrameHeader, FRAME_HEADER_BYTES } from './snapshot-frames.js';
 
 /** A snapshot file to be read from its beginning on. */
@@ -47,20 +47,21 @@ export class FrameReader {
   /** @throws RaftctlError E_CORRUPT */
   async next(): Promise<ReadFrame> {
     const start = this.#at + FRAME_HEADER_BYTES;
-    if ((await this.file.sizeBeyond(start)) < start) throw damaged('it is cut short');
+    if ((await this.file.sizeBeyond(start)) < start) throw damagedSnapshot('it is cut short');
     const header = this.#header ?? Buffer.alloc(FRAME_HEADER_BYTES);
     if (this.#header === undefined) await this.file.read(header, this.#at);
     const { length, checksum } = decodeFrameHeader(header);
     // Nobody writes one; a disk that lost its content gives zeros, whose checksum as an empty frame is right, a hundred million times over.
-    if (length === 0) throw damaged(`the frame at byte ${this.#at} is empty`);
+    if (length === 0) throw damagedSnapshot(`the frame at byte ${this.#at} is empty`);
     const end = start + length;
     const size = length > SNAPSHOT_FRAME_BYTES_MAX ? 0 : await this.file.sizeBeyond(end);
-    if (end > size) throw damaged('it is cut short');
+    if (end > size) throw damagedSnapshot('it is cut short');
     const isHeaderBehind = end + FRAME_HEADER_BYTES <= size;
     const bytes = this.#room(length + (isHeaderBehind ? FRAME_HEADER_BYTES : 0));
     await this.file.read(bytes, start);
     const payload = bytes.subarray(0, length);
-    if (crc32(payload) !== checksum) throw damaged(`the checksum of the frame at byte ${this.#at} does not match`);
+    if (crc32(payload) !== checksum)
+      throw damagedSnapshot(`the checksum of the frame at byte ${this.#at} does not match`);
     const checksumBefore = this.#checksum;
     this.#checksum = crc32Joined(crc32(header, checksumBefore), checksum, length);
     this.#header = isHeaderBehind ? Uint8Array.prototype.slice.call(bytes, length) : undefined;
@@ -87,12 +88,7 @@ export async function readInto(bytes: Uint8Array, handle: FileHandle, at: number
   let filled = 0;
   while (filled < bytes.length) {
     const { bytesRead } = await handle.read(bytes, filled, bytes.length - filled, at + filled);
-    if (bytesRead === 0) throw damaged('it is cut short');
+    if (bytesRead === 0) throw damagedSnapshot('it is cut short');
     filled += bytesRead;
   }
-}
-
-/** What is said of a snapshot file that cannot be trusted. */
-export function damaged(reason: string): RaftctlError {
-  return new RaftctlError('E_CORRUPT', `the snapshot file is damaged: ${reason}`);
 }

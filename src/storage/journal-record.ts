@@ -1,5 +1,4 @@
 import { crc32 } from 'node:zlib';
-import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { assert } from '../base/assert.js';
 import type { Environment } from './environment.js';
 import type { Table, Write } from './table.js';
@@ -127,22 +126,6 @@ export function* readWrites({ payload }: Pick<JournalRecord, 'payload'>): Genera
     yield { tableNumber, key, value: valueBytes === REMOVED ? undefined : payload.subarray(keyEnd, at) };
   }
 }
-
-/** What the database says of its journal, in the same transaction as what it speaks of. */
-export interface JournalMark {
-  readonly id: number;
-  /** Records that the database has: those before this place. */
-  readonly settled: number;
-}
-
-/** Bytes of a mark. */
-export const journalMarkCodec = {
-  encode: ({ id, settled }: JournalMark, writer = new BinaryWriter()) => writer.fixed64(id).fixed64(settled),
-  decode: (bytes: Uint8Array): JournalMark => {
-    const reader = new BinaryReader(bytes);
-    return { id: Number(reader.fixed64()), settled: Number(reader.fixed64()) };
-  },
-};
 
 /** By their numbers in a record. */
 function tablesOf({ log, meta, states }: Environment): readonly Table[] {

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
 import type { StateRange, StateRecord, StateView } from '../node/ports.js';
 import { STATE_KEY_BYTES_MAX } from './limits.js';
-import { REBUILD_HINT } from './rebuild-hint.js';
+import { damagedRecord } from './rebuild-hint.js';
 import { type CarriedRecord, checksumOf, unsealRecord } from './sealed-record.js';
 import type { ReadTransaction, Table } from './table.js';
 
@@ -99,9 +99,4 @@ export function unseal(key: Uint8Array, sealed: Uint8Array): Uint8Array {
 
 function outOfOrder(key: Uint8Array): RaftctlError {
   return damagedRecord(key, 'it is not where it belongs');
-}
-
-function damagedRecord(key: Uint8Array, reason: string): RaftctlError {
-  const name = Buffer.from(key).toString('hex');
-  return new RaftctlError('E_CORRUPT', `the record ${name} of the state is damaged: ${reason}`, { hint: REBUILD_HINT });
 }

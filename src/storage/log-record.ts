@@ -1,8 +1,7 @@
 import { crc32 } from 'node:zlib';
-import { RaftctlError } from '../base/errors.js';
 import { Entry } from '../gen/raft/v1/raft.js';
 import { entryBytes } from '../wire/index.js';
-import { REBUILD_HINT } from './rebuild-hint.js';
+import { damagedEntry } from './rebuild-hint.js';
 import { CHECKSUM_BYTES, checksumOf } from './sealed-record.js';
 
 /** A log entry as it lies on disk, with its checksum in the chain. */
@@ -58,14 +57,6 @@ export function decodeLogRecord(index: number, record: Uint8Array): Entry {
   }
   if (entry.index !== index) throw damagedEntry(index, `it says that it is entry ${entry.index}`);
   return entry;
-}
-
-/** An entry that cannot be trusted: the node must neither serve it nor vote on it. */
-export function damagedEntry(index: number, reason: string, cause?: unknown): RaftctlError {
-  return new RaftctlError('E_CORRUPT', `entry ${index} of the log is damaged: ${reason}`, {
-    cause,
-    hint: REBUILD_HINT,
-  });
 }
 
 const head = Buffer.alloc(12);

@@ -1,5 +1,5 @@
+import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { RaftctlError } from '../base/errors.js';
-
 import { encode, type MessageCodec } from '../wire/index.js';
 import type { Environment } from './environment.js';
 import { REBUILD_HINT } from './rebuild-hint.js';
@@ -51,3 +51,19 @@ export class MetaRecord<T> {
     );
   }
 }
+
+/** What the database says of its journal, in the same transaction as what it speaks of. */
+export interface JournalMark {
+  readonly id: number;
+  /** Records that the database has: those before this place. */
+  readonly settled: number;
+}
+
+/** Bytes of a mark. */
+export const journalMarkCodec = {
+  encode: ({ id, settled }: JournalMark, writer = new BinaryWriter()) => writer.fixed64(id).fixed64(settled),
+  decode: (bytes: Uint8Array): JournalMark => {
+    const reader = new BinaryReader(bytes);
+    return { id: Number(reader.fixed64()), settled: Number(reader.fixed64()) };
+  },
+};

@@ -7,8 +7,9 @@ import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
 import type { SnapshotSource } from '../node/ports.js';
 import type { DiskFailure } from './directory/disk-failure.js';
 import { syncFolder } from './durable-file.js';
-import { damaged, readInto } from './frame-reader.js';
+import { readInto } from './frame-reader.js';
 import { SNAPSHOT_CHUNK_BYTES, SNAPSHOTS_KEPT } from './limits.js';
+import { damagedSnapshot } from './rebuild-hint.js';
 import { type SnapshotSummary, summarise } from './snapshot-file.js';
 
 /** Ending of the name of a complete file. */
@@ -135,7 +136,7 @@ export class SnapshotCatalog {
           checksum = crc32(chunk, checksum);
           // The last chunk is held back, so that a damaged file is not complete anywhere.
           if (at === info.bytes && checksum !== info.checksum) {
-            await this.#reject(entry, damaged('its checksum does not match'));
+            await this.#reject(entry, damagedSnapshot('its checksum does not match'));
           }
         }
         yield chunk;

@@ -10,8 +10,9 @@ import {
 } from '../gen/raftctl/v1/storage.js';
 import { keyText } from './byte-order.js';
 import { crc32Joined } from './crc32-joined.js';
-import { damaged, FrameReader, readFully, readInto, type SnapshotBytes } from './frame-reader.js';
+import { FrameReader, readFully, readInto, type SnapshotBytes } from './frame-reader.js';
 import { STATE_KEY_BYTES_MAX } from './limits.js';
+import { damagedSnapshot } from './rebuild-hint.js';
 import type { CarriedRecord } from './sealed-record.js';
 import { ChunkFrame } from './snapshot-chunk.js';
 import { decodeFrameHeader, encodeFrame, FRAME_HEADER_BYTES, lastFrame } from './snapshot-frames.js';
@@ -112,7 +113,7 @@ export async function summarise(handle: FileHandle): Promise<SnapshotSummary> {
   const tailBytes = Math.min(TRAILER_FRAME_BYTES_MAX, size - frames.bytes);
   const tail = await readFully(handle, size - tailBytes, tailBytes);
   const last = lastFrame(tail);
-  if (last === undefined) throw damaged('it has no trailer');
+  if (last === undefined) throw damagedSnapshot('it has no trailer');
   const trailer = decode(SnapshotFileTrailer, last.payload);
   return summaryOf(header, size, crc32(tail.subarray(last.at), trailer.checksum));
 }
@@ -165,7 +166,7 @@ async function* chunksOf(
     if (isLast) {
       const trailer = decode(SnapshotFileTrailer, payload);
       if (trailer.checksum !== checksumBefore || trailer.chunks !== chunks || trailer.records !== records) {
-        throw damaged('its trailer does not match what is before it');
+        throw damagedSnapshot('its trailer does not match what is before it');
       }
       return summaryOf(header, frames.bytes, frames.checksum);
     }
@@ -182,7 +183,7 @@ function checkKeys(records: readonly SnapshotRecord[], before: string): string {
   let lastKey = before;
   for (const { key } of records) {
     const text = keyText(key);
-    if (text <= lastKey || key.length > STATE_KEY_BYTES_MAX) throw damaged('its records are out of order');
+    if (text <= lastKey || key.length > STATE_KEY_BYTES_MAX) throw damagedSnapshot('its records are out of order');
     lastKey = text;
   }
   return lastKey;
@@ -205,6 +206,6 @@ function decode<T>(codec: { decode(bytes: Uint8Array): T }, payload: Uint8Array)
   try {
     return codec.decode(payload);
   } catch {
-    throw damaged('a frame cannot be decoded');
+    throw damagedSnapshot('a frame cannot be decoded');
   }
 }

@@ -1,13 +1,11 @@
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
-import { RaftctlError } from '../base/errors.js';
 import { ConfState, HardState } from '../gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
 import { AppliedState, LogBounds } from '../gen/raftctl/v1/storage.js';
 import type { AppliedMark } from '../node/ports.js';
 import type { Environment, KeyspaceNumber } from './environment.js';
-import { journalMarkCodec } from './journal-record.js';
-import { MetaRecord } from './meta-records.js';
-import { REBUILD_HINT } from './rebuild-hint.js';
+import { journalMarkCodec, MetaRecord } from './meta-records.js';
+import { inconsistent } from './rebuild-hint.js';
 
 /** Whose database this is, and when it was last opened; rewritten at each start. */
 export interface BootRecord {
@@ -77,8 +75,4 @@ export function markOf({ index, term, confState, configIndex }: AppliedState): A
 export function keyspaceNumber({ keyspace }: AppliedState): KeyspaceNumber {
   if (keyspace !== 0 && keyspace !== 1) throw inconsistent(`there is no keyspace ${keyspace}`);
   return keyspace;
-}
-
-function inconsistent(reason: string): RaftctlError {
-  return new RaftctlError('E_CORRUPT', `the database contradicts itself: ${reason}`, { hint: REBUILD_HINT });
 }

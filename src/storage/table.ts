@@ -1,6 +1,6 @@
 import type { Database, RootDatabase, Transaction } from 'lmdb';
-import { messageOf, RaftctlError } from '../base/errors.js';
-import { REBUILD_HINT } from './rebuild-hint.js';
+import { RaftctlError } from '../base/errors.js';
+import { REBUILD_HINT, unreadable } from './rebuild-hint.js';
 
 type Bytes = Uint8Array;
 type Handle = Database<Bytes, Bytes>;
@@ -123,12 +123,4 @@ export class Table {
 export function statOf(stats: Partial<Record<string, unknown>>, name: string): number {
   const value = stats[name];
   return typeof value === 'number' ? value : 0;
-}
-
-function unreadable(thrown: unknown): RaftctlError {
-  if (messageOf(thrown).includes('closed database')) return new RaftctlError('E_STOPPED', 'the store is closed');
-  return new RaftctlError('E_CORRUPT', `the database cannot be read: ${messageOf(thrown)}`, {
-    cause: thrown,
-    hint: REBUILD_HINT,
-  });
 }

@@ -5,7 +5,7 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { ConfState, Entry, EntryType } from '../../src/gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { type LmdbStore, openStore } from '../../src/storage/index.js';
 
 const spec = BootstrapSpec.create({

@@ -3,8 +3,7 @@ import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
 import { Member, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { eventsAfter } from '../../src/node/history.js';
-import { applySetMember } from '../../src/node/member-updates.js';
-import { memberRecords, readMembers } from '../../src/node/members.js';
+import { applySetMember, memberRecords, readMembers } from '../../src/node/members.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 import { MemoryCluster } from './memory-cluster.js';
 

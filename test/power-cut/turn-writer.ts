@@ -7,7 +7,7 @@ import { type Random, randomInt, seededRandom } from '../../src/base/random.js';
 import { ConfState, Entry, EntryType } from '../../src/gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import type { TurnWrites } from '../../src/node/ports.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { type LmdbStore, openStore } from '../../src/storage/index.js';
 import { verifySnapshotFile } from '../../src/storage/offline-snapshot.js';
 import { SnapshotFileWriter } from '../../src/storage/snapshot-file.js';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EntryType, type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { RaftError } from '../../src/raft/errors.js';
 import { emptyConfState } from '../../src/raft/messages.js';
 import { bytes, entry, message, Network, type Peer } from './network.js';

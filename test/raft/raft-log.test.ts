@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Entry } from '../../src/gen/raft/v1/raft.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { CompactedError, FatalRaftError } from '../../src/raft/errors.js';
 import { MemStorage } from '../../src/raft/mem-storage.js';
 import { EMPTY, emptyConfState, entrySize } from '../../src/raft/messages.js';

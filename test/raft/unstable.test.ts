@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Entry, Snapshot } from '../../src/gen/raft/v1/raft.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { EMPTY, emptyConfState } from '../../src/raft/messages.js';
 import { Unstable } from '../../src/raft/unstable.js';
 import { entry } from './network.js';

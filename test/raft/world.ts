@@ -1,6 +1,7 @@
 import { type ConfChangeV2, type ConfState, type Entry, EntryType, Message } from '../../src/gen/raft/v1/raft.js';
 import { decodeConfChange } from '../../src/raft/conf-change.js';
-import { type Config, NO_LIMIT } from '../../src/raft/config.js';
+import type { Config } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { RaftError } from '../../src/raft/errors.js';
 import { MemStorage } from '../../src/raft/mem-storage.js';
 import { EMPTY, emptyConfState } from '../../src/raft/messages.js';

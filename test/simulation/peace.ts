@@ -1,4 +1,4 @@
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { deliver } from './actions.js';
 import { hold } from './ledger.js';
 import type { SimNode } from './sim-node.js';

@@ -1,6 +1,7 @@
 import { silentLogger } from '../../src/base/logger.js';
 import { type Random, randomInt } from '../../src/base/random.js';
-import { type Config, defaultConfig, NO_LIMIT } from '../../src/raft/config.js';
+import { type Config, defaultConfig } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 
 /** What a run is made of; all of it follows from the seed. */
 export interface Settings {

@@ -1,7 +1,7 @@
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import type { LmdbStore } from '../../src/storage/index.js';
 import {
   apply,

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { silentLogger } from '../../src/base/logger.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { DirectoryLock } from '../../src/storage/directory/lock.js';
 import { checkDirectory } from '../../src/storage/directory-check.js';
 import { openEnvironment } from '../../src/storage/environment.js';

@@ -1,7 +1,7 @@
 import { statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { checkDataFile } from '../../src/storage/data-file-check.js';
 import { DATA_FILE, openEnvironment } from '../../src/storage/environment.js';
 import { logKey } from '../../src/storage/log-record.js';

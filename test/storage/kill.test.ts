@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { randomInt, seededRandom } from '../../src/base/random.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { ScriptProcess } from './child-process.js';
 import { bootstrappedStore, openTestStore, shown, stateOf, temporaryFolder } from './store-fixture.js';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Entry } from '../../src/gen/raft/v1/raft.js';
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { CompactedError, SnapshotTemporarilyUnavailableError, UnavailableError } from '../../src/raft/errors.js';
 import type { Storage } from '../../src/raft/storage.js';
 import { entry, run, shown } from './store-fixture.js';

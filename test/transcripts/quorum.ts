@@ -1,4 +1,4 @@
-import { NO_LIMIT } from '../../src/raft/config.js';
+import { NO_LIMIT } from '../../src/raft/counts.js';
 import { describeCommittedIndex } from '../../src/raft/quorum/describe.js';
 import { JointConfig } from '../../src/raft/quorum/joint.js';
 import { MajorityConfig } from '../../src/raft/quorum/majority.js';

@@ -1,8 +1,6 @@
-import type { ErrorCode } from '../../base/error-codes.js';
-import { errorCodes } from '../../base/error-codes.js';
+import { type ErrorCode, errorCodes } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import {
-  ChangeMembersRequest,
   type ChangeMembersResponse,
   ChangePhase,
   ChangePlan,
@@ -62,23 +60,6 @@ function failureOf({ id, result, errorCode, text, addedLearners }: ChangeRecord)
       ? `raftctl member change status ${id}`
       : `put it right and give the same command again, or take it out: raftctl member remove ${learner}`;
   return new RaftctlError(code, text, { changed: 'yes', hint });
-}
-
-/** Fields that do not say what is wanted. */
-const incidental = { ifConfigIndex: 0, planHash: undefined, by: undefined, refuseWarnings: undefined };
-
-/**
- * Whether two requests want the same. The configuration that the first one started from may be another one when it is repeated, and
- * somebody else may be the one who repeats it.
- */
-export function sameChange(first: ChangeMembersRequest | undefined, again: ChangeMembersRequest): boolean {
-  if (first === undefined) return false;
-  const [left, right] = [first, again].map((request) =>
-    ChangeMembersRequest.encode({ ...request, ...incidental })
-      .finish()
-      .join(),
-  );
-  return left === right;
 }
 
 /** A stream that begins with what is planned shows a change that goes on as planned first. */

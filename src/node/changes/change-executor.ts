@@ -15,7 +15,7 @@ import { ProposalDroppedError } from '../../raft/errors.js';
 import { unrecordedInstance } from '../instance-recording.js';
 import type { Leadership } from '../leadership.js';
 import type { NodeContext } from '../node-context.js';
-import type { SnapshotTransfers } from '../snapshots.js';
+import type { SnapshotTransfers } from '../peer-progress.js';
 import { isAcknowledged, quorumAcks } from './acknowledgements.js';
 import type { AppliedChanges } from './applied-changes.js';
 import { bottleneckOf, CatchUpWatch } from './catch-up.js';

@@ -1,5 +1,4 @@
-import type { ConfChangeV2, ConfState } from '../../gen/raft/v1/raft.js';
-import { ConfChangeTransition } from '../../gen/raft/v1/raft.js';
+import { ConfChangeTransition, type ConfChangeV2, type ConfState } from '../../gen/raft/v1/raft.js';
 import type {
   AdvanceChange,
   BeginChange,
@@ -11,9 +10,15 @@ import { EventType } from '../../gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, ChangeResult, type MembershipContext } from '../../gen/raftctl/v1/member.js';
 import { isBeyondAbort, settledSets, waitsForPromotion } from '../../membership/index.js';
 import { configuredIds } from '../../raft/conf-state.js';
-import type { ControlOutcome, ControlPosition } from '../control-commands.js';
 import { appendEvent } from '../history.js';
-import { KeyspacePrefix, scopedTxn, scopedView, u64Bytes } from '../keyspace.js';
+import {
+  type ControlOutcome,
+  type ControlPosition,
+  KeyspacePrefix,
+  scopedTxn,
+  scopedView,
+  u64Bytes,
+} from '../keyspace.js';
 import type { StateTxn, StateView } from '../ports.js';
 
 /**

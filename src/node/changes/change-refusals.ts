@@ -1,10 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import {
-  type ChangeMembersRequest,
-  ChangePhase,
-  type ChangeRecord,
-  ChangeResult,
-} from '../../gen/raftctl/v1/member.js';
+import { ChangePhase, type ChangeRecord, ChangeResult } from '../../gen/raftctl/v1/member.js';
 
 /** Whether a change stays joint until somebody leaves it. */
 export function staysJoint({ request, phase }: ChangeRecord): boolean {
@@ -38,11 +33,4 @@ export function tooLate({ id, result, phase }: ChangeRecord): RaftctlError {
   // Of one that was aborted nothing is left to revert.
   const more = result === ChangeResult.ABORTED ? {} : { hint: `raftctl member change revert ${id}` };
   return new RaftctlError('E_CONFLICT', message, more);
-}
-
-/** That a request is for the plan that was made now, where it says for which. @throws RaftctlError E_CONFLICT */
-export function requirePlan(request: ChangeMembersRequest, hash: string, configIndex: number): void {
-  if (request.planHash === undefined || request.planHash === '' || request.planHash === hash) return;
-  const message = `the plan is stale: what would be done now is not what it says (the configuration is that of index ${configIndex})`;
-  throw new RaftctlError('E_CONFLICT', message, { hint: 'plan again: raftctl member plan' });
 }

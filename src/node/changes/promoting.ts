@@ -1,9 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
 import { ChangePhase, type ChangeRecord, type PromoteChangeRequest } from '../../gen/raftctl/v1/member.js';
 import { waitsForPromotion } from '../../membership/index.js';
-import { proposeControl } from '../control-commands.js';
 import type { CallOptions } from '../node-api.js';
-import type { Proposing } from '../proposing.js';
+import { type Proposing, proposeControl } from '../proposing.js';
 import { isRunning } from './change-records.js';
 
 /**

@@ -3,9 +3,8 @@ import { messageOf } from '../../base/errors.js';
 import type { SetMember } from '../../gen/raftctl/v1/control.js';
 import { Member } from '../../gen/raftctl/v1/member.js';
 import type { Candidacy } from '../candidacy.js';
-import { proposeControl } from '../control-commands.js';
 import type { NodeContext } from '../node-context.js';
-import type { Proposing } from '../proposing.js';
+import { type Proposing, proposeControl } from '../proposing.js';
 
 /**
  * Keeps the addresses in the member list true when nodes are started at others. A node remembers the address that it went by. If it is started at

@@ -1,6 +1,5 @@
 import { type ConfChangeSingle, ConfChangeType } from '../../gen/raft/v1/raft.js';
-import { INVALID_ID } from '../config.js';
-import { isNodeId } from '../counts.js';
+import { INVALID_ID, isNodeId } from '../counts.js';
 import { RaftError } from '../errors.js';
 import { JointConfig } from '../quorum/joint.js';
 import { MajorityConfig } from '../quorum/majority.js';

@@ -1,4 +1,4 @@
-import { NO_LIMIT } from '../config.js';
+import { NO_LIMIT } from '../counts.js';
 import { type GroupAckedIndexer, type GroupCommittedIndex, majority } from './quorum.js';
 
 /**

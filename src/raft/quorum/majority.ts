@@ -1,4 +1,4 @@
-import { NO_LIMIT } from '../config.js';
+import { NO_LIMIT } from '../counts.js';
 import { groupCommittedIndex } from './group-commit.js';
 import {
   type AckedIndexer,

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.js';
-import { NO_LIMIT } from '../config.js';
+import { NO_LIMIT } from '../counts.js';
 
 /** Slots of the first buffer; it doubles as it fills. */
 const FIRST_CAPACITY = 8;

@@ -1,5 +1,5 @@
 import type { ConfState } from '../../gen/raft/v1/raft.js';
-import { NO_LIMIT } from '../config.js';
+import { NO_LIMIT } from '../counts.js';
 import type { GroupAckedIndexer, GroupCommittedIndex, VoteResult } from '../quorum/quorum.js';
 import { Configuration } from './configuration.js';
 import { Progress } from './progress.js';

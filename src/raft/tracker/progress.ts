@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.js';
-import { INVALID_INDEX, NO_LIMIT } from '../config.js';
+import { INVALID_INDEX, NO_LIMIT } from '../counts.js';
 import { Inflights } from './inflights.js';
 
 /**

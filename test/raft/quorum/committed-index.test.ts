@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { NO_LIMIT } from '../../../src/raft/config.js';
+import { NO_LIMIT } from '../../../src/raft/counts.js';
 import { JointConfig } from '../../../src/raft/quorum/joint.js';
 import { MajorityConfig } from '../../../src/raft/quorum/majority.js';
 import { type AckedIndexer, type GroupAckedIndexer, majority } from '../../../src/raft/quorum/quorum.js';

@@ -1,4 +1,5 @@
-import { type JournalRecord, journalMarkCodec, readWrites, recordAt } from '../../../src/storage/journal-record.js';
+import { type JournalRecord, readWrites, recordAt } from '../../../src/storage/journal-record.js';
+import { journalMarkCodec } from '../../../src/storage/meta-records.js';
 import { unsealRecord } from '../../../src/storage/sealed-record.js';
 import { textOf } from './ordered-table.js';
 

@@ -1,5 +1,6 @@
 import type { Snapshot } from '../../../src/gen/raft/v1/raft.js';
-import { type Config, NO_LIMIT } from '../../../src/raft/config.js';
+import type { Config } from '../../../src/raft/config.js';
+import { NO_LIMIT } from '../../../src/raft/counts.js';
 import type { Directive } from '../datadriven.js';
 import { booleanOf, firstNumber, namedArguments, numberOf } from './arguments.js';
 import type { Environment } from './environment.js';

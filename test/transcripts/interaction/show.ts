@@ -1,4 +1,4 @@
-import { NO_LIMIT } from '../../../src/raft/config.js';
+import { NO_LIMIT } from '../../../src/raft/counts.js';
 import type { Directive } from '../datadriven.js';
 import { firstNumber } from './arguments.js';
 import { describeEntries } from './describe.js';

@@ -1,7 +1,8 @@
 import { silentLogger } from '../../../src/base/logger.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { HardState, Snapshot } from '../../../src/gen/raft/v1/raft.js';
-import { type Config, defaultConfig, NO_LIMIT } from '../../../src/raft/config.js';
+import { type Config, defaultConfig } from '../../../src/raft/config.js';
+import { NO_LIMIT } from '../../../src/raft/counts.js';
 import { MemStorage } from '../../../src/raft/mem-storage.js';
 import { RawNode } from '../../../src/raft/raw-node.js';
 
