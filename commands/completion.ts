@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core';
-import { BaseCommand } from '../src/cli/base-command.js';
-import { loadingLine, shells, writeFunctions } from '../src/cli/shell-completion.js';
+import { BaseCommand } from '../src/cli/command/base-command.js';
+import { loadingLine, shells, writeFunctions } from '../src/cli/terminal/shell.js';
 
 /** `data` of `completion`. */
 interface CompletionData {

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { BaseCommand, numberFlag } from '../src/cli/index.js';
 import { LocalCluster, type LocalNode } from '../src/cli/local-cluster.js';
-import { nextCommands, nodeIds, playgroundDir, preparePlayground, programName } from '../src/cli/playground.js';
+import { nextCommands, nodeIds, playgroundDir, preparePlayground, programName } from '../src/cli/node/playground.js';
 import { makeCluster, takeTour } from '../src/cli/tour.js';
 
 /** What `playground --json` prints. */
@@ -33,7 +33,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
     const { nodes: count, port, reset } = this.flags;
     const dir = playgroundDir(this.flags.dir, process.env);
     await preparePlayground(dir, reset, async (dataDir) => {
-      const { refuseRunning } = await import('../src/daemon/offline.js');
+      const { refuseRunning } = await import('../src/daemon/offline/index.js');
       await refuseRunning(dataDir);
     });
     const cluster = new LocalCluster({ program: process.argv[1] ?? '', dir, portBase: port });

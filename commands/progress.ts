@@ -1,12 +1,12 @@
+import { toStatusData } from '../src/cli/cluster/cluster-data.js';
 import {
   absenceOf,
   type ProgressListData,
   progressText,
   toLeaderlessData,
   toProgressListData,
-} from '../src/cli/progress-data.js';
-import { toStatusData } from '../src/cli/status-data.js';
-import { WatchCommand, watchFlags } from '../src/cli/watch-command.js';
+} from '../src/cli/status/progress.js';
+import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import type { ClusterView } from '../src/client/index.js';
 
 export default class Progress extends WatchCommand<typeof Progress> {

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterCommand } from '../src/cli/cluster-command.js';
-import { numberFlag, proposalIdFlag } from '../src/cli/flags.js';
-import { payloadsOf } from '../src/cli/payload.js';
+import { ClusterCommand } from '../src/cli/command/cluster-command.js';
+import { numberFlag, proposalIdFlag } from '../src/cli/command/flags.js';
+import { payloadsOf } from '../src/cli/kv/payload.js';
 import { type ProposalData, proposalText, toProposalData } from '../src/cli/proposal-data.js';
 import { proposeMany } from '../src/cli/propose-many.js';
 

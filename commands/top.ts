@@ -1,8 +1,8 @@
-import { wholeClusterFlags } from '../src/cli/flags.js';
+import { wholeClusterFlags } from '../src/cli/command/flags.js';
+import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 import { statusScreen } from '../src/cli/status-screen.js';
 import { isUtf8 } from '../src/cli/terminal.js';
 import { runTop, topWidthMin } from '../src/cli/top/top.js';
-import { WatchCommand, watchFlags } from '../src/cli/watch-command.js';
 
 export default class Top extends WatchCommand<typeof Top> {
   static override summary = 'watch the cluster on the whole terminal, live';

@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand } from '../src/cli/cluster-command.js';
-import { durationFlag, wholeClusterFlags } from '../src/cli/flags.js';
-import { parseCondition } from '../src/cli/wait-conditions.js';
+import { ClusterCommand } from '../src/cli/command/cluster-command.js';
+import { durationFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { parseCondition } from '../src/cli/health/wait.js';
 import { type WaitData, waitFor, waitText } from '../src/cli/wait-for.js';
 
 export default class Wait extends ClusterCommand<typeof Wait> {

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../src/cli/cluster-command.js';
-import { variablesOf } from '../src/cli/connection-options.js';
-import { parseEventTypes } from '../src/cli/events-data.js';
-import { numberFlag, wholeClusterFlags } from '../src/cli/flags.js';
+import { ClusterCommand } from '../src/cli/command/cluster-command.js';
+import { variablesOf } from '../src/cli/command/connection.js';
+import { numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readerGone } from '../src/cli/reader-gone.js';
+import { parseEventTypes } from '../src/cli/status/events.js';
 import { requireLines, writeEvents } from '../src/cli/watch-events.js';
 
 export default class Watch extends ClusterCommand<typeof Watch> {

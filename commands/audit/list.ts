@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { type AuditData, auditText, isWanted, toAuditData } from '../../src/cli/audit-data.js';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { parseEventTypes, parseSince } from '../../src/cli/events-data.js';
+import { type AuditData, auditText, isWanted, toAuditData } from '../../src/cli/access/audit.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/index.js';
+import { parseEventTypes, parseSince } from '../../src/cli/status/events.js';
 
 /** `data` of `audit list`. */
 interface AuditListData {

@@ -1,11 +1,11 @@
 import { Flags } from '@oclif/core';
-import { isWanted, toAuditData } from '../../src/cli/audit-data.js';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { parseEventTypes } from '../../src/cli/events-data.js';
-import { numberFlag, wholeClusterFlags } from '../../src/cli/flags.js';
+import { isWanted, toAuditData } from '../../src/cli/access/audit.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { LineWriter } from '../../src/cli/line-writer.js';
 import { safeJson } from '../../src/cli/raw-json.js';
 import { readerGone } from '../../src/cli/reader-gone.js';
+import { parseEventTypes } from '../../src/cli/status/events.js';
 import { requireLines } from '../../src/cli/watch-events.js';
 
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {

@@ -7,8 +7,8 @@ import {
   refusalOf,
   type VerbData,
   verbsMeant,
-} from '../../src/cli/can-i-data.js';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
+} from '../../src/cli/access/permissions.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 
 export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
   static override summary = 'say whether you may run a command: yes (exit 0) or no (exit 4)';

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
 import { parseClientName } from '../../src/cli/client-name.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { makeToken, type TokenData } from '../../src/cli/token-data.js';
 
 export default class AuthToken extends BaseCommand<typeof AuthToken> {

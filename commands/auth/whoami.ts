@@ -1,4 +1,4 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { factsText } from '../../src/cli/facts-text.js';
 
 /** `data` of `auth whoami`. */

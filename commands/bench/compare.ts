@@ -1,5 +1,4 @@
 import { Args } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
 import {
   type BenchComparisonData,
   compareBenches,
@@ -8,7 +7,8 @@ import {
   regressionError,
 } from '../../src/cli/bench-comparison.js';
 import { readBenchFile } from '../../src/cli/bench-file.js';
-import { shareFlag } from '../../src/cli/flags.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { shareFlag } from '../../src/cli/command/flags.js';
 
 export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
   static override summary = 'compare two results of bench run';

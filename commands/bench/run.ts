@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
-import { type BenchData, benchText, busyShareMin, toBenchData } from '../../src/cli/bench-data.js';
 import { checkBenchFile, writeBenchFile } from '../../src/cli/bench-file.js';
-import { durationFlag, numberFlag, shareFlag, sizeFlag, wholeClusterFlags } from '../../src/cli/flags.js';
-import { callersMax } from '../../src/cli/kv-load.js';
+import { durationFlag, numberFlag, shareFlag, sizeFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { LoadCommand } from '../../src/cli/load-command.js';
-import { formatDuration } from '../../src/cli/units.js';
+import { type BenchData, benchText, busyShareMin, toBenchData } from '../../src/cli/measure/bench.js';
+import { callersMax } from '../../src/cli/measure/load.js';
+import { formatDuration } from '../../src/cli/terminal/units.js';
 
 export default class BenchRun extends LoadCommand<typeof BenchRun> {
   static override summary = 'measure how much the cluster can do';

@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
 import {
   type CertsData,
   certsText,
   createCerts,
   parseClientCertificate,
   parseNodeCertificate,
-} from '../../src/cli/certs-data.js';
+} from '../../src/cli/access/certificates.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { numberFlag } from '../../src/cli/index.js';
 
 export default class CertsCreate extends BaseCommand<typeof CertsCreate> {

@@ -1,7 +1,12 @@
-import { verdictText } from '../../src/cli/check-results.js';
-import { type CheckClockData, checkClockError, clocksText, toCheckClockData } from '../../src/cli/clock-check.js';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { wholeClusterFlags } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { verdictText } from '../../src/cli/measure/checks.js';
+import {
+  type CheckClockData,
+  checkClockError,
+  clocksText,
+  toCheckClockData,
+} from '../../src/cli/measure/clock-check.js';
 import { lookRepeatedly } from '../../src/cli/repeated-views.js';
 
 /** Long enough for an answer that was not held up. */

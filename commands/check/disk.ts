@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
-import { checkText } from '../../src/cli/check-results.js';
-import { type CheckDiskData, checkDiskError, goodDiskText, toCheckDiskData } from '../../src/cli/disk-check.js';
-import { durationFlag, sizeFlag } from '../../src/cli/flags.js';
-import { tidyWhenInterrupted } from '../../src/cli/interrupted.js';
-import { formatDuration } from '../../src/cli/units.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { durationFlag, sizeFlag } from '../../src/cli/command/flags.js';
+import { checkText } from '../../src/cli/measure/checks.js';
+import { type CheckDiskData, checkDiskError, goodDiskText, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
+import { tidyWhenInterrupted } from '../../src/cli/terminal/interrupted.js';
+import { formatDuration } from '../../src/cli/terminal/units.js';
 import { LatencyHistogram } from '../../src/load/index.js';
 
 export default class CheckDisk extends BaseCommand<typeof CheckDisk> {

@@ -1,7 +1,7 @@
-import { checkText } from '../../src/cli/check-results.js';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { durationFlag, wholeClusterFlags } from '../../src/cli/flags.js';
-import { type CheckNetData, checkNetError, netLinksText, toCheckNetData } from '../../src/cli/net-check.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { checkText } from '../../src/cli/measure/checks.js';
+import { type CheckNetData, checkNetError, netLinksText, toCheckNetData } from '../../src/cli/measure/net-check.js';
 import { lookRepeatedly } from '../../src/cli/repeated-views.js';
 
 export default class CheckNet extends ClusterCommand<typeof CheckNet> {

@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { checkText } from '../../src/cli/check-results.js';
-import { durationFlag, wholeClusterFlags } from '../../src/cli/flags.js';
+import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { LoadCommand } from '../../src/cli/load-command.js';
 import { whileWell } from '../../src/cli/load-guard.js';
+import { checkText } from '../../src/cli/measure/checks.js';
 import {
   type CheckPerfData,
   checkPerfError,
@@ -10,8 +10,8 @@ import {
   loadNames,
   perfLoads,
   perfValueBytes,
-} from '../../src/cli/perf-check.js';
-import { formatBytes, formatDuration } from '../../src/cli/units.js';
+} from '../../src/cli/measure/perf-check.js';
+import { formatBytes, formatDuration } from '../../src/cli/terminal/units.js';
 
 export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
   static override summary = 'measure whether the cluster stands a load of a fixed rate';

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
 import { bootstrapCluster } from '../../src/cli/bootstrap.js';
-import { connectionFlags, memberAddressFlag, outputFlags } from '../../src/cli/flags.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { connectionFlags, memberAddressFlag, outputFlags } from '../../src/cli/command/flags.js';
 import type { BootstrapResult } from '../../src/client/index.js';
 
 // This command's --node names the nodes that are to be, so the one that picks the node to ask has no place here.

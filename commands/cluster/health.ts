@@ -1,7 +1,7 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { numberFlag, wholeClusterFlags } from '../../src/cli/flags.js';
-import { type HealthData, healthError, healthText, toHealthData } from '../../src/cli/health-data.js';
-import { toStatusData } from '../../src/cli/status-data.js';
+import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { type HealthData, healthError, healthText, toHealthData } from '../../src/cli/health/health.js';
 
 export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> {
   static override summary = 'judge the cluster by named checks';

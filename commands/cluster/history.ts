@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { type EventData, eventsText, parseEventTypes, parseSince, toEventData } from '../../src/cli/events-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/index.js';
+import { type EventData, eventsText, parseEventTypes, parseSince, toEventData } from '../../src/cli/status/events.js';
 
 /** `data` of `cluster history`. */
 interface HistoryData {

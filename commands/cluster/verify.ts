@@ -1,6 +1,12 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { durationFlag, numberFlag, sizeFlag, wholeClusterFlags } from '../../src/cli/flags.js';
-import { type HashAnswer, toVerifyData, type VerifyData, verifyError, verifyText } from '../../src/cli/verify-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { durationFlag, numberFlag, sizeFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import {
+  type HashAnswer,
+  toVerifyData,
+  type VerifyData,
+  verifyError,
+  verifyText,
+} from '../../src/cli/health/verify.js';
 import { RaftctlError } from '../../src/client/index.js';
 
 export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> {

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { parsePartition } from '../../src/cli/flag-values.js';
-import { idSetFlag, numberFlag, wholeClusterFlags } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { parsePartition } from '../../src/cli/command/flag-values.js';
+import { idSetFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { toWhatIfData, type WhatIfData, whatIfError } from '../../src/cli/health/what-if.js';
 import { readPlannedPhases } from '../../src/cli/planned-phases.js';
-import { toWhatIfData, type WhatIfData, whatIfError } from '../../src/cli/what-if-data.js';
 import { whatIfText } from '../../src/cli/what-if-text.js';
 
 export default class ClusterWhatIf extends ClusterCommand<typeof ClusterWhatIf> {

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { numberFlag, proposalIdFlag } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import {
   type KvWriteData,
   kvWriteText,
@@ -8,7 +8,7 @@ import {
   readKeyAndValue,
   toExpectation,
   toPrev,
-} from '../../src/cli/kv-data.js';
+} from '../../src/cli/kv/kv.js';
 
 export default class KvCas extends ClusterCommand<typeof KvCas> {
   static override summary = 'write a key if it is as expected';

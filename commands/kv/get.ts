@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { consistencyFlag } from '../../src/cli/flags.js';
-import { type KvValueData, noSuchKey, toKvValueData } from '../../src/cli/kv-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { consistencyFlag } from '../../src/cli/command/flags.js';
+import { type KvValueData, noSuchKey, toKvValueData } from '../../src/cli/kv/kv.js';
 
 export default class KvGet extends ClusterCommand<typeof KvGet> {
   static override summary = 'read a key';

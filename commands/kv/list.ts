@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { consistencyFlag, numberFlag } from '../../src/cli/flags.js';
-import { type KvValueData, toKvValueData } from '../../src/cli/kv-data.js';
-import { renderTable } from '../../src/cli/table.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
+import { type KvValueData, toKvValueData } from '../../src/cli/kv/kv.js';
+import { renderTable } from '../../src/cli/terminal/table.js';
 
 /** `data` of `kv list`. */
 interface KvListData {

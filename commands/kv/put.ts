@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { proposalIdFlag } from '../../src/cli/flags.js';
-import { type KvWriteData, kvWriteText, readKeyAndValue, toPrev } from '../../src/cli/kv-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { proposalIdFlag } from '../../src/cli/command/flags.js';
+import { type KvWriteData, kvWriteText, readKeyAndValue, toPrev } from '../../src/cli/kv/kv.js';
 
 export default class KvPut extends ClusterCommand<typeof KvPut> {
   static override summary = 'write a key';

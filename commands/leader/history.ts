@@ -1,11 +1,11 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { numberFlag } from '../../src/cli/index.js';
 import {
   type LeaderHistoryData,
   leaderHistoryText,
   parseEventTypes,
   toLeaderHistory,
-} from '../../src/cli/events-data.js';
-import { numberFlag } from '../../src/cli/index.js';
+} from '../../src/cli/status/events.js';
 
 export default class LeaderHistory extends ClusterCommand<typeof LeaderHistory> {
   static override summary = 'show who led, since when, for how long and why';

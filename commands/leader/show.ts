@@ -1,5 +1,5 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { escapeControl } from '../../src/cli/style.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
 
 /** `data` of `leader show`. */
 interface LeaderData {

@@ -1,5 +1,5 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { durationFlag } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { durationFlag } from '../../src/cli/command/flags.js';
 import { type TransferData, toTransferData, transferText } from '../../src/cli/transfer-data.js';
 
 export default class LeaderStepDown extends ClusterCommand<typeof LeaderStepDown> {

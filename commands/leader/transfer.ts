@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idArg, numberFlag } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idArg, numberFlag } from '../../src/cli/command/flags.js';
 import { singleTarget, type TransferData, toTransferData, transferText } from '../../src/cli/transfer-data.js';
 
 export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer> {

@@ -1,5 +1,5 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { type LogInfoData, logInfoText, toLogInfoData } from '../../src/cli/log-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { type LogInfoData, logInfoText, toLogInfoData } from '../../src/cli/status/log.js';
 
 export default class LogInfo extends ClusterCommand<typeof LogInfo> {
   static override summary = 'show what a log holds';

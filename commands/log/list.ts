@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/index.js';
-import { type LogEntriesData, logEntriesText, readEntries } from '../../src/cli/log-data.js';
+import { type LogEntriesData, logEntriesText, readEntries } from '../../src/cli/status/log.js';
 
 export default class LogList extends ClusterCommand<typeof LogList> {
   static override summary = 'list entries of a log';

@@ -1,9 +1,9 @@
 import { Args, Flags } from '@oclif/core';
-import { ChangeCommand } from '../../src/cli/change-command.js';
-import type { ChangeData } from '../../src/cli/change-data.js';
-import { addition } from '../../src/cli/change-target.js';
-import { idFlag } from '../../src/cli/flags.js';
-import { resolveJoiner } from '../../src/cli/joiner.js';
+import { idFlag } from '../../src/cli/command/flags.js';
+import { ChangeCommand } from '../../src/cli/member/change-command.js';
+import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { resolveJoiner } from '../../src/cli/member/joiner.js';
+import { addition } from '../../src/cli/member/target.js';
 import { promotionFlags, spareFlag } from '../../src/cli/promotion-flags.js';
 import { normalizeAddress } from '../../src/client/address.js';
 

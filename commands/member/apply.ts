@@ -1,9 +1,9 @@
 import { Args } from '@oclif/core';
 import { applied, requireCluster, requirePlansOwn } from '../../src/cli/apply-plan.js';
-import { ChangeCommand } from '../../src/cli/change-command.js';
-import type { ChangeData } from '../../src/cli/change-data.js';
-import { whoAsks } from '../../src/cli/change-flags.js';
-import { plannedRequest, readPlanFile } from '../../src/cli/plan-file.js';
+import { ChangeCommand } from '../../src/cli/member/change-command.js';
+import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { whoAsks } from '../../src/cli/member/change-flags.js';
+import { plannedRequest, readPlanFile } from '../../src/cli/member/plan.js';
 
 export default class MemberApply extends ChangeCommand<typeof MemberApply> {
   static override summary = 'carry out a plan that raftctl member plan has written';

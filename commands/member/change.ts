@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { ChangeCommand } from '../../src/cli/change-command.js';
-import type { ChangeData } from '../../src/cli/change-data.js';
-import { targetOf } from '../../src/cli/change-target.js';
-import { idSetFlag, memberAddressFlag } from '../../src/cli/flags.js';
+import { idSetFlag, memberAddressFlag } from '../../src/cli/command/flags.js';
+import { ChangeCommand } from '../../src/cli/member/change-command.js';
+import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { targetOf } from '../../src/cli/member/target.js';
 import { promotionFlags, spareFlag } from '../../src/cli/promotion-flags.js';
 
 export default class MemberChange extends ChangeCommand<typeof MemberChange> {

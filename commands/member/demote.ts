@@ -1,7 +1,7 @@
-import { ChangeCommand } from '../../src/cli/change-command.js';
-import type { ChangeData } from '../../src/cli/change-data.js';
-import { demotion } from '../../src/cli/change-target.js';
-import { idsArg } from '../../src/cli/flags.js';
+import { idsArg } from '../../src/cli/command/flags.js';
+import { ChangeCommand } from '../../src/cli/member/change-command.js';
+import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { demotion } from '../../src/cli/member/target.js';
 
 export default class MemberDemote extends ChangeCommand<typeof MemberDemote> {
   static override summary = 'make learners of voters';

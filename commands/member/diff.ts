@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { readSpec } from '../../src/cli/member/member-file.js';
+import { toMemberListData } from '../../src/cli/member/members.js';
 import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member-diff.js';
-import { readSpec } from '../../src/cli/member-spec.js';
-import { toMemberListData } from '../../src/cli/members-data.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   static override summary = 'compare the members with what a file describes';

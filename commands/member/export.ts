@@ -1,9 +1,9 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { type MemberSpec, specOf, specText, writeSpec } from '../../src/cli/member-spec.js';
-import { toMemberListData } from '../../src/cli/members-data.js';
-import { counted } from '../../src/cli/units.js';
-import { refuseToOverwrite, standardOutput } from '../../src/cli/whole-file.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
+import { type MemberSpec, specOf, specText, writeSpec } from '../../src/cli/member/member-file.js';
+import { toMemberListData } from '../../src/cli/member/members.js';
+import { counted } from '../../src/cli/terminal/units.js';
 
 export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   static override summary = 'write down who belongs to the cluster, as YAML';

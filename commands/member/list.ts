@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { sortFlag } from '../../src/cli/flags.js';
-import { type MemberListData, memberListText, toMemberListData } from '../../src/cli/members-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { sortFlag } from '../../src/cli/command/flags.js';
+import { type MemberListData, memberListText, toMemberListData } from '../../src/cli/member/members.js';
 import { sortRows } from '../../src/cli/sort-rows.js';
 
 export default class MemberList extends ClusterCommand<typeof MemberList> {

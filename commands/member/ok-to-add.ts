@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { numberArg } from '../../src/cli/flags.js';
-import { type AnswerData, answerError, answerText, okToAdd } from '../../src/cli/member-answers.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { numberArg } from '../../src/cli/command/flags.js';
+import { type AnswerData, answerError, answerText, okToAdd } from '../../src/cli/member/ok-to-change.js';
 
 export default class MemberOkToAdd extends ClusterCommand<typeof MemberOkToAdd> {
   static override summary = 'ask whether voters may be added: exit 0 for yes, 5 for no';

@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idsArg, numberFlag } from '../../src/cli/flags.js';
-import { type AnswerData, answerError, answerText, okToRemove } from '../../src/cli/member-answers.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idsArg, numberFlag } from '../../src/cli/command/flags.js';
+import { type AnswerData, answerError, answerText, okToRemove } from '../../src/cli/member/ok-to-change.js';
 
 export default class MemberOkToRemove extends ClusterCommand<typeof MemberOkToRemove> {
   static override summary = 'ask whether members may be taken out: exit 0 for yes, 5 for no';

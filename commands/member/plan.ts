@@ -1,13 +1,13 @@
 import { Flags } from '@oclif/core';
-import type { ChangeData } from '../../src/cli/change-data.js';
-import { planFlags, toRequest } from '../../src/cli/change-flags.js';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { refuseToOverwrite } from '../../src/cli/files/write-file.js';
 import { makePlan, planError } from '../../src/cli/make-plan.js';
-import { writePlanFile } from '../../src/cli/plan-file.js';
+import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { planFlags, toRequest } from '../../src/cli/member/change-flags.js';
+import { writePlanFile } from '../../src/cli/member/plan.js';
+import { planText } from '../../src/cli/member/plan-text.js';
 import { plannedTarget, targetFlags } from '../../src/cli/planned-target.js';
 import { promotionFlags, spareFlag } from '../../src/cli/promotion-flags.js';
-import { planText } from '../../src/cli/render-plan.js';
-import { refuseToOverwrite } from '../../src/cli/whole-file.js';
 
 export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
   static override summary = 'plan a change of the members, and write the plan down';

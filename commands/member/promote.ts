@@ -1,8 +1,8 @@
-import { ChangeCommand } from '../../src/cli/change-command.js';
-import { type ChangeData, recordedChange } from '../../src/cli/change-data.js';
-import { whoAsks } from '../../src/cli/change-flags.js';
-import { promotion } from '../../src/cli/change-target.js';
-import { idsArg } from '../../src/cli/flags.js';
+import { idsArg } from '../../src/cli/command/flags.js';
+import { ChangeCommand } from '../../src/cli/member/change-command.js';
+import { type ChangeData, recordedChange } from '../../src/cli/member/change-data.js';
+import { whoAsks } from '../../src/cli/member/change-flags.js';
+import { promotion } from '../../src/cli/member/target.js';
 import { promotionFlags } from '../../src/cli/promotion-flags.js';
 import { waitingChange } from '../../src/cli/waiting-change.js';
 

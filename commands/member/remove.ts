@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { ChangeCommand } from '../../src/cli/change-command.js';
-import type { ChangeData } from '../../src/cli/change-data.js';
-import { removal } from '../../src/cli/change-target.js';
-import { idsArg } from '../../src/cli/flags.js';
+import { idsArg } from '../../src/cli/command/flags.js';
+import { ChangeCommand } from '../../src/cli/member/change-command.js';
+import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { removal } from '../../src/cli/member/target.js';
 
 export default class MemberRemove extends ChangeCommand<typeof MemberRemove> {
   static override summary = 'take members out of the cluster';

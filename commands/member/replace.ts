@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
-import { ChangeCommand } from '../../src/cli/change-command.js';
-import type { ChangeData } from '../../src/cli/change-data.js';
-import { replacement } from '../../src/cli/change-target.js';
-import { idArg, idFlag, joinerFlag } from '../../src/cli/flags.js';
-import { resolveJoiner } from '../../src/cli/joiner.js';
+import { idArg, idFlag, joinerFlag } from '../../src/cli/command/flags.js';
+import { ChangeCommand } from '../../src/cli/member/change-command.js';
+import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { resolveJoiner } from '../../src/cli/member/joiner.js';
+import { replacement } from '../../src/cli/member/target.js';
 import { promotionFlags } from '../../src/cli/promotion-flags.js';
 
 export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {

@@ -1,7 +1,7 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idArg } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idArg } from '../../src/cli/command/flags.js';
+import { toMemberListData } from '../../src/cli/member/members.js';
 import { type MemberDetailData, memberDetail, memberDetailText } from '../../src/cli/member-detail.js';
-import { toMemberListData } from '../../src/cli/members-data.js';
 
 export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override summary = 'show one member, or a voter that left';

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
-import { whoAsks } from '../../src/cli/change-flags.js';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { confirmOrRefuse } from '../../src/cli/confirm.js';
-import { addressFlag, idArg, numberFlag } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { addressFlag, idArg, numberFlag } from '../../src/cli/command/flags.js';
+import { whoAsks } from '../../src/cli/member/change-flags.js';
 import { type MemberUpdateData, memberUpdateText, updateMember } from '../../src/cli/member-update.js';
+import { confirmOrRefuse } from '../../src/cli/terminal/confirm.js';
 
 export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {
   static override summary = 'give a member another address, name, zone or priority';

@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { durationFlag, idArg, wholeClusterFlags } from '../../src/cli/flags.js';
-import { type DrainData, drainNode, drainText } from '../../src/cli/node-settings-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { durationFlag, idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { type DrainData, drainNode, drainText } from '../../src/cli/node/leading.js';
 
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service: it hands over, does not lead, and finishes what runs';

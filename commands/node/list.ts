@@ -1,8 +1,8 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { sortFlag, wholeClusterFlags } from '../../src/cli/flags.js';
-import { nodeListText } from '../../src/cli/node-data.js';
+import { type NodeData, toStatusData } from '../../src/cli/cluster/cluster-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { sortFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { sortRows } from '../../src/cli/sort-rows.js';
-import { type NodeData, toStatusData } from '../../src/cli/status-data.js';
+import { nodeListText } from '../../src/cli/status/nodes.js';
 
 export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override summary = 'list the nodes, each with its own view';

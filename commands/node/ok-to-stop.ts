@@ -1,5 +1,5 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idsArg, numberFlag, wholeClusterFlags } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idsArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { type OkToStopData, okToStopError, okToStopText, toOkToStopData } from '../../src/cli/ok-to-stop.js';
 
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {

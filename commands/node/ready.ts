@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../src/cli/flags.js';
-import { onlyEndpoint, type ReadyData, readyError, toReadyData } from '../../src/cli/node-settings-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { onlyEndpoint, type ReadyData, readyError, toReadyData } from '../../src/cli/node/leading.js';
 
 export default class NodeReady extends ClusterCommand<typeof NodeReady> {
   static override summary = 'say by the exit code whether a node is up to serve';

@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { confirmName } from '../../src/cli/confirm.js';
-import { isClusterNamed } from '../../src/cli/connection-options.js';
-import { checkRemoved, type ResetData, resetConfirmedBy, resetText } from '../../src/cli/reset-check.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { isClusterNamed } from '../../src/cli/command/connection.js';
+import { checkRemoved, type ResetData, resetConfirmedBy, resetText } from '../../src/cli/recovery/reset.js';
+import { confirmName } from '../../src/cli/terminal/confirm.js';
 
 export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override summary = 'empty the data directory of a stopped node that was removed';
@@ -35,7 +35,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   async run(): Promise<ResetData> {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
     const isAsked = isClusterNamed(this.flags);
-    const { resetNode } = await import('../../src/daemon/offline.js');
+    const { resetNode } = await import('../../src/daemon/offline/index.js');
     return resetNode({
       dataDir,
       backupDir: backup ? folder : null,

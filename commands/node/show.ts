@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../src/cli/flags.js';
-import { type NodeDetailData, nodeDetailText, toNodeDetailData } from '../../src/cli/node-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { type NodeDetailData, nodeDetailText, toNodeDetailData } from '../../src/cli/status/nodes.js';
 
 export default class NodeShow extends ClusterCommand<typeof NodeShow> {
   static override summary = 'show what one node says of itself';

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/index.js';
-import { nodeFlags } from '../../src/cli/node-flags.js';
+import { nodeFlags } from '../../src/cli/node/start-flags.js';
 import { settingsArguments } from '../../src/cli/settings-file.js';
 
 export default class NodeStart extends BaseCommand<typeof NodeStart> {

@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../src/cli/flags.js';
-import { type DrainData, drainText, undrainNode } from '../../src/cli/node-settings-data.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { type DrainData, drainText, undrainNode } from '../../src/cli/node/leading.js';
 
 export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
   static override summary = 'let a drained node lead again';

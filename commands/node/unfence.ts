@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
-import { confirmName } from '../../src/cli/confirm.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
 import { lookAt, memberLookFlags } from '../../src/cli/recovery/old-members.js';
 import { checkSuperseded, type FencedNode, unfencedText } from '../../src/cli/recovery/unfence.js';
+import { confirmName } from '../../src/cli/terminal/confirm.js';
 
 export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
   static override summary = 'let a stopped node take part again that was fenced off';
@@ -23,7 +23,7 @@ export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
 
   async run(): Promise<FencedNode> {
     const { 'data-dir': dataDir, confirm } = this.flags;
-    const { unfenceNode } = await import('../../src/daemon/offline.js');
+    const { unfenceNode } = await import('../../src/daemon/offline/index.js');
     return unfenceNode(dataDir, async (node) => {
       const { clusterName, clusterId, nodeId, incarnation } = node;
       checkSuperseded(node, await lookAt(node.members, this.flags));

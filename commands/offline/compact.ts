@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
-import { confirmName } from '../../src/cli/confirm.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
-import { type LookedAtData, lookedAtText } from '../../src/cli/offline-data.js';
-import { formatBytes } from '../../src/cli/units.js';
+import { type LookedAtData, lookedAtText } from '../../src/cli/recovery/offline.js';
+import { confirmName } from '../../src/cli/terminal/confirm.js';
+import { formatBytes } from '../../src/cli/terminal/units.js';
 
 /** `data` of `offline compact`. */
 interface OfflineCompactData extends LookedAtData {
@@ -29,7 +29,7 @@ export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
   static override mutating = true;
 
   async run(): Promise<OfflineCompactData> {
-    const { offlineCompact } = await import('../../src/daemon/offline.js');
+    const { offlineCompact } = await import('../../src/daemon/offline/index.js');
     const { 'data-dir': dataDir, 'backup-dir': backupDir, confirm } = this.flags;
     const { bytesBefore, bytesAfter, backup, ...looked } = await offlineCompact({
       ...{ dataDir, backupDir, now: new Date() },

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
-import { type LookedAtData, lookedAtText } from '../../src/cli/offline-data.js';
+import { type LookedAtData, lookedAtText } from '../../src/cli/recovery/offline.js';
 
 /** `data` of `offline copy`. */
 interface OfflineCopyData extends LookedAtData {
@@ -24,7 +24,7 @@ export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
   static override kind = 'OfflineCopy';
 
   async run(): Promise<OfflineCopyData> {
-    const { offlineCopy } = await import('../../src/daemon/offline.js');
+    const { offlineCopy } = await import('../../src/daemon/offline/index.js');
     const { 'data-dir': dataDir, out, compact } = this.flags;
     const { to, ...looked } = await offlineCopy(dataDir, out, compact);
     return { ...looked, to };

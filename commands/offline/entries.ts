@@ -1,7 +1,7 @@
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
 import { numberFlag } from '../../src/cli/index.js';
-import { type OfflineEntriesData, offlineEntriesText, toOfflineEntries } from '../../src/cli/offline-data.js';
+import { type OfflineEntriesData, offlineEntriesText, toOfflineEntries } from '../../src/cli/recovery/offline.js';
 
 /** Entries that are shown where nothing says which. */
 const lastDefault = 50;
@@ -23,7 +23,7 @@ export default class OfflineEntries extends BaseCommand<typeof OfflineEntries> {
   static override kind = 'OfflineEntries';
 
   async run(): Promise<OfflineEntriesData> {
-    const { offlineEntries } = await import('../../src/daemon/offline.js');
+    const { offlineEntries } = await import('../../src/daemon/offline/index.js');
     const { from, to, last, 'data-dir': dataDir } = this.flags;
     const tail = last ?? (from === undefined && to === undefined ? lastDefault : undefined);
     return toOfflineEntries(await offlineEntries(dataDir, { from, to, last: tail }));

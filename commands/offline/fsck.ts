@@ -1,6 +1,6 @@
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
-import { checkError, checkText, type OfflineCheckData } from '../../src/cli/offline-data.js';
+import { checkError, checkText, type OfflineCheckData } from '../../src/cli/recovery/offline.js';
 
 export default class OfflineFsck extends BaseCommand<typeof OfflineFsck> {
   static override summary = 'read all of a stopped node’s data directory, and name what is damaged';
@@ -14,7 +14,7 @@ export default class OfflineFsck extends BaseCommand<typeof OfflineFsck> {
   static override kind = 'OfflineCheck';
 
   async run(): Promise<OfflineCheckData> {
-    const { offlineCheck } = await import('../../src/daemon/offline.js');
+    const { offlineCheck } = await import('../../src/daemon/offline/index.js');
     const { entries, stateRecords, snapshotFiles, damaged, damagedCount, ...looked } = await offlineCheck(
       this.flags['data-dir'],
     );

@@ -1,7 +1,7 @@
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
-import { type LookedAtData, lookedAtText } from '../../src/cli/offline-data.js';
-import { formatBytes } from '../../src/cli/units.js';
+import { type LookedAtData, lookedAtText } from '../../src/cli/recovery/offline.js';
+import { formatBytes } from '../../src/cli/terminal/units.js';
 
 /** `data` of `offline hash`. */
 interface OfflineHashData extends LookedAtData {
@@ -26,7 +26,7 @@ export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
   static override kind = 'OfflineHash';
 
   async run(): Promise<OfflineHashData> {
-    const { offlineHash } = await import('../../src/daemon/offline.js');
+    const { offlineHash } = await import('../../src/daemon/offline/index.js');
     const { state, ...looked } = await offlineHash(this.flags['data-dir']);
     return { ...looked, state };
   }

@@ -1,6 +1,6 @@
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
-import { type OfflineInfoData, offlineInfoText, toOfflineInfo } from '../../src/cli/offline-data.js';
+import { type OfflineInfoData, offlineInfoText, toOfflineInfo } from '../../src/cli/recovery/offline.js';
 
 export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {
   static override summary = 'show what the data directory of a stopped node says';
@@ -14,7 +14,7 @@ export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {
   static override kind = 'OfflineInfo';
 
   async run(): Promise<OfflineInfoData> {
-    const { offlineInfo } = await import('../../src/daemon/offline.js');
+    const { offlineInfo } = await import('../../src/daemon/offline/index.js');
     return toOfflineInfo(await offlineInfo(this.flags['data-dir']));
   }
 

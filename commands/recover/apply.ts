@@ -1,9 +1,9 @@
 import { Args, Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
-import { confirmName } from '../../src/cli/confirm.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { type RecoveredData, recoveredText, stepText } from '../../src/cli/recovered-text.js';
+import { confirmedBy } from '../../src/cli/recovery/recover.js';
 import { readDocumentFile } from '../../src/cli/recovery-files.js';
-import { confirmedBy } from '../../src/cli/recovery-text.js';
+import { confirmName } from '../../src/cli/terminal/confirm.js';
 import { openDocument } from '../../src/recovery/index.js';
 
 export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
@@ -49,7 +49,7 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
       question: `Type the name of the cluster to carry ${file} out on ${dataDir}`,
       given: confirm,
     });
-    const { applyRecovery } = await import('../../src/daemon/offline.js');
+    const { applyRecovery } = await import('../../src/daemon/offline/index.js');
     const node = await applyRecovery(plan, {
       ...{ dataDir, backupDir, stateMachine, snapshot, planId: plan.sha256 },
       onStep: (step) => this.progress(`  ${stepText[step]}`),

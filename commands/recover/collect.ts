@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { type CollectedData, collectedText } from '../../src/cli/recovery/recover.js';
 import { writeDocumentFile } from '../../src/cli/recovery-files.js';
-import { type CollectedData, collectedText } from '../../src/cli/recovery-text.js';
 import { sealDocument } from '../../src/recovery/index.js';
 
 export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
@@ -19,7 +19,7 @@ export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
   static override kind = 'RecoveryFacts';
 
   async run(): Promise<CollectedData> {
-    const { collectNode } = await import('../../src/daemon/offline.js');
+    const { collectNode } = await import('../../src/daemon/offline/index.js');
     const { out: file, 'data-dir': dataDir } = this.flags;
     const node = await collectNode(dataDir, new Date());
     const document = sealDocument('RecoveryFacts', node);

@@ -1,10 +1,10 @@
 import { Args, Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
-import { whoAsks } from '../../src/cli/change-flags.js';
-import { canAsk, confirmName } from '../../src/cli/confirm.js';
-import { idFlag, idSetFlag } from '../../src/cli/flags.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { idFlag, idSetFlag } from '../../src/cli/command/flags.js';
+import { whoAsks } from '../../src/cli/member/change-flags.js';
+import { confirmedBy, recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { outFile, readDocumentFile, refuseExistingPlan, writeDocumentFile } from '../../src/cli/recovery-files.js';
-import { confirmedBy, recoveryPlanText } from '../../src/cli/recovery-text.js';
+import { canAsk, confirmName } from '../../src/cli/terminal/confirm.js';
 import { openDocument, planRecovery, type RecoveryPlan, sealDocument } from '../../src/recovery/index.js';
 
 /** `data` of `recover plan`. */

@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { isClusterNamed } from '../../src/cli/connection-options.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { isClusterNamed } from '../../src/cli/command/connection.js';
 import {
   checkRecovery,
   type RecoveryVerifyData,

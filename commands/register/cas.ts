@@ -1,8 +1,8 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { numberFlag, proposalIdFlag } from '../../src/cli/flags.js';
-import { notSwapped } from '../../src/cli/kv-data.js';
-import { readPayload } from '../../src/cli/payload.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
+import { notSwapped } from '../../src/cli/kv/kv.js';
+import { readPayload } from '../../src/cli/kv/payload.js';
 import { type RegisterWriteData, registerWriteText, toRegisterExpectation } from '../../src/cli/register-data.js';
 
 export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {

@@ -1,7 +1,7 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { consistencyFlag } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { consistencyFlag } from '../../src/cli/command/flags.js';
 import { type RegisterValueData, toRegisterValueData } from '../../src/cli/register-data.js';
-import { escapeControl } from '../../src/cli/style.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override summary = 'read the register';

@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { proposalIdFlag } from '../../src/cli/flags.js';
-import { readPayload } from '../../src/cli/payload.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { proposalIdFlag } from '../../src/cli/command/flags.js';
+import { readPayload } from '../../src/cli/kv/payload.js';
 import { type RegisterWriteData, registerWriteText } from '../../src/cli/register-data.js';
 
 export default class RegisterWrite extends ClusterCommand<typeof RegisterWrite> {

@@ -1,5 +1,5 @@
 import { Args } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { LineWriter } from '../../src/cli/line-writer.js';
 import { stringifyWithRaw } from '../../src/cli/raw-json.js';
 import { toRecordLine } from '../../src/cli/snapshot-records.js';
@@ -19,7 +19,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
 
   async run(): Promise<void> {
     requireLines(this.format, 'records');
-    const { decodeSnapshot } = await import('../../src/daemon/offline-snapshots.js');
+    const { decodeSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const lines = new LineWriter();
     for await (const record of decodeSnapshot(this.args.file)) {
       await lines.write(stringifyWithRaw(toRecordLine(record), JSON.stringify));

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { LineWriter } from '../../src/cli/line-writer.js';
 import { safeJson } from '../../src/cli/raw-json.js';
 import {
@@ -9,7 +9,7 @@ import {
   type KeyDifferenceData,
   type SnapshotDiffData,
   snapshotsDiffer,
-} from '../../src/cli/snapshot-diff.js';
+} from '../../src/cli/snapshot/diff.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare what is in two snapshot files, key by key';
@@ -30,7 +30,7 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override kind = 'SnapshotDiff';
 
   async run(): Promise<SnapshotDiffData> {
-    const { diffSnapshots } = await import('../../src/daemon/offline-snapshots.js');
+    const { diffSnapshots } = await import('../../src/daemon/offline/snapshot-files.js');
     const { before, after } = this.args;
     const lines = new LineWriter();
     const lineOf = this.#lineOf;

@@ -1,8 +1,8 @@
 import { Args } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { numberFlag } from '../../src/cli/index.js';
-import { inspectionText, type SnapshotInspectionData, toInspectionData } from '../../src/cli/snapshot-inspection.js';
-import { fileSha256 } from '../../src/cli/snapshot-saving.js';
+import { inspectionText, type SnapshotInspectionData, toInspectionData } from '../../src/cli/snapshot/contents.js';
+import { fileSha256 } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect> {
   static override summary = 'show what a snapshot file is of, and what is in it';
@@ -26,7 +26,7 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
   static override kind = 'SnapshotInspection';
 
   async run(): Promise<SnapshotInspectionData> {
-    const { inspectSnapshot } = await import('../../src/daemon/offline-snapshots.js');
+    const { inspectSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const { file } = this.args;
     const inspected = await inspectSnapshot(file, this.flags.depth);
     return toInspectionData(file, await fileSha256(file), inspected);

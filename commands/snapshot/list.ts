@@ -1,5 +1,5 @@
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idsArg, wholeClusterFlags } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idsArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import {
   nodesMeant,
   onEachNode,
@@ -7,7 +7,7 @@ import {
   snapshotListText,
   snapshotNames,
   snapshotsOf,
-} from '../../src/cli/snapshots.js';
+} from '../../src/cli/snapshot/snapshots.js';
 
 export default class SnapshotList extends ClusterCommand<typeof SnapshotList> {
   static override summary = 'list the snapshots that nodes hold';

@@ -1,14 +1,14 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idFlag, wholeClusterFlags } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
 import {
   refuseTerminal,
   type SnapshotFileData,
   saveSnapshotFile,
   snapshotFileLine,
   streamSnapshot,
-} from '../../src/cli/snapshot-saving.js';
-import { refuseToOverwrite, standardOutput } from '../../src/cli/whole-file.js';
+} from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a snapshot of the cluster to a file, verified';
@@ -45,7 +45,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     } else {
       await refuseToOverwrite(file, overwrite);
     }
-    const { ArrivingSnapshot, verifySnapshotFile } = await import('../../src/daemon/offline-snapshots.js');
+    const { ArrivingSnapshot, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const client = await this.connect();
     const parts = await client.saveSnapshot(stale, reason ?? '', from);
     const saved = isStreamed

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/cluster-command.js';
-import { idsArg, numberFlag, wholeClusterFlags } from '../../src/cli/flags.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { idsArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import {
   nodesMeant,
   onEachNode,
@@ -8,7 +8,7 @@ import {
   snapshotListText,
   snapshotNames,
   takeSnapshot,
-} from '../../src/cli/snapshots.js';
+} from '../../src/cli/snapshot/snapshots.js';
 
 export default class SnapshotTrigger extends ClusterCommand<typeof SnapshotTrigger> {
   static override summary = 'take a snapshot, and compact the log behind it';

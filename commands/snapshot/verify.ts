@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/base-command.js';
-import { fileSha256, type SnapshotFileData, snapshotFileLine } from '../../src/cli/snapshot-saving.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { fileSha256, type SnapshotFileData, snapshotFileLine } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override summary = 'verify snapshot files, from the first byte to the last';
@@ -15,7 +15,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override kind = 'SnapshotFileList';
 
   async run(): Promise<{ readonly files: readonly SnapshotFileData[] }> {
-    const { verifySnapshotFile } = await import('../../src/daemon/offline-snapshots.js');
+    const { verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const files: SnapshotFileData[] = [];
     for (const path of this.args.files) {
       const { info } = await verifySnapshotFile(path);

@@ -1,7 +1,7 @@
-import type { ClusterStatusData } from './status-data.js';
-import { spaceAlarm } from './status-warnings.js';
-import { renderTable, type TableOptions } from './table.js';
-import { formatTime } from './units.js';
+import type { ClusterStatusData } from './cluster/cluster-data.js';
+import { spaceAlarm } from './findings/warnings.js';
+import { renderTable, type TableOptions } from './terminal/table.js';
+import { formatTime } from './terminal/units.js';
 
 /** `data` of `alarm list`. */
 export interface AlarmsData {

@@ -1,10 +1,10 @@
 import { RaftctlError } from '../base/errors.js';
 import type { Client } from '../client/index.js';
-import { type ChangeData, recordedChange } from './change-data.js';
 import { endOf } from './change-end.js';
-import { type PlanFlagValues, planFlags } from './change-flags.js';
-import { rememberedChange } from './change-status.js';
-import type { PlanFile } from './plan-file.js';
+import { type ChangeData, recordedChange } from './member/change-data.js';
+import { type PlanFlagValues, planFlags } from './member/change-flags.js';
+import { rememberedChange } from './member/change-status.js';
+import type { PlanFile } from './member/plan.js';
 
 /** @throws RaftctlError E_USAGE for a flag that says what the plan says already */
 export function requirePlansOwn(flags: PlanFlagValues): void {

@@ -1,8 +1,8 @@
 import { RaftctlError } from '../base/errors.js';
-import { type BenchData, type BenchSettings, settingsText } from './bench-data.js';
-import { toThousandths } from './check-results.js';
-import { renderTable, type TableOptions } from './table.js';
-import { formatLatency, formatShare } from './units.js';
+import { type BenchData, type BenchSettings, settingsText } from './measure/bench.js';
+import { toThousandths } from './measure/checks.js';
+import { renderTable, type TableOptions } from './terminal/table.js';
+import { formatLatency, formatShare } from './terminal/units.js';
 
 /** `data` of `bench compare`. */
 export interface BenchComparisonData {

@@ -1,11 +1,11 @@
 import { access, constants } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { RaftctlError } from '../base/errors.js';
-import type { BenchData } from './bench-data.js';
 import { reasonOf } from './file-reason.js';
-import { readInputText } from './input-file.js';
+import { readInputText } from './files/read-file.js';
+import { refuseToOverwrite } from './files/write-file.js';
+import type { BenchData } from './measure/bench.js';
 import { writeDocumentFile } from './recovery-files.js';
-import { refuseToOverwrite } from './whole-file.js';
 
 /** Says before a long run, and not after it, that there is no place for its result. @throws RaftctlError E_USAGE, E_CONFLICT */
 export async function checkBenchFile(path: string, overwrite: boolean): Promise<void> {

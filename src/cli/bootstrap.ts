@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import type { BootstrapPlan, BootstrapResult } from '../client/index.js';
-import { type ConnectionFlags, chooseCluster, toClientOptions } from './connection-options.js';
+import { type ConnectionFlags, chooseCluster, toClientOptions } from './command/connection.js';
 
 /**
  * Bootstraps the nodes of a plan over a client of its own: the endpoints are the plan's, whatever cluster the flags would mean.

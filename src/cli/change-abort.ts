@@ -2,7 +2,7 @@ import { RaftctlError } from '../base/errors.js';
 import type { AbortOutcome, ChangeRecord, Client } from '../client/index.js';
 import { stillRunning } from './change-end.js';
 import { type ChangeStatusData, toRecordData } from './change-record-data.js';
-import { type ChangeLook, lookAtChange, looks } from './change-status.js';
+import { type ChangeLook, lookAtChange, looks } from './member/change-status.js';
 
 /** What somebody who takes a change back waits for. */
 export interface AbortWish {

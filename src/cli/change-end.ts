@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import type { ChangeRecord } from '../client/index.js';
-import { phaseNames, resultNames } from './wire-names.js';
+import { phaseNames, resultNames } from './command/wire-names.js';
 
 /** Whether a change in this phase goes on no more. */
 export function hasEnded(phase: string): boolean {

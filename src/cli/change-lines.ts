@@ -1,6 +1,12 @@
-import { type CatchUpView, type ChangeProgress, currentPhase, phasesAhead, type SeenPhase } from './change-progress.js';
-import { escapeControl } from './style.js';
-import { formatBytes, formatDuration, formatIds } from './units.js';
+import {
+  type CatchUpView,
+  type ChangeProgress,
+  currentPhase,
+  phasesAhead,
+  type SeenPhase,
+} from './member/change-progress.js';
+import { escapeControl } from './terminal/style.js';
+import { formatBytes, formatDuration, formatIds } from './terminal/units.js';
 
 /** Where the lines of a change are to be shown. */
 export interface LinesOptions {

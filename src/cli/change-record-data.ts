@@ -1,6 +1,6 @@
 import type { CatchUp, ChangeRecord, GetChangeResponse, QuorumAcks } from '../client/index.js';
-import { type SetsData, toSets } from './change-data.js';
-import { phaseNames, promoteWhenNames, resultNames } from './wire-names.js';
+import { phaseNames, promoteWhenNames, resultNames } from './command/wire-names.js';
+import { type SetsData, toSets } from './member/change-data.js';
 
 /** A change as the cluster remembers it. */
 export interface ChangeRecordData {

@@ -1,8 +1,8 @@
 import type { ChangeMembersResponse } from '../client/index.js';
 import { changeBlock, heartbeatLine, phaseLine } from './change-lines.js';
-import { advance, beginProgress, type ChangeProgress } from './change-progress.js';
+import { phaseNames } from './command/wire-names.js';
+import { advance, beginProgress, type ChangeProgress } from './member/change-progress.js';
 import { isUtf8 } from './terminal.js';
-import { phaseNames } from './wire-names.js';
 
 /** Tells a person how a change goes, on stderr. */
 export interface ChangeReport {

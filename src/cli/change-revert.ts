@@ -1,8 +1,8 @@
 import { RaftctlError } from '../base/errors.js';
 import type { ChangeRecord, ListMembersResponse } from '../client/index.js';
-import { type SetsData, toSets } from './change-data.js';
-import type { ChangeTarget } from './change-flags.js';
-import { resultNames } from './wire-names.js';
+import { resultNames } from './command/wire-names.js';
+import { type SetsData, toSets } from './member/change-data.js';
+import type { ChangeTarget } from './member/change-flags.js';
 
 /**
  * The target that undoes a change that has ended: the sets from before it, with the addresses that were known then.

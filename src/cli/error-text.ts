@@ -1,5 +1,5 @@
 import type { RaftctlError } from '../base/errors.js';
-import { escapeControl, type Style } from './style.js';
+import { escapeControl, type Style } from './terminal/style.js';
 
 /** Codes after which it goes without saying that nothing was changed, because nothing was sent. */
 const speaksForItself: ReadonlySet<string> = new Set([

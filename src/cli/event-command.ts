@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { messageOf } from '../base/errors.js';
-import type { EventData } from './events-data.js';
+import type { EventData } from './status/events.js';
 
 /** What a command is told of an event, in variables of its environment. */
 export function eventVariables(event: EventData): Record<string, string> {

@@ -1,4 +1,4 @@
-import { escapeControl } from './style.js';
+import { escapeControl } from './terminal/style.js';
 
 /** Names and values below each other, the values aligned; values are made safe to show. */
 export function factsText(facts: readonly (readonly [name: string, value: string])[]): string {

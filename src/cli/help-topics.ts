@@ -1,5 +1,5 @@
 import { ExitCode } from '../base/error-codes.js';
-import { connectionFlags, outputFlags } from './flags.js';
+import { connectionFlags, outputFlags } from './command/flags.js';
 
 /** What `raftctl help TOPIC` knows beside the commands: a sentence for the list, and the text. */
 export interface HelpTopic {

@@ -11,10 +11,10 @@
  * Read next: `base-command.ts` (the life of a command), `cluster-command.ts` (the connection), `flags.ts`, `render-*.ts`;
  * `change-command.ts` (a change of the members, from its plan to its end).
  */
-export { type ArgsOf, BaseCommand, type FlagsOf } from './base-command.js';
-export { ClusterCommand, type ConnectOptions } from './cluster-command.js';
-export type { ClusterIdentity, Envelope, ErrorDocument, Source, Warning } from './envelope.js';
-export type { MemberAddress } from './flag-values.js';
+export { type ArgsOf, BaseCommand, type FlagsOf } from './command/base-command.js';
+export { ClusterCommand, type ConnectOptions } from './command/cluster-command.js';
+export type { ClusterIdentity, Envelope, ErrorDocument, Source, Warning } from './command/documents.js';
+export type { MemberAddress } from './command/flag-values.js';
 export {
   addressFlag,
   addressListFlag,
@@ -31,4 +31,4 @@ export {
   outputFlags,
   requestIdFlag,
   sizeFlag,
-} from './flags.js';
+} from './command/flags.js';

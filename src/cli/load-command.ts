@@ -1,8 +1,8 @@
 import type { Command } from '@oclif/core';
 import type { LoadReport } from '../load/index.js';
-import { ClusterCommand } from './cluster-command.js';
-import { tidyWhenInterrupted } from './interrupted.js';
-import { clientsFor, KvLoad, type KvLoadSettings } from './kv-load.js';
+import { ClusterCommand } from './command/cluster-command.js';
+import { clientsFor, KvLoad, type KvLoadSettings } from './measure/load.js';
+import { tidyWhenInterrupted } from './terminal/interrupted.js';
 
 /** A load that was put on, and what of it is still there. */
 export interface FinishedLoad {

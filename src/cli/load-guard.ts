@@ -1,8 +1,8 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { ClusterView } from '../client/index.js';
 import { pause } from '../load/index.js';
-import { toStatusData } from './status-data.js';
-import { statusWarnings } from './status-warnings.js';
+import { toStatusData } from './cluster/cluster-data.js';
+import { statusWarnings } from './findings/warnings.js';
 
 /** Time between two looks at a cluster under load. */
 const lookIntervalMs = 500;

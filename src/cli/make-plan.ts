@@ -1,8 +1,8 @@
 import { RaftctlError } from '../base/errors.js';
 import type { ChangeMembersRequest, Client } from '../client/index.js';
-import { type ChangeData, toChangeData } from './change-data.js';
 import { checkJoiners } from './joiner-check.js';
-import { type PlanFile, toPlanFile } from './plan-file.js';
+import { type ChangeData, toChangeData } from './member/change-data.js';
+import { type PlanFile, toPlanFile } from './member/plan.js';
 
 /** A plan of the server, and the file that holds it. */
 export interface MadePlan {

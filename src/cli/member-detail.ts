@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import { factsText } from './facts-text.js';
-import type { MemberData, MemberListData, RemovedData } from './members-data.js';
+import type { MemberData, MemberListData, RemovedData } from './member/members.js';
 
 /** `data` of `member show`: a member, or a voter that left. */
 export type MemberDetailData = (MemberData & { readonly removed: false }) | (RemovedData & { readonly removed: true });

@@ -1,8 +1,8 @@
 import { RaftctlError } from '../base/errors.js';
-import type { MemberSpec, SpecMember } from './member-spec.js';
-import type { MemberData, MemberListData } from './members-data.js';
+import type { MemberSpec, SpecMember } from './member/member-file.js';
+import type { MemberData, MemberListData } from './member/members.js';
 import { shellWord } from './shell-word.js';
-import { escapeControl, type Style } from './style.js';
+import { escapeControl, type Style } from './terminal/style.js';
 
 /** `data` of `member diff`. */
 export interface MemberDiffData {

@@ -1,8 +1,8 @@
 import { RaftctlError } from '../base/errors.js';
 import type { Client, UpdateMemberRequest } from '../client/index.js';
-import type { Warning } from './envelope.js';
+import type { Warning } from './command/documents.js';
 import { checkJoiners } from './joiner-check.js';
-import { escapeControl } from './style.js';
+import { escapeControl } from './terminal/style.js';
 
 /** `data` of `member update`. */
 export interface MemberUpdateData {

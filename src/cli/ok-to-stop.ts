@@ -2,8 +2,8 @@ import { RaftctlError } from '../base/errors.js';
 import type { ClusterView } from '../client/index.js';
 import { STOPPED } from '../membership/tolerance.js';
 import { judgeSituation, without } from '../membership/what-if.js';
-import { counted, formatIds } from './units.js';
-import { situationOf } from './what-if-phases.js';
+import { situationOf } from './health/assumption.js';
+import { counted, formatIds } from './terminal/units.js';
 
 /** `data` of `node ok-to-stop`. */
 export interface OkToStopData {

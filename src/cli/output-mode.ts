@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
-import { type OutputFormat, outputFormats, outputVariable } from './flags.js';
+import { type OutputFormat, outputFormats, outputVariable } from './command/flags.js';
 import { stringifyWithRaw } from './raw-json.js';
-import { type ColorChoice, colorChoices } from './style.js';
+import { type ColorChoice, colorChoices } from './terminal/style.js';
 
 /** Flags that were typed and say how to print. */
 export interface OutputFlags {

@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
-import { readInputText } from './input-file.js';
-import type { PlannedPhase } from './what-if-phases.js';
+import { readInputText } from './files/read-file.js';
+import type { PlannedPhase } from './health/assumption.js';
 
 /**
  * The phases of a planned change, out of a plan file or the document of a dry run.

@@ -1,11 +1,11 @@
 import { Flags } from '@oclif/core';
 import { RaftctlError } from '../base/errors.js';
 import type { Client } from '../client/index.js';
-import type { ChangeTarget } from './change-flags.js';
-import { addition, demotion, promotion, removal, replacement, targetOf } from './change-target.js';
-import type { JoinerAddress, MemberAddress } from './flag-values.js';
-import { idFlag, idSetFlag, joinerFlag, memberAddressFlag } from './flags.js';
-import { resolveJoiner } from './joiner.js';
+import type { JoinerAddress, MemberAddress } from './command/flag-values.js';
+import { idFlag, idSetFlag, joinerFlag, memberAddressFlag } from './command/flags.js';
+import type { ChangeTarget } from './member/change-flags.js';
+import { resolveJoiner } from './member/joiner.js';
+import { addition, demotion, promotion, removal, replacement, targetOf } from './member/target.js';
 
 const helpGroup = 'CHANGE';
 

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import type { ChangeMembersRequest } from '../client/index.js';
-import { parsePromotion, type WhenToPromote } from './flag-values.js';
-import { numberFlag } from './flags.js';
+import { parsePromotion, type WhenToPromote } from './command/flag-values.js';
+import { numberFlag } from './command/flags.js';
 
 const helpGroup = 'CHANGE';
 

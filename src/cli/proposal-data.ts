@@ -1,5 +1,5 @@
 import type { ProposeResponse } from '../client/index.js';
-import { encodeBytes } from './payload.js';
+import { encodeBytes } from './kv/payload.js';
 
 /** What stands behind a change that was known again by its request id. */
 export const APPLIED_BEFORE = ' (applied before)';

@@ -1,9 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
 import type { ClusterView } from '../client/index.js';
 import type { RecoveryPlan } from '../recovery/index.js';
-import type { Style } from './style.js';
-import { renderTable, type TableOptions } from './table.js';
-import { formatIds } from './units.js';
+import type { Style } from './terminal/style.js';
+import { renderTable, type TableOptions } from './terminal/table.js';
+import { formatIds } from './terminal/units.js';
 
 /** One thing that a plan has promised, and whether it is so. */
 interface RecoveryCheck {

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
 import { reasonOf } from './file-reason.js';
-import { readInputText } from './input-file.js';
-import { refuseExisting, writeWholeFile } from './whole-file.js';
+import { readInputText } from './files/read-file.js';
+import { refuseExisting, writeWholeFile } from './files/write-file.js';
 
 /** Where a plan is written to; undefined for a dry run. @throws RaftctlError E_USAGE where nothing says */
 export function outFile({

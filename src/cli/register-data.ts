@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import type { RegisterExpectation } from '../client/index.js';
-import { encodeBytes, readPayload } from './payload.js';
+import { encodeBytes, readPayload } from './kv/payload.js';
 import { APPLIED_BEFORE } from './proposal-data.js';
 
 /** `data` of `register read`. */

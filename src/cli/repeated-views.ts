@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterView, NodeView } from '../client/index.js';
-import { setOf, toConfigData } from './config-data.js';
+import { setOf, toConfigData } from './cluster/configuration.js';
 
 /** Time between two looks. */
 const pauseMs = 50;

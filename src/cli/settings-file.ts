@@ -1,5 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
-import { readYaml } from './yaml-file.js';
+import { readYaml } from './files/yaml-file.js';
 
 /**
  * The arguments that a settings file stands for: `election-ticks: 10` is `--election-ticks 10`, `true` is the flag alone, a list is

@@ -1,8 +1,8 @@
 import type { ChangeRecord, HistoryEvent, Member, Tombstone } from '../client/index.js';
 import { toRecordData } from './change-record-data.js';
-import { toEventData } from './events-data.js';
-import { encodeBytes } from './payload.js';
+import { encodeBytes } from './kv/payload.js';
 import { RawJson } from './raw-json.js';
+import { toEventData } from './status/events.js';
 
 /** What a record of a snapshot says. */
 type Content =

@@ -1,10 +1,10 @@
 import type { ClusterView } from '../client/index.js';
-import { identityOf } from './envelope.js';
-import { statusText } from './render-status.js';
-import { toStatusData } from './status-data.js';
-import { nextCommands, statusWarnings } from './status-warnings.js';
-import type { Style } from './style.js';
-import type { TableOptions } from './table.js';
+import { toStatusData } from './cluster/cluster-data.js';
+import { identityOf } from './command/documents.js';
+import { nextCommands, statusWarnings } from './findings/warnings.js';
+import { statusText } from './status/screen.js';
+import type { Style } from './terminal/style.js';
+import type { TableOptions } from './terminal/table.js';
 import type { Screen } from './watch-screens.js';
 
 /** How `status` is shown. */

@@ -1,6 +1,6 @@
 import type { Config } from '@oclif/core';
 import { RaftctlError } from '../base/errors.js';
-import { clusterVariables, outputVariable } from './flags.js';
+import { clusterVariables, outputVariable } from './command/flags.js';
 import type { LocalNode } from './local-cluster.js';
 import { shellWord } from './shell-word.js';
 

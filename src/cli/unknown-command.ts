@@ -1,10 +1,10 @@
 import type { Config } from '@oclif/core';
 import { RaftctlError } from '../base/errors.js';
 import { closest } from './closest.js';
-import { toEnvelope } from './envelope.js';
+import { toEnvelope } from './command/documents.js';
 import { errorText } from './error-text.js';
 import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf } from './output-mode.js';
-import { loadStyle, wantsColor } from './style.js';
+import { loadStyle, wantsColor } from './terminal/style.js';
 
 /** The error for a command that does not exist, with the one that was meant. @param others further names that would have been right */
 export function unknownCommand(

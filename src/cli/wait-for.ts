@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
 import type { Client } from '../client/index.js';
-import { formatDuration } from './units.js';
-import { type Condition, checkAll, type NamedFinding } from './wait-conditions.js';
+import { type Condition, checkAll, type NamedFinding } from './health/wait.js';
+import { formatDuration } from './terminal/units.js';
 
 /** `data` of `wait`. */
 export interface WaitData {

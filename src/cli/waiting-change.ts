@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
 import type { ChangeRecord, Client } from '../client/index.js';
-import { toSets } from './change-data.js';
-import { phaseNames, resultNames } from './wire-names.js';
+import { phaseNames, resultNames } from './command/wire-names.js';
+import { toSets } from './member/change-data.js';
 
 /**
  * The change that runs and waits for these nodes to be promoted; undefined where none does.

@@ -1,9 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
 import type { Client, WatchOptions } from '../client/index.js';
 import { runForEvent } from './event-command.js';
-import { type EventData, eventLine, toEventData } from './events-data.js';
 import { LineWriter } from './line-writer.js';
 import { safeJson } from './raw-json.js';
+import { type EventData, eventLine, toEventData } from './status/events.js';
 
 /** What becomes of each event. */
 export interface EventSink {

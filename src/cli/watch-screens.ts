@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import type { ClusterSight, ClusterView } from '../client/index.js';
-import { identityOf, sourceOf, toEnvelope, type Warning } from './envelope.js';
+import { identityOf, sourceOf, toEnvelope, type Warning } from './command/documents.js';
 import { LineWriter } from './line-writer.js';
 import { documentText } from './output-mode.js';
 

@@ -1,7 +1,7 @@
 import { describeCuts } from '../membership/words.js';
-import type { Style } from './style.js';
-import { renderTable, type TableOptions } from './table.js';
-import { type LossGroup, verdictWords, type WhatIfData, type WhatIfPhase } from './what-if-data.js';
+import { type LossGroup, verdictWords, type WhatIfData, type WhatIfPhase } from './health/what-if.js';
+import type { Style } from './terminal/style.js';
+import { renderTable, type TableOptions } from './terminal/table.js';
 
 /** How a supposition is shown. */
 export interface WhatIfTextOptions extends TableOptions {

@@ -1,7 +1,7 @@
 import { closeSync, fchmodSync, openSync, writeFileSync } from 'node:fs';
 import { RaftctlError } from '../base/errors.js';
 import { reasonOf } from './file-reason.js';
-import { checkFileName } from './whole-file.js';
+import { checkFileName } from './files/write-file.js';
 
 /**
  * Writes a file that is not there yet: a key that is in use is never written over.

@@ -53,7 +53,7 @@ import { Directory, type KnownLeader } from './directory.js';
 import { listEvents, type WatchOptions, watchEvents } from './events.js';
 import { KvClient } from './kv-client.js';
 import { collectEntries } from './log-entries.js';
-import { drain, setElections, undrain } from './node-settings.js';
+import { drain, setElections, undrain } from './node-calls.js';
 import { type ClientOptions, type Settings, toSettings } from './options.js';
 import { proposeOnce } from './propose-once.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';

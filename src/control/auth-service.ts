@@ -6,7 +6,7 @@ import type {
   WhoAmIRequest,
   WhoAmIResponse,
 } from '../gen/raftctl/v1/auth.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 import type { CallRunner } from './call-runner.js';
 import { badField } from './request-checks.js';
 

@@ -8,11 +8,11 @@ import type {
 import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import { type ReadPermits, turnOf } from '../node/node-api.js';
-import type { AskedChange, AuditTrail } from './audit-trail.js';
-import { objectionTo } from './authorization.js';
+import { type ReadPermits, turnOf } from '../node/api.js';
+import type { AskedChange, AuditTrail } from './callers/audit-trail.js';
+import { objectionTo } from './callers/authorization.js';
+import type { Caller, Callers, IncomingCall } from './callers/callers.js';
 import { rankOf } from './callers/ranks.js';
-import type { Caller, Callers, IncomingCall } from './callers.js';
 import { CutOff, drained, isAbortError, orCutOff } from './cut-off.js';
 import { Deadlines, msUntil, patienceMs } from './deadlines.js';
 import { callerError, toStatus } from './error-status.js';

@@ -1,5 +1,5 @@
 import { Command, CommandKind, type Session } from '../gen/raftctl/v1/proposal.js';
-import type { Proposal } from '../node/node-api.js';
+import type { Proposal } from '../node/api.js';
 import { decodeStrictly } from './strict-text.js';
 
 /** Field numbers with wire types, as they stand in an encoded command and in its session. */

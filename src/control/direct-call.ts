@@ -12,9 +12,9 @@ import {
   withMessagePrefix,
 } from '../wire/index.js';
 import type { AnswerPace } from './answer-pace.js';
-import type { Refusal } from './authorization.js';
 import type { UnaryCall, UnaryHandler } from './call-runner.js';
-import type { AuthContext, Caller, IncomingCall } from './callers.js';
+import type { Refusal } from './callers/authorization.js';
+import type { AuthContext, Caller, IncomingCall } from './callers/callers.js';
 import { type Deadline, type Deadlines, patienceMs } from './deadlines.js';
 import { toStatus } from './error-status.js';
 import { decodeRequest, UndecodableRequest } from './undecodable-request.js';

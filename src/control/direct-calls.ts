@@ -1,8 +1,8 @@
 import type { Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { TLSSocket } from 'node:tls';
 import { AnswerPace } from './answer-pace.js';
-import { type AuthorizationOptions, judge, refuse } from './authorization.js';
-import type { AuthContext } from './callers.js';
+import { type AuthorizationOptions, judge, refuse } from './callers/authorization.js';
+import type { AuthContext } from './callers/callers.js';
 import { Deadlines } from './deadlines.js';
 import type { CallGate, CallHead, DirectMethod } from './direct-call.js';
 

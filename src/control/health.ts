@@ -9,7 +9,7 @@ import { hostOf } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { FairShare } from '../base/fair-share.js';
 import { HealthService, HealthCheckResponse_ServingStatus as ServingStatus } from '../gen/grpc/health/v1/health.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 import { toStatus } from './error-status.js';
 import { decodingToHandler, UndecodableRequest } from './undecodable-request.js';
 

@@ -9,9 +9,9 @@ import {
   type RecordAuditResponse,
   type WatchEventsRequest,
 } from '../gen/raftctl/v1/history.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 import type { CallRunner } from './call-runner.js';
-import type { Caller } from './callers.js';
+import type { Caller } from './callers/callers.js';
 import { badField, requirePresent } from './request-checks.js';
 
 /** Of one audit record. */

@@ -19,8 +19,10 @@
  *
  * Read next: call-runner.ts, then kv-service.ts as the pattern of a service, then propose-stream.ts for back-pressure.
  */
-export type { AuthorizationOptions, Refusal } from './authorization.js';
+
 export type { CallLimits } from './call-runner.js';
+export type { AuthorizationOptions, Refusal } from './callers/authorization.js';
+export { type Caller, Callers } from './callers/callers.js';
 export {
   defaultShares,
   isLoad,
@@ -30,7 +32,7 @@ export {
   rankOf,
   type Share,
 } from './callers/ranks.js';
-export { type Caller, Callers } from './callers.js';
+export { TokenBook } from './callers/tokens.js';
 export { addControlServices, type ControlOptions, type ControlServices } from './control-services.js';
 export {
   answerWithStatus,
@@ -44,5 +46,4 @@ export {
 export { DirectCalls } from './direct-calls.js';
 export { errorDetailKey, toStatus } from './error-status.js';
 export { guarding } from './server/guard.js';
-export { TokenBook } from './token-book.js';
 export { untilDeadline } from './until-deadline.js';

@@ -5,7 +5,7 @@ import type {
   TransferLeaderRequest,
   TransferLeaderResponse,
 } from '../gen/raftctl/v1/leader.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 import type { CallRunner } from './call-runner.js';
 
 /** Moving the leadership on purpose. */

@@ -5,7 +5,7 @@ import type {
   ListEntriesResponse,
   LogServiceServer,
 } from '../gen/raftctl/v1/log.js';
-import { type CallOptions, type DescribedEntry, type NodeApi, turnOf } from '../node/node-api.js';
+import { type CallOptions, type DescribedEntry, type NodeApi, turnOf } from '../node/api.js';
 import type { CallRunner } from './call-runner.js';
 import { badField } from './request-checks.js';
 

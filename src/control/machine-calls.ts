@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import { CommandKind, type Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
-import type { NodeApi, ProposalResult, QueryResult } from '../node/node-api.js';
+import type { NodeApi, ProposalResult, QueryResult } from '../node/api.js';
 import type { CallContext } from './call-runner.js';
 import { checkSession, readConsistency } from './request-checks.js';
 

@@ -1,6 +1,6 @@
 import type { RaftctlError } from '../base/errors.js';
 import type { AppliedProposals, FailedProposals, ProposeStreamResponse } from '../gen/raftctl/v1/proposal.js';
-import type { ProposalResult } from '../node/node-api.js';
+import type { ProposalResult } from '../node/api.js';
 import { toErrorDetail } from './error-status.js';
 
 /** What one message gathers: bytes of results, and refusals that differ. Whoever takes the outcomes then keeps below what one message may have. */

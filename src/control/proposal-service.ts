@@ -7,11 +7,11 @@ import {
   type QueryRequest,
   type QueryResponse,
 } from '../gen/raftctl/v1/proposal.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 import type { CallRunner, Duplex } from './call-runner.js';
-import { checkProposal, decodeProposalBatch, type ProposalBatch } from './proposal-batch.js';
-import { ProposeStream } from './propose-stream.js';
 import { readConsistency } from './request-checks.js';
+import { checkProposal, decodeProposalBatch, type ProposalBatch } from './services/proposal-batch.js';
+import { ProposeStream } from './services/propose-stream.js';
 
 /** The service as the proto file has it; the messages of a stream are decoded no further than must be. */
 export const proposalDefinition = {

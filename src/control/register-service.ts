@@ -12,7 +12,7 @@ import {
   type WriteRequest,
   type WriteResponse,
 } from '../gen/raftctl/v1/register.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 import { decode, encode } from '../wire/index.js';
 import type { CallRunner } from './call-runner.js';
 import { machineCalls } from './machine-calls.js';

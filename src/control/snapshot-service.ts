@@ -7,7 +7,7 @@ import type {
   TriggerSnapshotRequest,
   TriggerSnapshotResponse,
 } from '../gen/raftctl/v1/snapshot.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 import type { CallRunner } from './call-runner.js';
 
 /** Snapshots of the answering node. */

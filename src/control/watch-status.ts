@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { WatchStatusResponse } from '../gen/raftctl/v1/cluster.js';
-import type { NodeApi } from '../node/node-api.js';
+import type { NodeApi } from '../node/api.js';
 
 /** Least time between two answers of one watcher, in milliseconds. */
 const watchIntervalMs = 100;

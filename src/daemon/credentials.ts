@@ -3,7 +3,7 @@ import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import type { TokenBook } from '../control/index.js';
 import type { NodeCertificate } from '../node/node-certificate.js';
-import type { CredentialsStatus } from '../node/node-options.js';
+import type { CredentialsStatus } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 import { readTlsFiles, type TlsMaterial } from './tls-files.js';
 import { readTokenFile } from './token-file.js';

@@ -27,21 +27,21 @@ import {
   GrpcTransport,
   widenSnapshotWindow,
 } from '../transport/index.js';
-import { Admission } from './admission.js';
-import { Announcer } from './announcer.js';
 import { forwardAudit } from './audit-forwarding.js';
+import { Admission } from './connections/admission.js';
+import { defaultListenerLimits, Listener } from './connections/listener.js';
+import { ReadPacer } from './connections/read-pacer.js';
 import { limitMessage } from './connections/stranger-calls.js';
 import { Credentials } from './credentials.js';
 import { advertisedAddress, type CheckedOptions, checkOptions, type DaemonOptions } from './daemon-options.js';
 import { renewStreamTables, StreamLimits, splitStreams, widenWindows } from './http2-servers.js';
 import { IntervalTicker } from './interval-ticker.js';
-import { defaultListenerLimits, Listener } from './listener.js';
 import { loadStateMachine } from './load-state-machine.js';
+import { PrometheusMetrics } from './metrics.js';
 import { MetricsServer } from './metrics-server.js';
 import { peerTls } from './node-tls.js';
 import { peerMethod } from './peer-method.js';
-import { PrometheusMetrics } from './prometheus-metrics.js';
-import { ReadPacer } from './read-pacer.js';
+import { Announcer } from './peers.js';
 import { messageBytesMax, serverOptions, streamsPerConnectionMax } from './server-limits.js';
 import type { TlsMaterial } from './tls-files.js';
 import { openTraceFile, type TraceFile } from './trace-file.js';

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { Server } from '@grpc/grpc-js';
-import { nameOf } from './read-pacer.js';
+import { nameOf } from './connections/read-pacer.js';
 
 /** Takes a new stream of HTTP/2, or leaves it with false. */
 export type StreamTaker = (

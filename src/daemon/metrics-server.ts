@@ -7,7 +7,7 @@ import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { QuietLog } from '../base/quiet-log.js';
 import { bindError } from './bind-error.js';
-import { ConnectionBook, type ConnectionLimits } from './connection-book.js';
+import { ConnectionBook, type ConnectionLimits } from './connections/connection-book.js';
 
 const clock = () => performance.now();
 

@@ -1,6 +1,6 @@
 import { stat, statfs } from 'node:fs/promises';
 import { messageOf, RaftctlError } from '../base/errors.js';
-import { type FileSystem, type FlushTrial, fileSystemOf, trialBytesMax, tryFlushes } from '../storage/offline.js';
+import { type FileSystem, type FlushTrial, fileSystemOf, trialBytesMax, tryFlushes } from '../storage/offline/index.js';
 
 /** What a folder is on. */
 export interface ExaminedDisk {

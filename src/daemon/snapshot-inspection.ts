@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.js';
 import type { SnapshotFileHeader, SnapshotRecord } from '../gen/raftctl/v1/storage.js';
-import { readSnapshotFile, verifySnapshotFile } from '../storage/offline-snapshot.js';
-import type { SnapshotSummary } from '../storage/snapshot-file.js';
+import { readSnapshotFile, verifySnapshotFile } from '../storage/offline/snapshot-file.js';
+import type { SnapshotSummary } from '../storage/snapshots/snapshot-file.js';
 import { type ReadableRecord, readableRecord } from './readable-records.js';
 
 /** Prefixes that are told apart; the keys of further ones are counted together. */

@@ -4,6 +4,14 @@ import { CheckStatus, type PlanCheck } from '../gen/raftctl/v1/member.js';
 import { featureCompat, tlsIdentity } from './ability-checks.js';
 import type { CheckInput, Verdict } from './check-input.js';
 import {
+  evenVoters,
+  incomingQuorumLive,
+  learnerReady,
+  outgoingQuorumLive,
+  promotesNothing,
+  toleranceLoss,
+} from './cluster-checks.js';
+import {
   configIndex,
   leaderRemoved,
   leaderStable,
@@ -14,14 +22,6 @@ import {
 } from './leader-checks.js';
 import { clockSkew, diskSpace, diskTraffic, idReuse, nodeIdentity, versionCompat, zoneSpof } from './node-checks.js';
 import type { PlanningFacts } from './planning-facts.js';
-import {
-  evenVoters,
-  incomingQuorumLive,
-  learnerReady,
-  outgoingQuorumLive,
-  promotesNothing,
-  toleranceLoss,
-} from './quorum-checks.js';
 import { amount } from './words.js';
 
 /** The checks by their ids, which scripts rely on, in the order in which they are shown. */

@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../base/error-codes.js';
 import { EventType, type HistoryEvent } from '../gen/raftctl/v1/history.js';
-import { appendEvent, eventsAfter, newestEvents } from './history.js';
 import type { StateTxn, StateView } from './ports.js';
+import { appendEvent, eventsAfter, newestEvents } from './state/history-records.js';
 
 /** Events among which a record is looked for that may have been written down before. */
 const REPEATED_WITHIN_EVENTS = 256;

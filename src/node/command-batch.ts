@@ -1,8 +1,8 @@
 import { assert } from '../base/assert.js';
 import { Command, CommandKind } from '../gen/raftctl/v1/proposal.js';
 import { encode, entryMemory, fieldBytes, writeFieldHead } from '../wire/index.js';
-import type { Proposal } from './node-api.js';
-import { SESSION_RESULTS_MAX, sessionProblem } from './sessions.js';
+import type { Proposal } from './api.js';
+import { SESSION_RESULTS_MAX, sessionProblem } from './state/sessions.js';
 
 /** Bytes of the payloads that share an entry: a turn applies whole entries, and messages and ticks wait meanwhile. */
 const BATCH_BYTES_MAX = 128 * 1024;

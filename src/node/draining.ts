@@ -1,9 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
-import type { Candidacy } from './candidacy.js';
-import type { Leadership } from './leadership.js';
-import type { CallOptions, TransferResult } from './node-api.js';
-import { type NodeContext, stoppedError } from './node-context.js';
+import type { CallOptions, TransferResult } from './api.js';
+import { type NodeContext, stoppedError } from './context.js';
+import type { Candidacy } from './leadership/candidacy.js';
+import type { Leadership } from './leadership/transfer.js';
 import type { NodeSwitches } from './ports.js';
 import type { RunningCalls } from './running-calls.js';
 

@@ -1,7 +1,7 @@
 import { parseAddress } from '../base/address.js';
 import { messageOf } from '../base/errors.js';
 import type { LaterNode } from '../gen/raftctl/v1/cluster.js';
-import { type NodeContext, supersededHint } from './node-context.js';
+import { type NodeContext, supersededHint } from './context.js';
 import type { NodeIdentity, PeerSighting } from './ports.js';
 
 /**

@@ -26,9 +26,9 @@ export type {
   QueryResult,
   ReadPermits,
   TransferResult,
-} from './node-api.js';
+} from './api.js';
 export { defaultNodeConfig, type NodeConfig } from './node-config.js';
-export type { CredentialsStatus, NodeOptions } from './node-options.js';
+export type { CredentialsStatus, NodeOptions } from './options.js';
 export type {
   AppliedCommand,
   AppliedMark,

@@ -1,7 +1,7 @@
 import { messageOf } from '../base/errors.js';
 import type { RecordInstance } from '../gen/raftctl/v1/control.js';
-import type { NodeContext } from './node-context.js';
-import { type Proposing, proposeControl } from './proposing.js';
+import { type Proposing, proposeControl } from './calls/proposing.js';
+import type { NodeContext } from './context.js';
 
 /**
  * Writes down whose data directory a member has, where the cluster does not know it yet: on the leader, what members say of themselves on

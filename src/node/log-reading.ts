@@ -1,10 +1,10 @@
 import { Entry, EntryType } from '../gen/raft/v1/raft.js';
 import type { TermRun } from '../gen/raftctl/v1/log.js';
 import { decodeConfChange, stringifyConfChange } from '../raft/conf-change.js';
-import type { DescribedEntry } from './node-api.js';
-import type { NodeContext } from './node-context.js';
+import type { DescribedEntry } from './api.js';
+import type { NodeContext } from './context.js';
 import type { LogStore } from './ports.js';
-import type { ReplicatedState } from './replicated-state.js';
+import type { ReplicatedState } from './state/replicated-state.js';
 
 const pageBytes = 256 * 1024;
 

@@ -1,9 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
 import { Member, type UpdateMemberRequest, type UpdateMemberResponse } from '../gen/raftctl/v1/member.js';
-import { judge } from './members.js';
-import type { CallOptions } from './node-api.js';
-import type { NodeContext } from './node-context.js';
-import { type Proposing, proposeControl } from './proposing.js';
+import type { CallOptions } from './api.js';
+import { type Proposing, proposeControl } from './calls/proposing.js';
+import type { NodeContext } from './context.js';
+import { judge } from './state/member-records.js';
 
 /**
  * Gives a member another name, address, zone or priority, by a command in the log: the configuration stays as it is, and every node

@@ -1,6 +1,6 @@
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
-import type { NodeContext } from './node-context.js';
+import type { NodeContext } from './context.js';
 import { Snapshots } from './snapshots.js';
 
 /**

@@ -1,13 +1,13 @@
 import type { Logger } from '../base/logger.js';
-import { Applier, type ApplyContext } from './applier.js';
-import { newCore } from './core-config.js';
+import { Workload } from './health/workload.js';
+import { Applier, type ApplyContext } from './loop/applier.js';
+import { newCore } from './loop/core.js';
+import { PendingProposals } from './loop/proposals.js';
 import { noMetrics } from './no-metrics.js';
 import { defaultNodeConfig } from './node-config.js';
 import type { AppliedMark, LogStore, StateMachine } from './ports.js';
-import { PendingProposals } from './proposals.js';
-import { ReplicatedState } from './replicated-state.js';
-import { SESSIONS_MAX } from './sessions.js';
-import { Workload } from './workload.js';
+import { ReplicatedState } from './state/replicated-state.js';
+import { SESSIONS_MAX } from './state/sessions.js';
 
 /** Bytes of entries that are applied in one transaction. */
 const pageBytes = 4 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import type { Feature } from '../base/features.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
-import { type QuorumView, quorumReachable } from './quorum-view.js';
+import { type QuorumView, quorumReachable } from './health/quorum.js';
 
 /** What the links tell of the quorum, judged once a tick and when a peer is lost: each call asks for it. */
 export class QuorumWatch {

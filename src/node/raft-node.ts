@@ -25,8 +25,6 @@ import type {
 } from '../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
 import type { Consistency } from '../gen/raftctl/v1/proposal.js';
-import { checkBootstrap } from './bootstrap.js';
-import { describeEntries, termRuns } from './log-reading.js';
 import type {
   CallOptions,
   DescribedEntry,
@@ -35,14 +33,16 @@ import type {
   Proposal,
   ProposalResult,
   QueryResult,
-} from './node-api.js';
-import { type NodeContext, stoppedError } from './node-context.js';
-import type { NodeOptions } from './node-options.js';
+} from './api.js';
+import { checkBootstrap } from './bootstrap.js';
+import { proposeAudit } from './calls/proposing.js';
+import type { StateHashing } from './calls/state-hashing.js';
+import { type NodeContext, stoppedError } from './context.js';
+import { describeEntries, termRuns } from './log-reading.js';
 import { NodeParts } from './node-parts.js';
-import { logStatus } from './node-report.js';
+import type { NodeOptions } from './options.js';
 import type { SnapshotSource } from './ports.js';
-import { proposeAudit } from './proposing.js';
-import type { StateHashing } from './state-hashing.js';
+import { logStatus } from './report.js';
 
 /**
  * One node of a cluster: the core, carried by the driver, over the doors it is given. `start` it, ask it through `NodeApi`, `stop` it.

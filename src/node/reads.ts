@@ -1,5 +1,5 @@
 import { RenewedMap } from '../base/renewed-map.js';
-import { readU64, u64Bytes } from './keyspace.js';
+import { readU64, u64Bytes } from './state/keyspace.js';
 
 /** Reads that ask together whether the leader still leads. */
 export interface ReadRound {

@@ -1,9 +1,9 @@
 import type { SoftState } from '../raft/raft.js';
-import type { HistoryRecording } from './history-recording.js';
-import type { NodeContext } from './node-context.js';
-import type { PeerProgresses } from './peer-progress.js';
-import type { Proposing } from './proposing.js';
-import type { Reading } from './reading.js';
+import type { Proposing } from './calls/proposing.js';
+import type { Reading } from './calls/reading.js';
+import type { NodeContext } from './context.js';
+import type { PeerProgresses } from './health/peer-progress.js';
+import type { HistoryRecording } from './history/recording.js';
 
 /** Tells the parts of a node that are concerned of each change of leader, and of this node's own role. */
 export class RoleChanges {

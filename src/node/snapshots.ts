@@ -2,8 +2,8 @@ import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
+import type { SnapshotTransfer, SnapshotTransfers } from './health/peer-progress.js';
 import type { NodeConfig } from './node-config.js';
-import type { SnapshotTransfer, SnapshotTransfers } from './peer-progress.js';
 import type { LogStore, Metrics, MonotonicClock, SnapshotSink, SnapshotSource, Transport } from './ports.js';
 
 /** A snapshot that failed (the disk is full, say) is not tried again at each turn. */

@@ -1,9 +1,9 @@
 import { EventType } from '../gen/raftctl/v1/history.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
+import type { NodeContext } from './context.js';
 import { EventRate } from './event-rate.js';
-import { eventsAfter } from './history.js';
-import type { HistoryRecording } from './history-recording.js';
-import type { NodeContext } from './node-context.js';
+import type { HistoryRecording } from './history/recording.js';
+import { eventsAfter } from './state/history-records.js';
 
 const MINUTE_MS = 60_000;
 

@@ -1,9 +1,9 @@
 import { ChangeRecord, Member } from '../gen/raftctl/v1/member.js';
-import { decodeHistoryRecord, type StoredHistory } from './history.js';
-import { KeyspacePrefix } from './keyspace.js';
 import type { StateRecord } from './ports.js';
-import { decodeSessionRecord, type StoredSession } from './session-records.js';
+import { decodeHistoryRecord, type StoredHistory } from './state/history-records.js';
+import { KeyspacePrefix } from './state/keyspace.js';
 import { decodeRevision, type StoredRevision } from './state/revision.js';
+import { decodeSessionRecord, type StoredSession } from './state/session-records.js';
 import { decodeTombstoneRecord, type StoredTombstone } from './tombstones.js';
 
 /** A record of the node's whole keyspace, taken apart for people to read. */

@@ -1,6 +1,6 @@
 import { type Member, Tombstone } from '../gen/raftctl/v1/member.js';
-import { concatBytes, KeyspacePrefix, readU64, scopedTxn, scopedView, u64Bytes } from './keyspace.js';
 import type { StateRecord, StateTxn, StateView } from './ports.js';
+import { concatBytes, KeyspacePrefix, readU64, scopedTxn, scopedView, u64Bytes } from './state/keyspace.js';
 
 /** Tombstones kept; the oldest goes first. The same on all nodes, since it decides what the keyspace holds. */
 export const TOMBSTONES_MAX = 4096;

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
-import type { NodeContext } from './node-context.js';
+import type { NodeContext } from './context.js';
 
 /**
  * Whether the leadership may be handed to `target` now: a voter, in reach, willing, and close behind.

@@ -1,8 +1,8 @@
 import { messageOf } from '../base/errors.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
-import type { Candidacy } from './candidacy.js';
-import type { Leadership } from './leadership.js';
-import type { NodeContext } from './node-context.js';
+import type { NodeContext } from './context.js';
+import type { Candidacy } from './leadership/candidacy.js';
+import type { Leadership } from './leadership/transfer.js';
 
 /** Election time-outs between two tries to hand over. */
 const retryElections = 5;

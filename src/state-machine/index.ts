@@ -18,7 +18,7 @@
  * what clients propose before it is in the log (src/base/kv-limits.ts); apply checks again, because a log may hold anything.
  *
  * Keys and values of a machine are in a keyspace that the node owns: snapshots, restore and hashes need no code here. Client sessions
- * stand before the machines, in src/node/sessions.ts. Where to read next: `StateMachine` in src/node/ports.ts.
+ * stand before the machines, in src/node/state/sessions.ts. Where to read next: `StateMachine` in src/node/ports.ts.
  */
 export { KvMachine } from './kv-machine.js';
 export { decodeMachineRecord, type MachineRecord } from './machine-records.js';

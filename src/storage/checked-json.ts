@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { replaceFile } from './durable-file.js';
+import { replaceFile } from './directory/small-files.js';
 
 /** Name of the field that guards the others. */
 const CHECKSUM = 'checksum';

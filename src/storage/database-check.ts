@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf, type RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import type { FoundPages } from './data-file-check.js';
+import type { Environment } from './database/environment.js';
+import type { ReadTransaction } from './database/table.js';
 import type { DiskFailure } from './directory/disk-failure.js';
-import type { Environment } from './environment.js';
-import type { ReadTransaction } from './table.js';
+import type { FoundPages } from './page-check/page-check.js';
 
 /**
  * The check of a database that is open and in use already. What it holds is looked at in the background, as of the moment of the start: a held

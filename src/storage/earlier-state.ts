@@ -2,11 +2,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { assert } from '../base/assert.js';
 import { type Deferred, deferred } from '../base/deferred.js';
 import { keyBytes, keyText } from './byte-order.js';
-import { KeyspaceReader, unseal } from './keyspace-reader.js';
+import { type CarriedRecord, checksumOf } from './database/sealed-record.js';
+import type { Table } from './database/table.js';
 import { EARLIER_BYTES_MAX, EARLIER_RECORDS_PER_TURN, OBJECTS_BYTES } from './limits.js';
-import { type CarriedRecord, checksumOf } from './sealed-record.js';
 import { SortedKeys } from './sorted-keys.js';
-import type { Table } from './table.js';
+import { KeyspaceReader, unseal } from './state/keyspace-reader.js';
 
 /**
  * A keyspace as it was when this was made, to be read once from its first key to its last while the database goes on: what is changed ahead of the reader is

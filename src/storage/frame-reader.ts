@@ -1,9 +1,9 @@
 import type { FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { crc32Joined } from './crc32-joined.js';
+import { damagedSnapshot } from './damage.js';
 import { SNAPSHOT_FRAME_BYTES_MAX } from './limits.js';
-import { damagedSnapshot } from './rebuild-hint.js';
-import { decodeFrameHeader, FRAME_HEADER_BYTES } from './snapshot-frames.js';
+import { decodeFrameHeader, FRAME_HEADER_BYTES } from './snapshots/frames.js';
 
 /** A snapshot file to be read from its beginning on. */
 export interface SnapshotBytes {

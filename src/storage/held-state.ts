@@ -1,10 +1,10 @@
 import { RaftctlError } from '../base/errors.js';
 import type { HeldState, StateRange, StateRecord, StateView } from '../node/ports.js';
-import { ApplyTxn } from './apply-txn.js';
-import type { Environment } from './environment.js';
-import { KeyspaceReader } from './keyspace-reader.js';
-import type { Overlay } from './overlay.js';
-import type { ReadTransaction, Table } from './table.js';
+import type { Environment } from './database/environment.js';
+import type { ReadTransaction, Table } from './database/table.js';
+import { ApplyTxn } from './state/apply-txn.js';
+import { KeyspaceReader } from './state/keyspace-reader.js';
+import type { Overlay } from './state/overlay.js';
 
 /** What the database has, held in a read transaction, under a copy of what it does not have yet. */
 export class HeldKeyspace implements HeldState, StateView {

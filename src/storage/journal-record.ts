@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.js';
-import type { Environment } from './environment.js';
-import type { Table, Write } from './table.js';
+import type { Environment } from './database/environment.js';
+import type { Table, Write } from './database/table.js';
 import { WriteBatch } from './write-batch.js';
 
 /** Records begin at multiples of this many bytes, so that writing one never touches a page of the disk that holds another. */

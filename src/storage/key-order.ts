@@ -1,4 +1,4 @@
-import { keyLength, NODE_HEADER_BYTES } from './page-layout.js';
+import { keyLength, NODE_HEADER_BYTES } from './page-check/page-layout.js';
 
 /**
  * Whether the key at `aAt` of page `a` stands before that at `bAt` of page `b`. Keys are compared where they stand: a database has hundreds of

@@ -1,6 +1,6 @@
 import type { StateRange, StateRecord } from '../node/ports.js';
 import { keyBytes, keyText } from './byte-order.js';
-import type { Overlay, OverlayEntry } from './overlay.js';
+import type { Overlay, OverlayEntry } from './state/overlay.js';
 
 /**
  * The records of a range as apply sees them: those of the keyspace below, with what the overlay holds over them, in key order. The

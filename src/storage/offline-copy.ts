@@ -1,9 +1,9 @@
 import { constants, copyFile, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf, RaftctlError } from '../base/errors.js';
+import { READERS_FILE } from './database/environment.js';
 import { LOCK_FILE } from './directory/lock.js';
-import { syncFolder } from './durable-file.js';
-import { READERS_FILE } from './environment.js';
+import { syncFolder } from './directory/small-files.js';
 
 /** Ending of a copy that is not complete. */
 export const PARTIAL = '.partial';

@@ -1,9 +1,9 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { IDENTITY_FILE } from './directory/identity.js';
 import { LOCK_FILE } from './directory/lock.js';
-import { syncFolder } from './durable-file.js';
-import { IDENTITY_FILE } from './identity-file.js';
-import type { OfflineDirectory } from './offline-directory.js';
+import { syncFolder } from './directory/small-files.js';
+import type { OfflineDirectory } from './offline/directory.js';
 import { RETIRED_FILE, retireId } from './offline-notes.js';
 
 /**

@@ -2,16 +2,12 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import { CommitQueue, type Later } from './commit-queue.js';
-import { prepareFolder } from './data-directory.js';
-import { checkDataFile, dataFileSize, type FoundPages, findPages } from './data-file-check.js';
+import { REBUILD_HINT } from './damage.js';
+import { DATA_FILE, type Environment, openEnvironment } from './database/environment.js';
 import { DatabaseCheck } from './database-check.js';
 import { DiskFailure } from './directory/disk-failure.js';
-import { DirectoryLock } from './directory/lock.js';
-import { DiskSpace, type FreeBytes } from './disk-space.js';
-import { syncFolder } from './durable-file.js';
-import { EntryLog } from './entry-log.js';
-import { DATA_FILE, type Environment, openEnvironment } from './environment.js';
+import { DiskSpace, type FreeBytes } from './directory/disk-space.js';
+import { prepareFolder } from './directory/folder.js';
 import {
   FIRST_INCARNATION,
   IDENTITY_FILE,
@@ -19,18 +15,22 @@ import {
   readIdentity,
   type StoredIdentity,
   writeIdentity,
-} from './identity-file.js';
-import { Journal } from './journal.js';
-import { replayJournal } from './journal-replay.js';
+} from './directory/identity.js';
+import { DirectoryLock } from './directory/lock.js';
+import { syncFolder } from './directory/small-files.js';
+import { CommitQueue, type Later } from './journal/commit-queue.js';
+import { Journal } from './journal/journal.js';
+import { replayJournal } from './journal/replay.js';
+import { Sweeper } from './journal/sweeper.js';
 import { LmdbStore, type LmdbStoreParts } from './lmdb-store.js';
-import { indexOfKey, logKey } from './log-record.js';
+import { EntryLog } from './log/entry-log.js';
+import { indexOfKey, logKey } from './log/log-record.js';
 import { type FileSystemType, warnOfMemory } from './network-folder.js';
 import { refuseByNotes } from './offline-notes.js';
-import { REBUILD_HINT } from './rebuild-hint.js';
+import { checkDataFile, dataFileSize, type FoundPages, findPages } from './page-check/page-check.js';
 import { readSettings } from './settings-file.js';
-import { SnapshotCatalog } from './snapshot-catalog.js';
+import { SnapshotCatalog } from './snapshots/catalog.js';
 import { bootRecord, readStoredState, type StoredState } from './stored-state.js';
-import { Sweeper } from './sweeper.js';
 
 /** Folder of the snapshot files within the data directory. */
 export const SNAPSHOT_FOLDER = 'snapshots';

@@ -1,5 +1,5 @@
 import type { StateRecord } from '../node/ports.js';
-import { type CarriedRecord, CHECKSUM_BYTES, sealInto } from './sealed-record.js';
+import { type CarriedRecord, CHECKSUM_BYTES, sealInto } from './database/sealed-record.js';
 
 /** Records as they lie in the database, and the buffer that their values share. */
 export interface SealedChunk {

@@ -1,7 +1,7 @@
 import { fieldBytes, writeFieldHead } from '../wire/index.js';
+import type { CarriedRecord } from './database/sealed-record.js';
 import { SNAPSHOT_CHUNK_BYTES } from './limits.js';
-import type { CarriedRecord } from './sealed-record.js';
-import { FRAME_HEADER_BYTES, writeFrameHeader } from './snapshot-frames.js';
+import { FRAME_HEADER_BYTES, writeFrameHeader } from './snapshots/frames.js';
 
 /** Tags of the length-delimited fields 1 and 2. */
 const FIELD_1 = 0x0a;

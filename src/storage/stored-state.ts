@@ -3,9 +3,9 @@ import { ConfState, HardState } from '../gen/raft/v1/raft.js';
 import { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
 import { AppliedState, LogBounds } from '../gen/raftctl/v1/storage.js';
 import type { AppliedMark } from '../node/ports.js';
-import type { Environment, KeyspaceNumber } from './environment.js';
-import { journalMarkCodec, MetaRecord } from './meta-records.js';
-import { inconsistent } from './rebuild-hint.js';
+import { inconsistent } from './damage.js';
+import type { Environment, KeyspaceNumber } from './database/environment.js';
+import { journalMarkCodec, MetaRecord } from './database/meta-records.js';
 
 /** Whose database this is, and when it was last opened; rewritten at each start. */
 export interface BootRecord {

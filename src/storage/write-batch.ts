@@ -1,5 +1,5 @@
-import type { Environment } from './environment.js';
-import type { Table, Write } from './table.js';
+import type { Environment } from './database/environment.js';
+import type { Table, Write } from './database/table.js';
 
 /** Gathers writes in their order. Keys and values belong to the disk from then on, until the database has them. */
 export class WriteBatch {

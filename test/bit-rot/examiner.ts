@@ -1,9 +1,9 @@
 import { cpSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { RaftctlError } from '../../src/base/errors.js';
-import { checkDirectory } from '../../src/storage/directory-check.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { OfflineDirectory } from '../../src/storage/offline-directory.js';
+import { checkDirectory } from '../../src/storage/offline/check.js';
+import { OfflineDirectory } from '../../src/storage/offline/directory.js';
 import { type Damage, inflict } from './damage.js';
 import { type Answers, askEverything, goOn, openExaminedStore, readTruth } from './examined-store.js';
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import AuditList from '../../commands/audit/list.js';
 import AuditTail from '../../commands/audit/tail.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { auditText } from '../../src/cli/audit-data.js';
+import { auditText } from '../../src/cli/access/audit.js';
 import {
   EventType,
   HistoryEvent,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import CertsCreate from '../../commands/certs/create.js';
 import { identityIn } from '../../src/base/certificate-identity.js';
-import type { CertsData } from '../../src/cli/certs-data.js';
+import type { CertsData } from '../../src/cli/access/certificates.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let dir: string;

@@ -7,7 +7,7 @@ import {
   chooseCluster,
   isClusterNamed,
   toClientOptions,
-} from '../../src/cli/connection-options.js';
+} from '../../src/cli/command/connection.js';
 
 /** Three clusters: each has an address and a token of its own, and a context in the configuration file. `bare` is `test` without a token. */
 type Name = 'lab' | 'test' | 'prod';

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberChange from '../../commands/member/change.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { canAsk, confirmName } from '../../src/cli/confirm.js';
+import { canAsk, confirmName } from '../../src/cli/terminal/confirm.js';
 import { type ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';

@@ -2,8 +2,8 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { chooseCluster, toClientOptions } from '../../src/cli/connection-options.js';
-import { configFiles, findContext } from '../../src/cli/contexts.js';
+import { chooseCluster, toClientOptions } from '../../src/cli/command/connection.js';
+import { configFiles, findContext } from '../../src/cli/command/contexts.js';
 import { createClient } from '../../src/client/index.js';
 
 let folder: string;

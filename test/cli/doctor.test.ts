@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type DoctorData, diagnose, doctorError } from '../../src/cli/doctor/doctor.js';
+import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
 import { doctorText } from '../../src/cli/doctor/doctor-text.js';
-import { toStatusData } from '../../src/cli/status-data.js';
-import { plainStyle } from '../../src/cli/style.js';
+import { type DoctorData, diagnose, doctorError } from '../../src/cli/health/doctor.js';
+import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
 import {
   type NodeStatus,

@@ -8,7 +8,7 @@ import {
   parseMemberAddress,
   parsePromotion,
   parseSize,
-} from '../../src/cli/flag-values.js';
+} from '../../src/cli/command/flag-values.js';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { minLength: 1, maxLength: 9 });
 const usage = expect.objectContaining({ code: 'E_USAGE', exitCode: 2 });

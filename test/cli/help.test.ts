@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import Help from '../../commands/help.js';
 import { ExitCode } from '../../src/base/error-codes.js';
-import { findContext } from '../../src/cli/contexts.js';
+import { findContext } from '../../src/cli/command/contexts.js';
 import RaftctlHelp from '../../src/cli/help.js';
 import { exitMeanings, helpTopics } from '../../src/cli/help-topics.js';
-import { nodeFlags } from '../../src/cli/node-flags.js';
+import { nodeFlags } from '../../src/cli/node/start-flags.js';
 import { endOnFailure } from '../../src/cli/stdout-failure.js';
 import { bareConfig, documentOf, runCommand } from './run-command.js';
 

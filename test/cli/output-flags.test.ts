@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import KvPut from '../../commands/kv/put.js';
 import { colorChoiceOf, guessOutputFlags, outputFormatOf } from '../../src/cli/output-mode.js';
-import { wantsColor } from '../../src/cli/style.js';
+import { wantsColor } from '../../src/cli/terminal/style.js';
 import { bareEnvironment } from './bare-environment.js';
 import { runCommand } from './run-command.js';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { checkRemoved, type DirectoryFacts } from '../../src/cli/reset-check.js';
+import { checkRemoved, type DirectoryFacts } from '../../src/cli/recovery/reset.js';
 import type { ClusterView } from '../../src/client/index.js';
 
 const facts: DirectoryFacts = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type RestoredData, restoredText } from '../../src/cli/restore-text.js';
+import { type RestoredData, restoredText } from '../../src/cli/recovery/restore.js';
 
 test('snapshot restore apply says for each of the other nodes what is typed there', () => {
   const data: RestoredData = {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { statusText } from '../../src/cli/render-status.js';
-import { toStatusData } from '../../src/cli/status-data.js';
-import { nextCommands, statusWarnings } from '../../src/cli/status-warnings.js';
-import { plainStyle } from '../../src/cli/style.js';
+import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
+import { nextCommands, statusWarnings } from '../../src/cli/findings/warnings.js';
+import { statusText } from '../../src/cli/status/screen.js';
+import { plainStyle } from '../../src/cli/terminal/style.js';
 import { type NodeStatus, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeRecord, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { joint, leaderless, oneDown, steady } from './views.js';

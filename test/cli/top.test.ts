@@ -1,19 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { toEventData } from '../../src/cli/events-data.js';
-import { plainStyle } from '../../src/cli/style.js';
+import { toEventData } from '../../src/cli/status/events.js';
+import { plainStyle } from '../../src/cli/terminal/style.js';
 import { FullScreen } from '../../src/cli/top/full-screen.js';
-import { topScreen } from '../../src/cli/top/top-screen.js';
-import {
-  commitRate,
-  emptyState,
-  press,
-  sample,
-  seeCluster,
-  seeEvent,
-  type TopState,
-} from '../../src/cli/top/top-state.js';
+import { topScreen } from '../../src/cli/top/screen.js';
+import { commitRate, emptyState, press, sample, seeCluster, seeEvent, type TopState } from '../../src/cli/top/state.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { oneDown, steady } from './views.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { toVerifyData, verifyError, verifyText } from '../../src/cli/verify-data.js';
+import { toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
 import { GetStateHashResponse, StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
 
 const done = (nodeId: number, hash: string) =>

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import type { Assumption } from '../../src/cli/health/assumption.js';
+import { toWhatIfData, type WhatIfWishes, whatIfError } from '../../src/cli/health/what-if.js';
 import { toOkToStopData } from '../../src/cli/ok-to-stop.js';
-import { plainStyle } from '../../src/cli/style.js';
-import { toWhatIfData, type WhatIfWishes, whatIfError } from '../../src/cli/what-if-data.js';
-import type { Assumption } from '../../src/cli/what-if-phases.js';
+import { plainStyle } from '../../src/cli/terminal/style.js';
 import { whatIfText } from '../../src/cli/what-if-text.js';
 import { joint, leaderless, oneDown, steady } from './views.js';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { AuditTrail, type AuditTrailOptions, pendingAuditMax } from '../../src/control/audit-trail.js';
-import type { Caller } from '../../src/control/callers.js';
+import { AuditTrail, type AuditTrailOptions, pendingAuditMax } from '../../src/control/callers/audit-trail.js';
+import type { Caller } from '../../src/control/callers/callers.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import type { HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { LeaderServiceClient, LeaderServiceService } from '../../src/gen/raftctl/v1/leader.js';

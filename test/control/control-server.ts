@@ -26,7 +26,7 @@ import {
 import { splitStreams } from '../../src/daemon/http2-servers.js';
 import { messageBytesMax } from '../../src/daemon/server-limits.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
-import type { NodeApi } from '../../src/node/node-api.js';
+import type { NodeApi } from '../../src/node/api.js';
 
 /** Keeps what is logged as errors and warnings. */
 export class RecordingLogger implements Logger {

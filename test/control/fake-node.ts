@@ -17,7 +17,7 @@ import type {
   ProposalResult,
   QueryResult,
   TransferResult,
-} from '../../src/node/node-api.js';
+} from '../../src/node/api.js';
 
 const confState: ConfState = {
   voters: [1, 2, 3],

@@ -9,7 +9,7 @@ import {
   KvServiceService,
 } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind, Consistency } from '../../src/gen/raftctl/v1/proposal.js';
-import type { Proposal } from '../../src/node/node-api.js';
+import type { Proposal } from '../../src/node/api.js';
 import { ControlServer, failure, unary } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { commandsMax, decodeProposalBatch } from '../../src/control/proposal-batch.js';
+import { commandsMax, decodeProposalBatch } from '../../src/control/services/proposal-batch.js';
 import { Command, CommandKind, ProposeStreamRequest } from '../../src/gen/raftctl/v1/proposal.js';
 
 const session = fc.record({

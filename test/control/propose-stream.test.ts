@@ -2,7 +2,7 @@ import { type ClientDuplexStream, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { defaultCallLimits } from '../../src/control/call-runner.js';
-import { outstandingMax, untakenBytesMax } from '../../src/control/propose-stream.js';
+import { outstandingMax, untakenBytesMax } from '../../src/control/services/propose-stream.js';
 import { Changed } from '../../src/gen/raftctl/v1/errors.js';
 import {
   type Command,
@@ -12,7 +12,7 @@ import {
   type ProposeStreamResponse,
   type Session,
 } from '../../src/gen/raftctl/v1/proposal.js';
-import type { Proposal, ProposalResult } from '../../src/node/node-api.js';
+import type { Proposal, ProposalResult } from '../../src/node/api.js';
 import { ControlServer } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 

@@ -5,7 +5,7 @@ import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
 import { QuietLog } from '../../src/base/quiet-log.js';
 import { Callers, defaultShares, guarding, type Rank, type Share } from '../../src/control/index.js';
-import { Admission, defaultAdmissionLimits } from '../../src/daemon/admission.js';
+import { Admission, defaultAdmissionLimits } from '../../src/daemon/connections/admission.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { RecordingLogger } from '../control/control-server.js';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Rank } from '../../src/control/index.js';
-import { ConnectionBook } from '../../src/daemon/connection-book.js';
+import { ConnectionBook } from '../../src/daemon/connections/connection-book.js';
 
 const limits = { connectionsMax: 4, keptMax: 1, connectionsPerAddressMax: 2, silentMs: 20, extraMax: 2, extraMs: 50 };
 

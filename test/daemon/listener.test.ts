@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { defaultListenerLimits, Listener, type ListenerSecurity } from '../../src/daemon/listener.js';
+import { defaultListenerLimits, Listener, type ListenerSecurity } from '../../src/daemon/connections/listener.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 const open: { listener: Listener; sockets: Socket[] }[] = [];

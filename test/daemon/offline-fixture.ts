@@ -7,7 +7,7 @@ import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
 import { Command, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { memberRecords } from '../../src/node/members.js';
+import { memberRecords } from '../../src/node/state/member-records.js';
 import { encodeConfChange, newConfChangeSingle } from '../../src/raft/conf-change.js';
 import { openStore } from '../../src/storage/index.js';
 import { afterThisTest } from '../clean-up.js';

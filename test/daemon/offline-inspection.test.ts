@@ -9,7 +9,7 @@ import {
   offlineEntries,
   offlineHash,
   offlineInfo,
-} from '../../src/daemon/offline.js';
+} from '../../src/daemon/offline/index.js';
 import { applyWholeLog } from '../../src/node/offline-apply.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { DirectoryLock } from '../../src/storage/directory/lock.js';

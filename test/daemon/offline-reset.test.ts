@@ -2,7 +2,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
-import { type ResetFacts, resetNode } from '../../src/daemon/offline.js';
+import { type ResetFacts, resetNode } from '../../src/daemon/offline/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { stoppedNode, temporaryFolder } from './offline-fixture.js';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
-import { unfenceNode } from '../../src/daemon/offline.js';
+import { unfenceNode } from '../../src/daemon/offline/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { stoppedNode } from './offline-fixture.js';
 

@@ -17,7 +17,7 @@ import { type ClientRole, clientRoles, isAllowed, permissionOf, permissions } fr
 import { QuietLog } from '../../src/base/quiet-log.js';
 import { Callers, guarding, TokenBook } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
-import { Listener } from '../../src/daemon/listener.js';
+import { Listener } from '../../src/daemon/connections/listener.js';
 import { openGate, RecordingLogger } from '../control/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ReadPacer } from '../../src/daemon/read-pacer.js';
+import { ReadPacer } from '../../src/daemon/connections/read-pacer.js';
 
 const limits = { turnMs: 10, waitMaxMs: 1000, waitCalmMs: 200 };
 /** What one message costs to work on, on the clock of these tests. */

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { CheckNetData } from '../../src/cli/net-check.js';
+import type { CheckNetData } from '../../src/cli/measure/net-check.js';
 import { ending, startBinary } from './binary.js';
 import { TestCluster } from './cluster.js';
 import { onTerminal } from './terminal.js';

@@ -1,6 +1,6 @@
 import { KvAnswer, KvCommand, KvQuery } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind, type Consistency } from '../../src/gen/raftctl/v1/proposal.js';
-import type { CallOptions, ProposalResult } from '../../src/node/node-api.js';
+import type { CallOptions, ProposalResult } from '../../src/node/api.js';
 import type { TestNode } from './memory-cluster.js';
 
 /** Puts a key, without a session. */

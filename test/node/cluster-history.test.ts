@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { ControlCommand } from '../../src/gen/raftctl/v1/control.js';
 import { AuditRecord, EventType, HistoryEvent, type ListEventsRequest } from '../../src/gen/raftctl/v1/history.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { HISTORY_EVENTS_MAX, historyBounds } from '../../src/node/history.js';
+import { HISTORY_EVENTS_MAX, historyBounds } from '../../src/node/state/history-records.js';
 import { put } from './calls.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Conditions } from '../../src/node/conditions.js';
+import { Conditions } from '../../src/node/loop/conditions.js';
 
 const noAbort = { onAbort: () => new Error('aborted') };
 

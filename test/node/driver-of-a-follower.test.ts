@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { type Entry, EntryType, MessageType } from '../../src/gen/raft/v1/raft.js';
-import { Driver, type DriverHooks } from '../../src/node/driver.js';
+import { Driver, type DriverHooks } from '../../src/node/loop/driver.js';
 import { noMetrics } from '../../src/node/no-metrics.js';
 import { defaultNodeConfig } from '../../src/node/node-config.js';
 import { RawNode } from '../../src/raft/index.js';

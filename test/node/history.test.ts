@@ -3,8 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { ControlCommand, ControlResult } from '../../src/gen/raftctl/v1/control.js';
 import { AuditRecord, EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
-import { applyControl } from '../../src/node/control-commands.js';
-import { allEventsAfter, appendEvent, eventsAfter, HISTORY_EVENTS_MAX, historyBounds } from '../../src/node/history.js';
+import { applyControl } from '../../src/node/state/control-commands.js';
+import {
+  allEventsAfter,
+  appendEvent,
+  eventsAfter,
+  HISTORY_EVENTS_MAX,
+  historyBounds,
+} from '../../src/node/state/history-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const elected = (node: number) => ({ type: EventType.LEADER, cause: 'elected', node });

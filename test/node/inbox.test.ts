@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Message } from '../../src/gen/raft/v1/raft.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { Inbox } from '../../src/node/inbox.js';
+import { Inbox } from '../../src/node/loop/inbox.js';
 
 const proposal = (bytes: number) => ({
   kind: CommandKind.RAW,

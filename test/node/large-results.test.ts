@@ -3,9 +3,9 @@ import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { encodeCommands } from '../../src/node/command-batch.js';
-import { KeyspacePrefix } from '../../src/node/keyspace.js';
-import { ReplicatedState } from '../../src/node/replicated-state.js';
-import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/sessions.js';
+import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
+import { ReplicatedState } from '../../src/node/state/replicated-state.js';
+import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { IntervalTicker } from '../../src/daemon/interval-ticker.js';
-import { leaseMs } from '../../src/node/reading.js';
+import { leaseMs } from '../../src/node/calls/reading.js';
 
 const tickMs = 100;
 

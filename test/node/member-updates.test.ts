@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
 import { Member, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
-import { eventsAfter } from '../../src/node/history.js';
-import { applySetMember, memberRecords, readMembers } from '../../src/node/members.js';
+import { eventsAfter } from '../../src/node/state/history-records.js';
+import { applySetMember, memberRecords, readMembers } from '../../src/node/state/member-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 import { MemoryCluster } from './memory-cluster.js';
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
-import { applyInstance, applyMembership, memberRecords, readMembers } from '../../src/node/members.js';
+import { applyInstance, applyMembership, memberRecords, readMembers } from '../../src/node/state/member-records.js';
 import { readTombstones } from '../../src/node/tombstones.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 

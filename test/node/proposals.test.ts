@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import type { QueuedProposal } from '../../src/node/inbox.js';
-import type { OutcomeListener } from '../../src/node/node-api.js';
-import { PendingProposals } from '../../src/node/proposals.js';
+import type { OutcomeListener } from '../../src/node/api.js';
+import type { QueuedProposal } from '../../src/node/loop/inbox.js';
+import { PendingProposals } from '../../src/node/loop/proposals.js';
 
 const answer = (index: number) => ({ index, term: 1, result: new Uint8Array(0), duplicate: false });
 

@@ -4,7 +4,7 @@ import { Entry, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { KvAnswer, KvCommand, KvQuery, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { ChangeMembersRequest, type ChangeMembersResponse, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind, Consistency } from '../../src/gen/raftctl/v1/proposal.js';
-import type { ProposalResult } from '../../src/node/node-api.js';
+import type { ProposalResult } from '../../src/node/api.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 
 let cluster: MemoryCluster;

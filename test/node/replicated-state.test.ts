@@ -5,10 +5,10 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
 import { Command, CommandKind, type Session } from '../../src/gen/raftctl/v1/proposal.js';
-import { KeyspacePrefix } from '../../src/node/keyspace.js';
-import { memberRecords, readMembers } from '../../src/node/members.js';
 import type { AppliedMark, StateMachine } from '../../src/node/ports.js';
-import { ReplicatedState } from '../../src/node/replicated-state.js';
+import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
+import { memberRecords, readMembers } from '../../src/node/state/member-records.js';
+import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -7,7 +7,7 @@ import {
   countSessions,
   SESSION_RESULTS_MAX,
   SESSION_USE_GRAIN_ENTRIES,
-} from '../../src/node/sessions.js';
+} from '../../src/node/state/sessions.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 /** Results are remembered as they are. */

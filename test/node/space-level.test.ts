@@ -1,6 +1,6 @@
 import { describe, expect, it, test } from 'vitest';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import { spaceLevel } from '../../src/node/space-watch.js';
+import { spaceLevel } from '../../src/node/health/disk-space.js';
 
 const { AMPLE, LOW, FULL } = SpaceLevel;
 const reserves = { spaceReserveBytes: 8000, appendReserveBytes: 800 };

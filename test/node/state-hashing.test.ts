@@ -2,7 +2,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { StateHash } from '../../src/node/state-hash.js';
+import { StateHash } from '../../src/node/state/state-hash.js';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;

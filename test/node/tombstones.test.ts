@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Member, Tombstone } from '../../src/gen/raftctl/v1/member.js';
-import { concatBytes, KeyspacePrefix, u64Bytes } from '../../src/node/keyspace.js';
+import { concatBytes, KeyspacePrefix, u64Bytes } from '../../src/node/state/keyspace.js';
 import { addTombstone, readTombstones, TOMBSTONES_MAX, takeTombstone } from '../../src/node/tombstones.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Workload } from '../../src/node/workload.js';
+import { Workload } from '../../src/node/health/workload.js';
 
 describe('how hard a node has it', () => {
   it('is unknown before anything was measured', () => {

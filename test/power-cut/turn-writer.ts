@@ -9,8 +9,8 @@ import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import type { TurnWrites } from '../../src/node/ports.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
 import { type LmdbStore, openStore } from '../../src/storage/index.js';
-import { verifySnapshotFile } from '../../src/storage/offline-snapshot.js';
-import { SnapshotFileWriter } from '../../src/storage/snapshot-file.js';
+import { verifySnapshotFile } from '../../src/storage/offline/snapshot-file.js';
+import { SnapshotFileWriter } from '../../src/storage/snapshots/snapshot-file.js';
 
 /*
  * Opens the store of a data directory and says what is in it; then plays random turns until somebody ends it, and says before each what

@@ -13,12 +13,12 @@ import { describe, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
+import { openEnvironment } from '../../src/storage/database/environment.js';
+import { FORMAT_VERSION } from '../../src/storage/directory/identity.js';
 import { DirectoryLock } from '../../src/storage/directory/lock.js';
-import { checkDirectory } from '../../src/storage/directory-check.js';
-import { openEnvironment } from '../../src/storage/environment.js';
-import { FORMAT_VERSION } from '../../src/storage/identity-file.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { readOffline } from '../../src/storage/offline-reading.js';
+import { checkDirectory } from '../../src/storage/offline/check.js';
+import { readOffline } from '../../src/storage/offline/reading.js';
 import {
   apply,
   bootstrappedStore,

@@ -2,10 +2,10 @@ import { statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NO_LIMIT } from '../../src/raft/counts.js';
-import { checkDataFile } from '../../src/storage/data-file-check.js';
-import { DATA_FILE, openEnvironment } from '../../src/storage/environment.js';
-import { logKey } from '../../src/storage/log-record.js';
-import { sealRecord } from '../../src/storage/sealed-record.js';
+import { DATA_FILE, openEnvironment } from '../../src/storage/database/environment.js';
+import { sealRecord } from '../../src/storage/database/sealed-record.js';
+import { logKey } from '../../src/storage/log/log-record.js';
+import { checkDataFile } from '../../src/storage/page-check/page-check.js';
 import { WriteBatch, writeToDatabase } from '../../src/storage/write-batch.js';
 import { bootstrappedStore, copyOf, openTestStore, run } from './store-fixture.js';
 

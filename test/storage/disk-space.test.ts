@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { type LogFields, type Logger, silentLogger } from '../../src/base/logger.js';
-import { DiskSpace } from '../../src/storage/disk-space.js';
+import { DiskSpace } from '../../src/storage/directory/disk-space.js';
 
 test('nobody knows how much is free before the first answer', async () => {
   const space = new DiskSpace('data', silentLogger, async () => 1000);

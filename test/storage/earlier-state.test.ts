@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { type Environment, openEnvironment } from '../../src/storage/database/environment.js';
+import { sealRecord } from '../../src/storage/database/sealed-record.js';
+import type { Write } from '../../src/storage/database/table.js';
 import { EarlierState } from '../../src/storage/earlier-state.js';
-import { type Environment, openEnvironment } from '../../src/storage/environment.js';
-import { sealRecord } from '../../src/storage/sealed-record.js';
-import type { Write } from '../../src/storage/table.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
 

@@ -1,8 +1,8 @@
 import { existsSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { DATA_FILE, type Environment, openEnvironment, READERS_FILE } from '../../src/storage/environment.js';
-import type { Write } from '../../src/storage/table.js';
+import { DATA_FILE, type Environment, openEnvironment, READERS_FILE } from '../../src/storage/database/environment.js';
+import type { Write } from '../../src/storage/database/table.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
 

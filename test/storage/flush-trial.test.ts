@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { expect, test, vi } from 'vitest';
-import { tryFlushes } from '../../src/storage/flush-trial.js';
-import { Journal } from '../../src/storage/journal.js';
+import { Journal } from '../../src/storage/journal/journal.js';
+import { tryFlushes } from '../../src/storage/offline/flush-trial.js';
 import { temporaryFolder } from './store-fixture.js';
 
 test('a trial that fails closes its files and leaves nothing behind', async () => {

@@ -2,12 +2,12 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from 'node:fs
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { openEnvironment } from '../../src/storage/environment.js';
+import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { Journal } from '../../src/storage/journal.js';
+import { Journal } from '../../src/storage/journal/journal.js';
+import { replayJournal } from '../../src/storage/journal/replay.js';
 import { JOURNAL_PAGE_BYTES, recordAt } from '../../src/storage/journal-record.js';
-import { replayJournal } from '../../src/storage/journal-replay.js';
-import { readOffline } from '../../src/storage/offline-reading.js';
+import { readOffline } from '../../src/storage/offline/reading.js';
 import { afterThisTest } from '../clean-up.js';
 import { canListOpenFiles, openFiles } from './open-files.js';
 import { bootstrappedStore, bytes, copyOf, entry, openTestStore, run, temporaryFolder, text } from './store-fixture.js';

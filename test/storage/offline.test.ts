@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { OfflineDirectory } from '../../src/storage/offline.js';
+import { OfflineDirectory } from '../../src/storage/offline/index.js';
 import { apply, bootstrappedStore, openTestStore, run, shown, stateOf, temporaryFolder } from './store-fixture.js';
 
 /** A stopped node with entries 2 to 9, of which 5 are applied. */

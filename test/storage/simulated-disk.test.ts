@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { seededRandom } from '../../src/base/random.js';
-import { CommitQueue } from '../../src/storage/commit-queue.js';
-import { openEnvironment } from '../../src/storage/environment.js';
+import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { Journal } from '../../src/storage/journal.js';
+import { CommitQueue } from '../../src/storage/journal/commit-queue.js';
+import { Journal } from '../../src/storage/journal/journal.js';
 import { STAGED_BYTES } from '../../src/storage/limits.js';
 import { openUnderLock } from '../../src/storage/open-store.js';
 import type { WriteBatch } from '../../src/storage/write-batch.js';

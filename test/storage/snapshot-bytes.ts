@@ -1,9 +1,9 @@
 import { crc32 } from 'node:zlib';
 import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import { SnapshotFileChunk, SnapshotFileHeader, SnapshotFileTrailer } from '../../src/gen/raftctl/v1/storage.js';
-import type { CarriedRecord } from '../../src/storage/sealed-record.js';
-import { FORMAT_VERSION } from '../../src/storage/snapshot-file.js';
-import { encodeFrame } from '../../src/storage/snapshot-frames.js';
+import type { CarriedRecord } from '../../src/storage/database/sealed-record.js';
+import { encodeFrame } from '../../src/storage/snapshots/frames.js';
+import { FORMAT_VERSION } from '../../src/storage/snapshots/snapshot-file.js';
 
 export const clusterSpec = BootstrapSpec.create({
   clusterId: '0123456789abcdef0123456789abcdef',

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import type { SnapshotSource, StateRecord } from '../../src/node/ports.js';
-import { openEnvironment } from '../../src/storage/environment.js';
+import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
 import { SNAPSHOT_CHUNK_BYTES } from '../../src/storage/limits.js';
 import {

@@ -8,12 +8,12 @@ export const plantedBugs: readonly Mutant[] = [
     what: 'votes and entries are promised at once, and written a moment later',
     changes: [
       {
-        file: 'node/driver',
+        file: 'node/loop/driver',
         from: 'if (!mustWrite)\n            this.release();',
         to: 'own.flushed = true;\n        queueMicrotask(() => this.release());\n        if (!mustWrite)\n            this.release();',
       },
       {
-        file: 'storage/journal',
+        file: 'storage/journal/journal',
         from: 'return writeThrough(file.handle, record, position);',
         to: 'return new Promise((resolve) => setTimeout(resolve, 300)).then(() => writeThrough(file.handle, record, position));',
       },
@@ -35,7 +35,7 @@ export const plantedBugs: readonly Mutant[] = [
     what: 'a node that believes it leads answers reads without asking a quorum',
     changes: [
       {
-        file: 'node/reading',
+        file: 'node/calls/reading',
         from: 'if (consistency !== Consistency.LOCAL)\n',
         to: 'if (consistency !== Consistency.LOCAL && !this.context.isLeader)\n',
       },
@@ -46,7 +46,7 @@ export const plantedBugs: readonly Mutant[] = [
     what: 'a change that is sent again is applied again',
     changes: [
       {
-        file: 'node/sessions',
+        file: 'node/state/sessions',
         from: 'const before = isNew ? undefined : readResult(txn, client, session.sequence);',
         to: 'const before = undefined;',
       },

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Acknowledgement, stretchOf } from '../../bench/generator/steady-writers.js';
 import { seededRandom } from '../../src/base/random.js';
-import type { VerifyData } from '../../src/cli/verify-data.js';
+import type { VerifyData } from '../../src/cli/health/verify.js';
 import { oneOf } from '../base/choice.js';
 import { checkHistory } from '../linearizability/check-history.js';
 import type { HistoryStep } from '../linearizability/history.js';

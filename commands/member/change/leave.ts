@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand } from '../../../src/cli/cluster-command.js';
-import { type ConfigData, configText, toConfigData } from '../../../src/cli/config-data.js';
+import { type ConfigData, configText, toConfigData } from '../../../src/cli/cluster/configuration.js';
+import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {
   static override summary = 'leave a joint configuration that was entered with --explicit-leave';

@@ -1,7 +1,7 @@
 import { type ChangeRecordData, toRecordData } from '../../../src/cli/change-record-data.js';
-import { changeListText } from '../../../src/cli/change-status.js';
-import { ClusterCommand } from '../../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../../src/cli/index.js';
+import { changeListText } from '../../../src/cli/member/change-status.js';
 
 /** `data` of `member change list`. */
 interface ChangeListData {

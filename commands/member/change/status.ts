@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import type { ChangeStatusData } from '../../../src/cli/change-record-data.js';
-import { changeStatusText, lookAtChange, looks } from '../../../src/cli/change-status.js';
-import { ClusterCommand } from '../../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import { changeStatusText, lookAtChange, looks } from '../../../src/cli/member/change-status.js';
 
 export default class MemberChangeStatus extends ClusterCommand<typeof MemberChangeStatus> {
   static override summary = 'show a change of the members, what it waits for and who is missing';

@@ -1,11 +1,11 @@
 import { Args } from '@oclif/core';
 import { stillRunning } from '../../../src/cli/change-end.js';
-import { waitFlags } from '../../../src/cli/change-flags.js';
-import { followChange } from '../../../src/cli/change-follow.js';
 import type { ChangeStatusData } from '../../../src/cli/change-record-data.js';
 import { reportFor } from '../../../src/cli/change-report.js';
-import { changeStatusText, lookAtChange } from '../../../src/cli/change-status.js';
-import { ClusterCommand } from '../../../src/cli/cluster-command.js';
+import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import { waitFlags } from '../../../src/cli/member/change-flags.js';
+import { changeStatusText, lookAtChange } from '../../../src/cli/member/change-status.js';
+import { followChange } from '../../../src/cli/member/follow.js';
 
 export default class MemberChangeWatch extends ClusterCommand<typeof MemberChangeWatch> {
   static override summary = 'follow a change of the members to its end';

@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../../src/cli/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../../src/cli/flags.js';
-import { type ElectionsData, electionsText, setElections } from '../../../src/cli/node-settings-data.js';
+import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import { idArg, wholeClusterFlags } from '../../../src/cli/command/flags.js';
+import { type ElectionsData, electionsText, setElections } from '../../../src/cli/node/leading.js';
 
 export default class NodeElectionPause extends ClusterCommand<typeof NodeElectionPause> {
   static override summary = 'keep a node from leading: it does not campaign, and hands over where it leads';

@@ -1,6 +1,6 @@
-import { ClusterCommand } from '../../../src/cli/cluster-command.js';
-import { idArg, wholeClusterFlags } from '../../../src/cli/flags.js';
-import { type ElectionsData, electionsText, setElections } from '../../../src/cli/node-settings-data.js';
+import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import { idArg, wholeClusterFlags } from '../../../src/cli/command/flags.js';
+import { type ElectionsData, electionsText, setElections } from '../../../src/cli/node/leading.js';
 
 export default class NodeElectionResume extends ClusterCommand<typeof NodeElectionResume> {
   static override summary = 'let a node campaign again';

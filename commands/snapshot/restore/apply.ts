@@ -1,10 +1,15 @@
 import { Args, Flags } from '@oclif/core';
-import { BaseCommand } from '../../../src/cli/base-command.js';
-import { confirmName } from '../../../src/cli/confirm.js';
+import { BaseCommand } from '../../../src/cli/command/base-command.js';
+import { idFlag } from '../../../src/cli/command/flags.js';
 import { dataDirFlag } from '../../../src/cli/data-dir-flag.js';
-import { idFlag } from '../../../src/cli/flags.js';
+import {
+  type RestoredData,
+  restoreConfirmedBy,
+  restoredText,
+  restoreStepText,
+} from '../../../src/cli/recovery/restore.js';
 import { readDocumentFile } from '../../../src/cli/recovery-files.js';
-import { type RestoredData, restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/restore-text.js';
+import { confirmName } from '../../../src/cli/terminal/confirm.js';
 import { openDocument } from '../../../src/recovery/index.js';
 
 export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRestoreApply> {
@@ -38,7 +43,7 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
       question: `Type the name of the cluster to carry ${planFile} out on ${dataDir}`,
       given: confirm,
     });
-    const { applyRestore } = await import('../../../src/daemon/offline.js');
+    const { applyRestore } = await import('../../../src/daemon/offline/index.js');
     const node = await applyRestore(plan, {
       ...{ dataDir, backupDir, file, nodeId, planId: plan.sha256 },
       onStep: (step) => this.progress(`  ${restoreStepText[step]}`),

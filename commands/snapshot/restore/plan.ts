@@ -1,16 +1,16 @@
 import { Args, Flags } from '@oclif/core';
-import { BaseCommand } from '../../../src/cli/base-command.js';
-import { whoAsks } from '../../../src/cli/change-flags.js';
-import { canAsk, confirmName } from '../../../src/cli/confirm.js';
-import { memberAddressFlag, numberFlag } from '../../../src/cli/flags.js';
+import { BaseCommand } from '../../../src/cli/command/base-command.js';
+import { memberAddressFlag, numberFlag } from '../../../src/cli/command/flags.js';
+import { whoAsks } from '../../../src/cli/member/change-flags.js';
 import { checkOldMembers, lookAt, memberLookFlags, newCluster } from '../../../src/cli/recovery/old-members.js';
-import { outFile, refuseExistingPlan, writeDocumentFile } from '../../../src/cli/recovery-files.js';
 import {
   certificatesCommand,
   type RestorePlanData,
   restoreConfirmedBy,
   restorePlanText,
-} from '../../../src/cli/restore-text.js';
+} from '../../../src/cli/recovery/restore.js';
+import { outFile, refuseExistingPlan, writeDocumentFile } from '../../../src/cli/recovery-files.js';
+import { canAsk, confirmName } from '../../../src/cli/terminal/confirm.js';
 import { planRestore, sealDocument } from '../../../src/recovery/index.js';
 
 export default class SnapshotRestorePlan extends BaseCommand<typeof SnapshotRestorePlan> {
@@ -52,7 +52,7 @@ export default class SnapshotRestorePlan extends BaseCommand<typeof SnapshotRest
   #asked = false;
 
   async run(): Promise<RestorePlanData> {
-    const { readRestorable, restoredSha256 } = await import('../../../src/daemon/offline-snapshots.js');
+    const { readRestorable, restoredSha256 } = await import('../../../src/daemon/offline/snapshot-files.js');
     const { node: voters, learner: learners, name, reason, confirm: given, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = outFile(this.flags);

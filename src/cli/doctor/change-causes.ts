@@ -1,5 +1,5 @@
-import { formatDuration, formatIds } from '../units.js';
-import type { Examination, Finding } from './finding.js';
+import type { Examination, Finding } from '../findings/finding.js';
+import { formatDuration, formatIds } from '../terminal/units.js';
 
 /** A change of the members that does not go on, and a joint configuration that nobody leaves. */
 export function changeCauses({ data, change }: Examination): Finding[] {

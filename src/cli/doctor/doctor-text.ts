@@ -1,7 +1,7 @@
 import { fitParts, fitSentence } from '../fit-line.js';
-import { escapeControl, type Style } from '../style.js';
-import { counted } from '../units.js';
-import type { DoctorData, RankedFinding } from './doctor.js';
+import type { DoctorData, RankedFinding } from '../health/doctor.js';
+import { escapeControl, type Style } from '../terminal/style.js';
+import { counted } from '../terminal/units.js';
 
 /** What a doctor has found, for people: each with its evidence and what to do. */
 export function doctorText({ looked, findings }: DoctorData, style: Style, width: number | undefined): string {

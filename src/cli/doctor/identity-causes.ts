@@ -1,6 +1,6 @@
 import { describeLoss, replaceCommand } from '../../base/lost-entries.js';
-import { copyText } from '../status-warnings.js';
-import { type Examination, type Finding, membersOf } from './finding.js';
+import { type Examination, type Finding, membersOf } from '../findings/finding.js';
+import { copyText } from '../findings/warnings.js';
 
 /** Nodes that are not who they should be: of another cluster, removed, without their data, of another version. */
 export function identityCauses(examination: Examination): Finding[] {

@@ -1,6 +1,6 @@
 import { movedNodes } from '../../client/moved-nodes.js';
-import { formatDuration } from '../units.js';
-import { type Examination, type Finding, membersOf, nameOf } from './finding.js';
+import { type Examination, type Finding, membersOf, nameOf } from '../findings/finding.js';
+import { formatDuration } from '../terminal/units.js';
 
 /** Elections within the hour that are worth a word. */
 const electionsMax = 3;

@@ -2,9 +2,9 @@ import { RaftctlError } from '../../base/errors.js';
 import type { NodeStatus } from '../../client/index.js';
 import { newClusterId } from '../../credentials/index.js';
 import { type NewCluster, type RestorePlan, replacesCluster } from '../../recovery/index.js';
-import { type ConnectionFlags, chooseCluster, isClusterNamed, toClientOptions } from '../connection-options.js';
-import type { Warning } from '../envelope.js';
-import { connectionFlags, outputFlags } from '../flags.js';
+import { type ConnectionFlags, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
+import type { Warning } from '../command/documents.js';
+import { connectionFlags, outputFlags } from '../command/flags.js';
 import { notUpYet } from '../joiner-check.js';
 
 /** The program that answers at an address. */

@@ -1,6 +1,6 @@
-import { loadText } from '../node-data.js';
-import type { ClusterStatusData, NodeData } from '../status-data.js';
-import { formatBytes, formatDuration, orUnknown } from '../units.js';
+import type { ClusterStatusData, NodeData } from '../cluster/cluster-data.js';
+import { loadText } from '../status/nodes.js';
+import { formatBytes, formatDuration, orUnknown } from '../terminal/units.js';
 
 /** What is known of one node, a line each. */
 export function nodePanel(node: NodeData, data: ClusterStatusData): string[] {

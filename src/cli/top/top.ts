@@ -1,11 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { Client } from '../../client/index.js';
-import { toEventData } from '../events-data.js';
-import { INTERRUPTED_EXIT } from '../interrupted.js';
-import type { Style } from '../style.js';
+import { toEventData } from '../status/events.js';
+import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
+import type { Style } from '../terminal/style.js';
 import { FullScreen } from './full-screen.js';
-import { topScreen } from './top-screen.js';
-import { emptyState, press, sample, seeCluster, seeEvent, type TopState } from './top-state.js';
+import { topScreen } from './screen.js';
+import { emptyState, press, sample, seeCluster, seeEvent, type TopState } from './state.js';
 
 /** Least time between two frames. */
 const frameMs = 250;

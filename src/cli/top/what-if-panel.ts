@@ -1,8 +1,8 @@
 import type { ClusterView } from '../../client/index.js';
 import { describeCuts } from '../../membership/words.js';
-import type { NodeData } from '../status-data.js';
-import { formatIds } from '../units.js';
-import { toWhatIfData, verdictWords, type WhatIfPhase } from '../what-if-data.js';
+import type { NodeData } from '../cluster/cluster-data.js';
+import { toWhatIfData, verdictWords, type WhatIfPhase } from '../health/what-if.js';
+import { formatIds } from '../terminal/units.js';
 
 /** What would be if a node were down, a line each: as `raftctl cluster what-if --down` says it. */
 export function whatIfPanel(view: ClusterView, { id, name, reachable }: NodeData): string[] {

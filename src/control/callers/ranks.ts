@@ -1,5 +1,5 @@
 import { permissionOf, permissions } from '../../base/permissions.js';
-import type { Caller } from '../callers.js';
+import type { Caller } from './callers.js';
 
 /**
  * Ranks of callers, by which a node shares what it has.

@@ -6,7 +6,7 @@ import {
   ServerListenerBuilder,
   status,
 } from '@grpc/grpc-js';
-import { type AuthorizationOptions, judge, type Refusal, refuse } from '../authorization.js';
+import { type AuthorizationOptions, judge, type Refusal, refuse } from '../callers/authorization.js';
 import { isPeerMethod } from '../callers/ranks.js';
 import type { CallGate } from '../direct-call.js';
 

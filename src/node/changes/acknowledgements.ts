@@ -1,6 +1,6 @@
 import type { QuorumAcks } from '../../gen/raftctl/v1/member.js';
 import { quorumNeeded } from '../../membership/index.js';
-import type { NodeContext } from '../node-context.js';
+import type { NodeContext } from '../context.js';
 
 /**
  * Who of each majority of the applied configuration has acknowledged the log up to `index`. Only the leader knows; elsewhere nobody has, and

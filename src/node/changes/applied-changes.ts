@@ -1,8 +1,8 @@
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import type { ChangeRecord } from '../../gen/raftctl/v1/member.js';
-import type { NodeOptions } from '../node-options.js';
+import type { NodeOptions } from '../options.js';
 import type { StateView } from '../ports.js';
-import { isRunning, newestChange, readChanges } from './change-records.js';
+import { isRunning, newestChange, readChanges } from '../state/change-records.js';
 
 /** A configuration, and the index of the entry that made it. */
 export interface AppliedConfState {

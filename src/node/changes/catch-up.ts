@@ -1,7 +1,7 @@
 import type { CatchUp } from '../../gen/raftctl/v1/member.js';
 import { quorumNeeded } from '../../membership/index.js';
-import type { NodeContext } from '../node-context.js';
-import type { SnapshotTransfers } from '../peer-progress.js';
+import type { NodeContext } from '../context.js';
+import type { SnapshotTransfers } from '../health/peer-progress.js';
 
 /** Whom a change waits for before it makes its last configuration. */
 export interface CatchUpGoal {

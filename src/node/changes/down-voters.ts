@@ -1,6 +1,6 @@
 import { type ChangeRecord, PromoteWhen } from '../../gen/raftctl/v1/member.js';
 import { watchedVoters } from '../../membership/index.js';
-import type { NodeContext } from '../node-context.js';
+import type { NodeContext } from '../context.js';
 
 /**
  * How long the voters have been down that a change watches: without a link to this leader. Another leader begins to count anew, since it

@@ -1,9 +1,9 @@
 import { RaftctlError } from '../../base/errors.js';
 import { ChangePhase, type ChangeRecord, type PromoteChangeRequest } from '../../gen/raftctl/v1/member.js';
 import { waitsForPromotion } from '../../membership/index.js';
-import type { CallOptions } from '../node-api.js';
-import { type Proposing, proposeControl } from '../proposing.js';
-import { isRunning } from './change-records.js';
+import type { CallOptions } from '../api.js';
+import { type Proposing, proposeControl } from '../calls/proposing.js';
+import { isRunning } from '../state/change-records.js';
 
 /**
  * Has the new voters of a change promoted that waits for it. Once that is written down nothing more is asked for.

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { ChangeRecord } from '../../gen/raftctl/v1/member.js';
 import { waitsForPromotion } from '../../membership/index.js';
-import { staysJoint } from './change-refusals.js';
+import { staysJoint } from './refusals.js';
 
 /** Whether a change has come as far as it goes by itself for now: who follows it need not wait for more. */
 export function rests(record: ChangeRecord): boolean {

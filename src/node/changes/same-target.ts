@@ -5,9 +5,9 @@ import {
   type Member,
 } from '../../gen/raftctl/v1/member.js';
 import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
+import { isRunning } from '../state/change-records.js';
 import type { AppliedConfState } from './applied-changes.js';
-import { planOf } from './change-events.js';
-import { isRunning } from './change-records.js';
+import { planOf } from './events.js';
 
 /**
  * Whether the newest change is the answer to a request of another caller: it runs and has the same target, or it has ended with it since the request

@@ -2,9 +2,9 @@ import { isLoopback, parseAddress } from '../../base/address.js';
 import { messageOf } from '../../base/errors.js';
 import type { SetMember } from '../../gen/raftctl/v1/control.js';
 import { Member } from '../../gen/raftctl/v1/member.js';
-import type { Candidacy } from '../candidacy.js';
-import type { NodeContext } from '../node-context.js';
-import { type Proposing, proposeControl } from '../proposing.js';
+import { type Proposing, proposeControl } from '../calls/proposing.js';
+import type { NodeContext } from '../context.js';
+import type { Candidacy } from '../leadership/candidacy.js';
 
 /**
  * Keeps the addresses in the member list true when nodes are started at others. A node remembers the address that it went by. If it is started at

@@ -2,7 +2,7 @@ import { messageOf } from '../../base/errors.js';
 import { describeLoss, type LostEntries, replaceCommand } from '../../base/lost-entries.js';
 import { CommitConflictError, LostEntriesError } from '../../raft/errors.js';
 import type { EntryId } from '../../raft/raft-log.js';
-import type { NodeContext } from '../node-context.js';
+import type { NodeContext } from '../context.js';
 
 /**
  * Stops a node that has lost entries, for good. It may have lost votes too, and it has acknowledged entries that it no longer has. If it went on, a

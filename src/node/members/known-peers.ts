@@ -5,8 +5,8 @@ import { RaftError } from '../../raft/errors.js';
 import { isConfChangeEntry } from '../../raft/messages.js';
 import type { RaftLog } from '../../raft/raft-log.js';
 import type { RawNode } from '../../raft/raw-node.js';
-import type { NodeContext } from '../node-context.js';
-import type { NodeOptions } from '../node-options.js';
+import type { NodeContext } from '../context.js';
+import type { NodeOptions } from '../options.js';
 import type { AppliedMark } from '../ports.js';
 
 /** Bytes of log entries that are read at a time. */

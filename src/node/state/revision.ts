@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
-import { KeyspacePrefix, readU64, ScopedTxn, u64Bytes } from '../keyspace.js';
 import type { StateRecord, StateTxn, StateView } from '../ports.js';
+import { KeyspacePrefix, readU64, ScopedTxn, u64Bytes } from './keyspace.js';
 
 /** The only record under its prefix: the revision of the store, as 8 bytes. */
 const KEY = Uint8Array.of(KeyspacePrefix.revision);

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { randomInt, seededRandom } from '../../../src/base/random.js';
 import { type ChangeRecord, ChangeResult } from '../../../src/gen/raftctl/v1/member.js';
-import { KeyspacePrefix, prefixed } from '../../../src/node/keyspace.js';
+import { KeyspacePrefix, prefixed } from '../../../src/node/state/keyspace.js';
 import { put } from '../calls.js';
 import { MemoryCluster, type TestNode } from '../memory-cluster.js';
 import { change, ended, peers, request, sets, shape } from './changes.js';

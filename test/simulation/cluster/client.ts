@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../../src/base/errors.js';
 import { type Random, randomInt } from '../../../src/base/random.js';
 import { CommandKind, Consistency, type Session } from '../../../src/gen/raftctl/v1/proposal.js';
-import type { Proposal } from '../../../src/node/node-api.js';
+import type { Proposal } from '../../../src/node/api.js';
 import type { RaftNode } from '../../../src/node/raft-node.js';
 import type { Answer, Call, HistoryStep } from '../../linearizability/history.js';
 import { attempt, type Failure, failureOf, type Outcome } from './attempt.js';

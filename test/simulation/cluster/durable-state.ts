@@ -1,7 +1,7 @@
 import { HardState } from '../../../src/gen/raft/v1/raft.js';
 import { AppliedState, LogBounds } from '../../../src/gen/raftctl/v1/storage.js';
-import { decodeLogRecord, logKey } from '../../../src/storage/log-record.js';
-import { unsealRecord } from '../../../src/storage/sealed-record.js';
+import { unsealRecord } from '../../../src/storage/database/sealed-record.js';
+import { decodeLogRecord, logKey } from '../../../src/storage/log/log-record.js';
 import type { Machine } from './machine.js';
 import { textOf } from './ordered-table.js';
 

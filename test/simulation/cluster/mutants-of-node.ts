@@ -8,7 +8,7 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'a lease does not end',
     changes: [
       {
-        file: 'node/reading',
+        file: 'node/calls/reading',
         from: 'options.clock() < this.leaseUntilMs',
         to: 'this.leaseUntilMs > Number.NEGATIVE_INFINITY',
       },
@@ -32,7 +32,7 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'a retry is applied again',
     changes: [
       {
-        file: 'node/sessions',
+        file: 'node/state/sessions',
         from: 'const before = isNew ? undefined : readResult(txn, client, session.sequence);',
         to: 'const before = undefined;',
       },
@@ -41,14 +41,14 @@ export const nodeMutants: readonly Mutant[] = [
   {
     name: 'X22-batch',
     what: 'a retry is applied again where it comes together with others',
-    changes: [{ file: 'node/sessions', from: ': first.sequence > known.highest;', to: ': true;' }],
+    changes: [{ file: 'node/state/sessions', from: ': first.sequence > known.highest;', to: ': true;' }],
   },
   {
     name: 'X23',
     what: 'a proposal that the core dropped is acknowledged by whatever is at the end of the log',
     changes: [
       {
-        file: 'node/proposing',
+        file: 'node/calls/proposing',
         from: 'this.pending.resolve(context, error);',
         to: 'this.pending.resolve(context, { index: core.raft.raftLog.lastIndex(), term: core.raft.term, result: new Uint8Array(), duplicate: false });',
       },
@@ -59,12 +59,12 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'an acknowledgement is found by order, whosever entry it is',
     changes: [
       {
-        file: 'node/proposals',
+        file: 'node/loop/proposals',
         from: 'const id = this.idOf(context);',
         to: 'const id = this.idOf(context) ?? this.waiting.keys().next().value;',
       },
       {
-        file: 'node/proposing',
+        file: 'node/calls/proposing',
         from: "this.pending.failAll(outcomeUnknown('the leader changed while the proposal was on its way'));",
         to: '',
       },
@@ -76,7 +76,7 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'a flush counts for what was handed out after it',
     changes: [
       {
-        file: 'node/driver',
+        file: 'node/loop/driver',
         from: 'this.core.onPersistReady(settled[count - 1].number);',
         to: 'this.core.onPersistReady((this.unflushed.at(-1) ?? settled[count - 1]).number);',
       },
@@ -120,7 +120,7 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'the condition of a compare-and-set is judged when it is proposed',
     changes: [
       {
-        file: 'node/proposing',
+        file: 'node/calls/proposing',
         from: 'offer({ kind, payload, session }, onOutcome, position = 0) {\n',
         to: `offer(given, onOutcome, position = 0) {
         let proposal = given;
@@ -137,7 +137,7 @@ export const nodeMutants: readonly Mutant[] = [
 `,
       },
       {
-        file: 'node/proposing',
+        file: 'node/calls/proposing',
         from: "import { sessionProblem } from './sessions.js';",
         to: "import { sessionProblem } from './sessions.js';\nimport { KvAnswer, KvCommand, KvQuery } from '../gen/raftctl/v1/kv.js';\nimport { KeyspacePrefix, scopedView } from './keyspace.js';",
       },
@@ -149,7 +149,7 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'a follower answers a linearizable read from what it has applied',
     changes: [
       {
-        file: 'node/reading',
+        file: 'node/calls/reading',
         from: 'if (consistency !== Consistency.LOCAL)\n',
         to: 'if (consistency !== Consistency.LOCAL && this.context.isLeader)\n',
       },
@@ -160,7 +160,7 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'sessions expire by the clock of each node',
     changes: [
       {
-        file: 'node/applier',
+        file: 'node/loop/applier',
         from: 'const outcome = this.state.apply(txn, at, entry.data);',
         to: `if (clock() - (this.expiredMs ?? 0) > 3000) {
             this.expiredMs = clock();

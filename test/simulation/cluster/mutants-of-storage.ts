@@ -42,7 +42,7 @@ export const storageMutants: readonly Mutant[] = [
         to: 'commit: hardState.commit',
       },
       {
-        file: 'node/driver',
+        file: 'node/loop/driver',
         from: 'this.heldHardState = ready.hs ?? this.heldHardState;',
         to: 'this.heldHardState = snapshot === undefined ? (ready.hs ?? this.heldHardState) : undefined;',
       },
@@ -69,7 +69,11 @@ export const storageMutants: readonly Mutant[] = [
     name: 'X30',
     what: 'a page of entries is cut to nothing where the first one is larger than the limit',
     changes: [
-      { file: 'storage/entry-log', from: 'if (entries.length > 0 && bytes > maxBytes)', to: 'if (bytes > maxBytes)' },
+      {
+        file: 'storage/log/entry-log',
+        from: 'if (entries.length > 0 && bytes > maxBytes)',
+        to: 'if (bytes > maxBytes)',
+      },
     ],
   },
   {
@@ -77,7 +81,7 @@ export const storageMutants: readonly Mutant[] = [
     what: 'the term at the index of the snapshot is another one',
     changes: [
       {
-        file: 'storage/entry-log',
+        file: 'storage/log/entry-log',
         from: 'return this.#bounds.truncatedTerm;',
         to: 'return this.#bounds.truncatedTerm + 1;',
       },
@@ -89,7 +93,7 @@ export const storageMutants: readonly Mutant[] = [
     what: 'a damaged entry is taken for a torn end, and the log cut before it',
     changes: [
       {
-        file: 'storage/entry-log',
+        file: 'storage/log/entry-log',
         from: 'const previous = before === undefined ? truncatedChecksum : checksumOf(before);',
         to: `const previous = before === undefined ? truncatedChecksum : checksumOf(before);
             if (!isIntact(previous, index, record)) {
@@ -115,7 +119,7 @@ export const storageMutants: readonly Mutant[] = [
     what: 'a write to a full disk is acknowledged',
     changes: [
       {
-        file: 'storage/journal',
+        file: 'storage/journal/journal',
         from: 'if (error)\n',
         to: "if (error?.code === 'ENOSPC')\n                resolve();\n            else if (error)\n",
       },
@@ -127,7 +131,7 @@ export const storageMutants: readonly Mutant[] = [
     what: 'a flush that failed is acknowledged',
     changes: [
       {
-        file: 'storage/journal',
+        file: 'storage/journal/journal',
         from: 'if (error)\n',
         to: "if (error?.code === 'EIO')\n                resolve();\n            else if (error)\n",
       },

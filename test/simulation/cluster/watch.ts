@@ -4,7 +4,7 @@ import { isConfChangeEntry } from '../../../src/raft/messages.js';
 import type { Raft } from '../../../src/raft/raft.js';
 import type { RawNode } from '../../../src/raft/raw-node.js';
 import type { Configuration } from '../../../src/raft/tracker/configuration.js';
-import { decodeLogRecord, indexOfKey } from '../../../src/storage/log-record.js';
+import { decodeLogRecord, indexOfKey } from '../../../src/storage/log/log-record.js';
 import { hold, type Ledger } from '../ledger.js';
 import { Contacts, isQuorum } from './contacts.js';
 import type { Counters } from './counters.js';

@@ -1,0 +1,171 @@
+import { crc32 } from 'node:zlib';
+import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
+import type { StateRecord, StateTxn, StateView } from '../ports.js';
+import { concatBytes, KeyspacePrefix, readU64, scopedTxn, scopedView, u64Bytes } from './keyspace.js';
+
+/** Events kept. The same on all nodes, since it decides what the keyspace holds. */
+export const HISTORY_EVENTS_MAX = 2000;
+/** So many more are kept until the history is cut back: all of it has to be looked at for that. */
+const SPARE_EVENTS = 100;
+
+/**
+ * Layout of the history's keyspace:
+ *
+ * ```
+ *  0        number of events, and the sequence number of the newest one that was deleted
+ *  1 seq    type (1 byte), group (8 bytes), event
+ * ```
+ *
+ * A group has what may come in any number without being worth as many records: the events of one type, and the audit records of one caller for one command.
+ */
+const Table = { summary: 0, event: 1 } as const;
+const SUMMARY_KEY = Uint8Array.of(Table.summary);
+const FIRST_EVENT = Uint8Array.of(Table.event);
+/** Bytes in front of an event. */
+const HEAD_BYTES = 9;
+
+/** An event that is about to be written down: what is left out is empty. */
+export type NewEvent = Partial<Omit<HistoryEvent, 'seq' | 'type' | 'cause'>> & Pick<HistoryEvent, 'type' | 'cause'>;
+
+/**
+ * Writes an event down, while the entry at `index` is applied. Every replica does the same, with the same outcome.
+ *
+ * Its sequence number is `index`; of an entry that makes several, each later one gets the number after the one before. An entry that
+ * finds its index taken thus takes the next number that is free. Hence numbers are unique, ascend in the order of what happened, are the
+ * same on all nodes, and none is below its entry's index.
+ *
+ * @param txn the node's whole keyspace
+ * @param index of the entry that is applied
+ * @returns its sequence number
+ */
+export function appendEvent(txn: StateTxn, index: number, event: NewEvent): number {
+  const table = scopedTxn(txn, KeyspacePrefix.history);
+  const { count, forgotten } = readSummary(table);
+  const seq = Math.max(index, newestSeq(table) + 1);
+  table.put(eventKey(seq), encodeEvent(HistoryEvent.create({ ...event, seq })));
+  const cut = count + 1 > HISTORY_EVENTS_MAX + SPARE_EVENTS ? cutBack(table) : [];
+  table.put(SUMMARY_KEY, u64Bytes(count + 1 - cut.length, Math.max(forgotten, ...cut)));
+  return seq;
+}
+
+/**
+ * Deletes what is too much: always the oldest event of the largest group. So nobody can have the trace of another one's deed forgotten, nor that of his own, by
+ * doing something else often.
+ * @returns sequence numbers of what was deleted
+ */
+function cutBack(table: StateTxn): number[] {
+  const groups = new Map<number, number[]>();
+  let count = 0;
+  for (const { key, value } of table.range({ start: FIRST_EVENT })) {
+    const group = readU64(value, 1);
+    const seqs = groups.get(group) ?? [];
+    seqs.push(seqOf(key));
+    groups.set(group, seqs);
+    count++;
+  }
+  const deleted: number[] = [];
+  for (; count > HISTORY_EVENTS_MAX; count--) {
+    // Of several that are as large, the one that came first: the same on all nodes.
+    const largest = [...groups.values()].reduce((most, seqs) => (seqs.length > most.length ? seqs : most));
+    const seq = largest.shift() ?? 0;
+    table.delete(eventKey(seq));
+    deleted.push(seq);
+  }
+  return deleted;
+}
+
+function encodeEvent(event: HistoryEvent): Uint8Array {
+  const { type, cause, audit } = event;
+  const group = audit === undefined ? type : crc32(`${audit.identity}\n${cause}`);
+  return concatBytes(Uint8Array.of(type), u64Bytes(group), HistoryEvent.encode(event).finish());
+}
+
+function decodeEvent(value: Uint8Array): HistoryEvent {
+  return HistoryEvent.decode(value.subarray(HEAD_BYTES));
+}
+
+/** What the history holds. */
+export interface HistoryBounds {
+  /** Sequence number of the oldest event; 0 where there is none. */
+  readonly oldest: number;
+  /** Sequence number of the newest event; 0 where there is none. */
+  readonly newest: number;
+  /** Sequence number of the newest event that is not kept any more; 0 where all are. */
+  readonly forgotten: number;
+}
+
+/** @param view a node's whole keyspace */
+export function historyBounds(view: StateView): HistoryBounds {
+  const table = scopedView(view, KeyspacePrefix.history);
+  const [first] = [...table.range({ start: FIRST_EVENT, limit: 1 })];
+  return {
+    oldest: first === undefined ? 0 : seqOf(first.key),
+    newest: newestSeq(table),
+    forgotten: readSummary(table).forgotten,
+  };
+}
+
+/**
+ * Events after `since`, oldest first.
+ * @param view a node's whole keyspace
+ * @param types of which there are to be any; empty: all but audit records
+ */
+export function* eventsAfter(view: StateView, since: number, types: readonly EventType[]): Iterable<HistoryEvent> {
+  for (const value of recordsAfter(view, since)) {
+    if (isOfTypes({ type: value[0] as EventType }, types)) yield decodeEvent(value);
+  }
+}
+
+/** As `eventsAfter`, the newest first. */
+export function* latestEvents(view: StateView, since: number, types: readonly EventType[]): Iterable<HistoryEvent> {
+  for (const value of recordsAfter(view, since, true)) {
+    if (isOfTypes({ type: value[0] as EventType }, types)) yield decodeEvent(value);
+  }
+}
+
+/** Events after `since` of every type, oldest first. @param view a node's whole keyspace */
+export function* allEventsAfter(view: StateView, since: number): Iterable<HistoryEvent> {
+  for (const value of recordsAfter(view, since)) yield decodeEvent(value);
+}
+
+function* recordsAfter(view: StateView, since: number, reverse = false): Iterable<Uint8Array> {
+  if (since >= Number.MAX_SAFE_INTEGER) return;
+  const table = scopedView(view, KeyspacePrefix.history);
+  for (const { value } of table.range({ start: eventKey(since + 1), reverse })) yield value;
+}
+
+/** Whether somebody wants an event who asks for these types; empty: all but audit records. */
+export function isOfTypes({ type }: Pick<HistoryEvent, 'type'>, types: readonly EventType[]): boolean {
+  return types.length === 0 ? type !== EventType.AUDIT : types.includes(type);
+}
+
+/** Newest events, the newest first. @param txn a node's whole keyspace */
+export function* newestEvents(view: StateView, limit: number): Iterable<HistoryEvent> {
+  const table = scopedView(view, KeyspacePrefix.history);
+  for (const { value } of table.range({ start: FIRST_EVENT, limit, reverse: true })) yield decodeEvent(value);
+}
+
+/** What stands under one key of the history's keyspace. */
+export type StoredHistory =
+  | { readonly type: 'event-summary'; readonly events: number; readonly forgotten: number }
+  | { readonly type: 'event'; readonly event: HistoryEvent };
+
+/** Takes a record of the history's keyspace apart; undefined where it is none of these. @throws Error where it makes no sense */
+export function decodeHistoryRecord({ key, value }: StateRecord): StoredHistory | undefined {
+  if (key[0] === Table.event) return { type: 'event', event: decodeEvent(value) };
+  if (key[0] !== Table.summary) return undefined;
+  return { type: 'event-summary', events: readU64(value, 0), forgotten: readU64(value, 8) };
+}
+
+function newestSeq(table: StateView): number {
+  const [last] = [...table.range({ start: FIRST_EVENT, limit: 1, reverse: true })];
+  return last === undefined ? 0 : seqOf(last.key);
+}
+
+function readSummary(table: StateView): { readonly count: number; readonly forgotten: number } {
+  const bytes = table.get(SUMMARY_KEY);
+  return bytes === undefined ? { count: 0, forgotten: 0 } : { count: readU64(bytes, 0), forgotten: readU64(bytes, 8) };
+}
+
+const eventKey = (seq: number) => concatBytes(FIRST_EVENT, u64Bytes(seq));
+const seqOf = (key: Uint8Array) => readU64(key, 1);
