@@ -11,7 +11,7 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const commands = readdirSync('commands', { recursive: true })
   .filter((file) => file.endsWith('.ts'))
   .map((file) => `commands/${file}`);
-const loadedByName = ['program', 'help', 'stdout-failure', 'command-not-found'].map((name) => `src/cli/${name}.ts`);
+const loadedByName = ['program', 'help'].map((name) => `src/cli/${name}.ts`);
 
 /** What packages do at each start, and what comes to the same and costs nothing. Node needs 10 ms and more for each the first time. */
 const cheaper = [

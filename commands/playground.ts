@@ -1,8 +1,16 @@
 import { Flags } from '@oclif/core';
 import { BaseCommand, numberFlag } from '../src/cli/index.js';
-import { LocalCluster, type LocalNode } from '../src/cli/local-cluster.js';
-import { nextCommands, nodeIds, playgroundDir, preparePlayground, programName } from '../src/cli/node/playground.js';
-import { makeCluster, takeTour } from '../src/cli/tour.js';
+import {
+  LocalCluster,
+  type LocalNode,
+  makeCluster,
+  nextCommands,
+  nodeIds,
+  playgroundDir,
+  preparePlayground,
+  programName,
+  takeTour,
+} from '../src/cli/node/playground.js';
 
 /** What `playground --json` prints. */
 interface PlaygroundResult {

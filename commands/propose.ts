@@ -1,9 +1,8 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../src/cli/command/flags.js';
+import { type ProposalData, proposalText, proposeMany, toProposalData } from '../src/cli/kv/kv.js';
 import { payloadsOf } from '../src/cli/kv/payload.js';
-import { type ProposalData, proposalText, toProposalData } from '../src/cli/proposal-data.js';
-import { proposeMany } from '../src/cli/propose-many.js';
 
 export default class Propose extends ClusterCommand<typeof Propose> {
   static override summary = 'append an entry to the log, and wait until it is applied';

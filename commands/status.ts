@@ -1,9 +1,8 @@
 import { type ClusterStatusData, toStatusData } from '../src/cli/cluster/cluster-data.js';
 import { nextCommands, statusWarnings } from '../src/cli/findings/warnings.js';
 import { type NodeDetailData, nodeDetailText, toNodeDetailData } from '../src/cli/status/nodes.js';
-import { statusText } from '../src/cli/status/screen.js';
+import { type StatusScreenOptions, screenWidth, statusScreen, statusText } from '../src/cli/status/screen.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
-import { type StatusScreenOptions, screenWidth, statusScreen } from '../src/cli/status-screen.js';
 
 export default class Status extends WatchCommand<typeof Status> {
   static override summary = 'show the cluster on one screen';

@@ -1,7 +1,7 @@
 import { wholeClusterFlags } from '../src/cli/command/flags.js';
+import { statusScreen } from '../src/cli/status/screen.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
-import { statusScreen } from '../src/cli/status-screen.js';
-import { isUtf8 } from '../src/cli/terminal.js';
+import { isUtf8 } from '../src/cli/terminal/style.js';
 import { runTop, topWidthMin } from '../src/cli/top/top.js';
 
 export default class Top extends WatchCommand<typeof Top> {

@@ -1,8 +1,7 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { parseCondition } from '../src/cli/health/wait.js';
-import { type WaitData, waitFor, waitText } from '../src/cli/wait-for.js';
+import { parseCondition, type WaitData, waitFor, waitText } from '../src/cli/health/wait.js';
 
 export default class Wait extends ClusterCommand<typeof Wait> {
   static override summary = 'wait until something is so';

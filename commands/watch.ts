@@ -2,9 +2,8 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { variablesOf } from '../src/cli/command/connection.js';
 import { numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { readerGone } from '../src/cli/reader-gone.js';
-import { parseEventTypes } from '../src/cli/status/events.js';
-import { requireLines, writeEvents } from '../src/cli/watch-events.js';
+import { parseEventTypes, requireLines, writeEvents } from '../src/cli/status/events.js';
+import { readerGone } from '../src/cli/terminal/interrupted.js';
 
 export default class Watch extends ClusterCommand<typeof Watch> {
   static override summary = 'tell what happens as it happens, one line an event';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { LocalCluster } from '../../src/cli/local-cluster.js';
+import { LocalCluster } from '../../src/cli/node/playground.js';
 import { type Client, createClient, type NodeStatus } from '../../src/client/index.js';
 import type { MeasuredCluster, MeasuredNode } from './measured-cluster.js';
 

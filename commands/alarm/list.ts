@@ -1,7 +1,7 @@
-import { type AlarmsData, alarmsText, toAlarmsData } from '../../src/cli/alarms.js';
 import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { type AlarmsData, alarmsText, toAlarmsData } from '../../src/cli/findings/warnings.js';
 
 export default class AlarmList extends ClusterCommand<typeof AlarmList> {
   static override summary = 'list what keeps nodes from their work until somebody helps';

@@ -1,12 +1,10 @@
 import { Flags } from '@oclif/core';
 import { isWanted, toAuditData } from '../../src/cli/access/audit.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { safeJson } from '../../src/cli/command/documents.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { LineWriter } from '../../src/cli/line-writer.js';
-import { safeJson } from '../../src/cli/raw-json.js';
-import { readerGone } from '../../src/cli/reader-gone.js';
-import { parseEventTypes } from '../../src/cli/status/events.js';
-import { requireLines } from '../../src/cli/watch-events.js';
+import { parseEventTypes, requireLines } from '../../src/cli/status/events.js';
+import { LineWriter, readerGone } from '../../src/cli/terminal/interrupted.js';
 
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   static override summary = 'tell who asks for which change as it happens, one JSON document a line';

@@ -1,7 +1,6 @@
 import { Args, Flags } from '@oclif/core';
-import { parseClientName } from '../../src/cli/client-name.js';
+import { makeToken, parseClientName, type TokenData } from '../../src/cli/access/certificates.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { makeToken, type TokenData } from '../../src/cli/token-data.js';
 
 export default class AuthToken extends BaseCommand<typeof AuthToken> {
   static override summary = 'make a token for a client, and the line by which nodes know it';

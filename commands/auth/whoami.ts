@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { factsText } from '../../src/cli/facts-text.js';
+import { factsText } from '../../src/cli/terminal/style.js';
 
 /** `data` of `auth whoami`. */
 interface WhoAmIData {

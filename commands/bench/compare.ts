@@ -1,14 +1,14 @@
 import { Args } from '@oclif/core';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { shareFlag } from '../../src/cli/command/flags.js';
 import {
   type BenchComparisonData,
   compareBenches,
   comparisonText,
   differenceText,
+  readBenchFile,
   regressionError,
-} from '../../src/cli/bench-comparison.js';
-import { readBenchFile } from '../../src/cli/bench-file.js';
-import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { shareFlag } from '../../src/cli/command/flags.js';
+} from '../../src/cli/measure/bench.js';
 
 export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
   static override summary = 'compare two results of bench run';

@@ -1,9 +1,14 @@
 import { Flags } from '@oclif/core';
-import { checkBenchFile, writeBenchFile } from '../../src/cli/bench-file.js';
 import { durationFlag, numberFlag, shareFlag, sizeFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { LoadCommand } from '../../src/cli/load-command.js';
-import { type BenchData, benchText, busyShareMin, toBenchData } from '../../src/cli/measure/bench.js';
-import { callersMax } from '../../src/cli/measure/load.js';
+import {
+  type BenchData,
+  benchText,
+  busyShareMin,
+  checkBenchFile,
+  toBenchData,
+  writeBenchFile,
+} from '../../src/cli/measure/bench.js';
+import { callersMax, LoadCommand } from '../../src/cli/measure/load.js';
 import { formatDuration } from '../../src/cli/terminal/units.js';
 
 export default class BenchRun extends LoadCommand<typeof BenchRun> {

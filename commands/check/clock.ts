@@ -1,13 +1,12 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { verdictText } from '../../src/cli/measure/checks.js';
+import { lookRepeatedly, verdictText } from '../../src/cli/measure/checks.js';
 import {
   type CheckClockData,
   checkClockError,
   clocksText,
   toCheckClockData,
 } from '../../src/cli/measure/clock-check.js';
-import { lookRepeatedly } from '../../src/cli/repeated-views.js';
 
 /** Long enough for an answer that was not held up. */
 const lookMs = 500;

@@ -41,7 +41,7 @@ export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
 
   async run(): Promise<CheckDiskData> {
     const { dir, size: writeBytes, duration: durationMs, 'election-timeout': electionTimeoutMs } = this.flags;
-    const { examineDisk } = await import('../../src/daemon/offline-disk.js');
+    const { examineDisk } = await import('../../src/daemon/offline/inspection.js');
     this.progress(`writes below ${dir} for ${formatDuration(durationMs)}; Ctrl-C stops it`);
     const flushes = new LatencyHistogram();
     const onFlushed = (ms: number) => flushes.record(ms);

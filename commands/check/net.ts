@@ -1,8 +1,7 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { checkText } from '../../src/cli/measure/checks.js';
+import { checkText, lookRepeatedly } from '../../src/cli/measure/checks.js';
 import { type CheckNetData, checkNetError, netLinksText, toCheckNetData } from '../../src/cli/measure/net-check.js';
-import { lookRepeatedly } from '../../src/cli/repeated-views.js';
 
 export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   static override summary = 'measure whether the network is good enough for the cluster';

@@ -1,8 +1,7 @@
 import { Flags } from '@oclif/core';
 import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { LoadCommand } from '../../src/cli/load-command.js';
-import { whileWell } from '../../src/cli/load-guard.js';
 import { checkText } from '../../src/cli/measure/checks.js';
+import { LoadCommand } from '../../src/cli/measure/load.js';
 import {
   type CheckPerfData,
   checkPerfError,
@@ -10,6 +9,7 @@ import {
   loadNames,
   perfLoads,
   perfValueBytes,
+  whileWell,
 } from '../../src/cli/measure/perf-check.js';
 import { formatBytes, formatDuration } from '../../src/cli/terminal/units.js';
 

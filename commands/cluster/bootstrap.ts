@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { bootstrapCluster } from '../../src/cli/bootstrap.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { bootstrapCluster } from '../../src/cli/command/cluster-command.js';
 import { connectionFlags, memberAddressFlag, outputFlags } from '../../src/cli/command/flags.js';
 import type { BootstrapResult } from '../../src/client/index.js';
 

@@ -1,7 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { doctorText } from '../../src/cli/doctor/doctor-text.js';
-import { type DoctorData, diagnose, doctorError, examine } from '../../src/cli/health/doctor.js';
+import { type DoctorData, diagnose, doctorError, doctorText, examine } from '../../src/cli/health/doctor.js';
 
 export default class ClusterDoctor extends ClusterCommand<typeof ClusterDoctor> {
   static override summary = 'find what is wrong, causes first, each with what to do next';

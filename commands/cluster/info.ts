@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { factsText } from '../../src/cli/facts-text.js';
+import { factsText } from '../../src/cli/terminal/style.js';
 
 /** `data` of `cluster info`. */
 interface ClusterInfo {

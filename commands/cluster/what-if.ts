@@ -2,9 +2,8 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { parsePartition } from '../../src/cli/command/flag-values.js';
 import { idSetFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { toWhatIfData, type WhatIfData, whatIfError } from '../../src/cli/health/what-if.js';
-import { readPlannedPhases } from '../../src/cli/planned-phases.js';
-import { whatIfText } from '../../src/cli/what-if-text.js';
+import { readPlannedPhases } from '../../src/cli/health/assumption.js';
+import { toWhatIfData, type WhatIfData, whatIfError, whatIfText } from '../../src/cli/health/what-if.js';
 
 export default class ClusterWhatIf extends ClusterCommand<typeof ClusterWhatIf> {
   static override summary = 'see what failures would come to, without any';

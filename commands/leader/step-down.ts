@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag } from '../../src/cli/command/flags.js';
-import { type TransferData, toTransferData, transferText } from '../../src/cli/transfer-data.js';
+import { type TransferData, toTransferData, transferText } from '../../src/cli/node/leading.js';
 
 export default class LeaderStepDown extends ClusterCommand<typeof LeaderStepDown> {
   static override summary = 'make the leader a follower, having handed over where it can';

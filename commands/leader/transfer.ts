@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag } from '../../src/cli/command/flags.js';
-import { singleTarget, type TransferData, toTransferData, transferText } from '../../src/cli/transfer-data.js';
+import { singleTarget, type TransferData, toTransferData, transferText } from '../../src/cli/node/leading.js';
 
 export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';

@@ -2,9 +2,9 @@ import { Args, Flags } from '@oclif/core';
 import { idFlag } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { resolveJoiner } from '../../src/cli/member/joiner.js';
 import { addition } from '../../src/cli/member/target.js';
-import { promotionFlags, spareFlag } from '../../src/cli/promotion-flags.js';
 import { normalizeAddress } from '../../src/client/address.js';
 
 export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {

@@ -1,9 +1,8 @@
 import { Args } from '@oclif/core';
-import { applied, requireCluster, requirePlansOwn } from '../../src/cli/apply-plan.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import type { ChangeData } from '../../src/cli/member/change-data.js';
 import { whoAsks } from '../../src/cli/member/change-flags.js';
-import { plannedRequest, readPlanFile } from '../../src/cli/member/plan.js';
+import { applied, plannedRequest, readPlanFile, requireCluster, requirePlansOwn } from '../../src/cli/member/plan.js';
 
 export default class MemberApply extends ChangeCommand<typeof MemberApply> {
   static override summary = 'carry out a plan that raftctl member plan has written';

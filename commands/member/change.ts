@@ -2,8 +2,8 @@ import { Flags } from '@oclif/core';
 import { idSetFlag, memberAddressFlag } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { targetOf } from '../../src/cli/member/target.js';
-import { promotionFlags, spareFlag } from '../../src/cli/promotion-flags.js';
 
 export default class MemberChange extends ChangeCommand<typeof MemberChange> {
   static override summary = 'change the sets of voters and learners to what is given';

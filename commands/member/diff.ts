@@ -1,8 +1,13 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { readSpec } from '../../src/cli/member/member-file.js';
+import {
+  differenceError,
+  diffMembers,
+  type MemberDiffData,
+  memberDiffText,
+  readSpec,
+} from '../../src/cli/member/member-file.js';
 import { toMemberListData } from '../../src/cli/member/members.js';
-import { differenceError, diffMembers, type MemberDiffData, memberDiffText } from '../../src/cli/member-diff.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   static override summary = 'compare the members with what a file describes';

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { sortFlag } from '../../src/cli/command/flags.js';
 import { type MemberListData, memberListText, toMemberListData } from '../../src/cli/member/members.js';
-import { sortRows } from '../../src/cli/sort-rows.js';
+import { sortRows } from '../../src/cli/status/nodes.js';
 
 export default class MemberList extends ClusterCommand<typeof MemberList> {
   static override summary = 'list the members';

@@ -1,13 +1,11 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { refuseToOverwrite } from '../../src/cli/files/write-file.js';
-import { makePlan, planError } from '../../src/cli/make-plan.js';
 import type { ChangeData } from '../../src/cli/member/change-data.js';
-import { planFlags, toRequest } from '../../src/cli/member/change-flags.js';
-import { writePlanFile } from '../../src/cli/member/plan.js';
+import { planFlags, promotionFlags, spareFlag, toRequest } from '../../src/cli/member/change-flags.js';
+import { makePlan, planError, writePlanFile } from '../../src/cli/member/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
-import { plannedTarget, targetFlags } from '../../src/cli/planned-target.js';
-import { promotionFlags, spareFlag } from '../../src/cli/promotion-flags.js';
+import { plannedTarget, targetFlags } from '../../src/cli/member/target.js';
 
 export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
   static override summary = 'plan a change of the members, and write the plan down';

@@ -1,10 +1,8 @@
 import { idsArg } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import { type ChangeData, recordedChange } from '../../src/cli/member/change-data.js';
-import { whoAsks } from '../../src/cli/member/change-flags.js';
-import { promotion } from '../../src/cli/member/target.js';
-import { promotionFlags } from '../../src/cli/promotion-flags.js';
-import { waitingChange } from '../../src/cli/waiting-change.js';
+import { promotionFlags, whoAsks } from '../../src/cli/member/change-flags.js';
+import { promotion, waitingChange } from '../../src/cli/member/target.js';
 
 export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override summary = 'make voters of learners';

@@ -2,9 +2,9 @@ import { Flags } from '@oclif/core';
 import { idArg, idFlag, joinerFlag } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { promotionFlags } from '../../src/cli/member/change-flags.js';
 import { resolveJoiner } from '../../src/cli/member/joiner.js';
 import { replacement } from '../../src/cli/member/target.js';
-import { promotionFlags } from '../../src/cli/promotion-flags.js';
 
 export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {
   static override summary = 'put a new node in the place of a member';

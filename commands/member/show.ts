@@ -1,7 +1,11 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg } from '../../src/cli/command/flags.js';
-import { toMemberListData } from '../../src/cli/member/members.js';
-import { type MemberDetailData, memberDetail, memberDetailText } from '../../src/cli/member-detail.js';
+import {
+  type MemberDetailData,
+  memberDetail,
+  memberDetailText,
+  toMemberListData,
+} from '../../src/cli/member/members.js';
 
 export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override summary = 'show one member, or a voter that left';

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { addressFlag, idArg, numberFlag } from '../../src/cli/command/flags.js';
 import { whoAsks } from '../../src/cli/member/change-flags.js';
-import { type MemberUpdateData, memberUpdateText, updateMember } from '../../src/cli/member-update.js';
+import { type MemberUpdateData, memberUpdateText, updateMember } from '../../src/cli/member/members.js';
 import { confirmOrRefuse } from '../../src/cli/terminal/confirm.js';
 
 export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {

@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idsArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { type OkToStopData, okToStopError, okToStopText, toOkToStopData } from '../../src/cli/ok-to-stop.js';
+import { type OkToStopData, okToStopError, okToStopText, toOkToStopData } from '../../src/cli/health/what-if.js';
 
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override summary = 'say whether nodes may stop now: writes go on without them';

@@ -1,6 +1,5 @@
 import { BaseCommand } from '../../src/cli/index.js';
-import { nodeFlags } from '../../src/cli/node/start-flags.js';
-import { settingsArguments } from '../../src/cli/settings-file.js';
+import { nodeFlags, settingsArguments } from '../../src/cli/node/start-flags.js';
 
 export default class NodeStart extends BaseCommand<typeof NodeStart> {
   static override summary = 'run a node in the foreground';

@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
+import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { lookAt, memberLookFlags } from '../../src/cli/recovery/old-members.js';
-import { checkSuperseded, type FencedNode, unfencedText } from '../../src/cli/recovery/unfence.js';
+import { checkSuperseded, type FencedNode, unfencedText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 
 export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
+import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { type LookedAtData, lookedAtText } from '../../src/cli/recovery/offline.js';
 
 /** `data` of `offline copy`. */

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
+import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { numberFlag } from '../../src/cli/index.js';
 import { type OfflineEntriesData, offlineEntriesText, toOfflineEntries } from '../../src/cli/recovery/offline.js';
 

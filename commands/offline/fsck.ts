@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
+import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { checkError, checkText, type OfflineCheckData } from '../../src/cli/recovery/offline.js';
 
 export default class OfflineFsck extends BaseCommand<typeof OfflineFsck> {

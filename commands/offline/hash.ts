@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
+import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { type LookedAtData, lookedAtText } from '../../src/cli/recovery/offline.js';
 import { formatBytes } from '../../src/cli/terminal/units.js';
 

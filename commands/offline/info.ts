@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag } from '../../src/cli/data-dir-flag.js';
+import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { type OfflineInfoData, offlineInfoText, toOfflineInfo } from '../../src/cli/recovery/offline.js';
 
 export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {

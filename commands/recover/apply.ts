@@ -1,8 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { type RecoveredData, recoveredText, stepText } from '../../src/cli/recovered-text.js';
-import { confirmedBy } from '../../src/cli/recovery/recover.js';
-import { readDocumentFile } from '../../src/cli/recovery-files.js';
+import { readDocumentFile } from '../../src/cli/files/write-file.js';
+import { confirmedBy, type RecoveredData, recoveredText, stepText } from '../../src/cli/recovery/recover.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 import { openDocument } from '../../src/recovery/index.js';
 

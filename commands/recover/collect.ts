@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { type CollectedData, collectedText } from '../../src/cli/recovery/recover.js';
-import { writeDocumentFile } from '../../src/cli/recovery-files.js';
 import { sealDocument } from '../../src/recovery/index.js';
 
 export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {

@@ -1,9 +1,9 @@
 import { Args, Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { idFlag, idSetFlag } from '../../src/cli/command/flags.js';
+import { outFile, readDocumentFile, refuseExistingPlan, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { whoAsks } from '../../src/cli/member/change-flags.js';
 import { confirmedBy, recoveryPlanText } from '../../src/cli/recovery/recover.js';
-import { outFile, readDocumentFile, refuseExistingPlan, writeDocumentFile } from '../../src/cli/recovery-files.js';
 import { canAsk, confirmName } from '../../src/cli/terminal/confirm.js';
 import { openDocument, planRecovery, type RecoveryPlan, sealDocument } from '../../src/recovery/index.js';
 

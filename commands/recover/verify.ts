@@ -1,13 +1,13 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
+import { readDocumentFile } from '../../src/cli/files/write-file.js';
 import {
   checkRecovery,
   type RecoveryVerifyData,
   recoveryCheckText,
   recoveryError,
-} from '../../src/cli/recovery-check.js';
-import { readDocumentFile } from '../../src/cli/recovery-files.js';
+} from '../../src/cli/recovery/recover.js';
 import { openDocument } from '../../src/recovery/index.js';
 
 export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> {

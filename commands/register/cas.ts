@@ -1,9 +1,8 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { notSwapped } from '../../src/cli/kv/kv.js';
+import { notSwapped, type RegisterWriteData, registerWriteText, toRegisterExpectation } from '../../src/cli/kv/kv.js';
 import { readPayload } from '../../src/cli/kv/payload.js';
-import { type RegisterWriteData, registerWriteText, toRegisterExpectation } from '../../src/cli/register-data.js';
 
 export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
   static override summary = 'write the register if it is as expected';

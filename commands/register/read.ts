@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag } from '../../src/cli/command/flags.js';
-import { type RegisterValueData, toRegisterValueData } from '../../src/cli/register-data.js';
+import { type RegisterValueData, toRegisterValueData } from '../../src/cli/kv/kv.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {

@@ -1,8 +1,8 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
+import { type RegisterWriteData, registerWriteText } from '../../src/cli/kv/kv.js';
 import { readPayload } from '../../src/cli/kv/payload.js';
-import { type RegisterWriteData, registerWriteText } from '../../src/cli/register-data.js';
 
 export default class RegisterWrite extends ClusterCommand<typeof RegisterWrite> {
   static override summary = 'write the register';

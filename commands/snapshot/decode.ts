@@ -1,9 +1,9 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { LineWriter } from '../../src/cli/line-writer.js';
-import { stringifyWithRaw } from '../../src/cli/raw-json.js';
-import { toRecordLine } from '../../src/cli/snapshot-records.js';
-import { requireLines } from '../../src/cli/watch-events.js';
+import { stringifyWithRaw } from '../../src/cli/command/documents.js';
+import { toRecordLine } from '../../src/cli/snapshot/contents.js';
+import { requireLines } from '../../src/cli/status/events.js';
+import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 
 export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override summary = 'write what a snapshot file holds, one JSON document a line';

@@ -1,7 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { LineWriter } from '../../src/cli/line-writer.js';
-import { safeJson } from '../../src/cli/raw-json.js';
+import { safeJson } from '../../src/cli/command/documents.js';
 import {
   collectDifferences,
   differenceLine,
@@ -10,6 +9,7 @@ import {
   type SnapshotDiffData,
   snapshotsDiffer,
 } from '../../src/cli/snapshot/diff.js';
+import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare what is in two snapshot files, key by key';

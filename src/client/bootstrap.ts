@@ -2,8 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { type Changed, RaftctlError } from '../base/errors.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster } from '../gen/raftctl/v1/cluster.js';
 import { normalizeAddress } from './address.js';
-import type { Connections } from './connection.js';
-import type { Settings } from './options.js';
+import type { Connections, Settings } from './connection.js';
 
 /** A node of the cluster to be. */
 export interface BootstrapNode {

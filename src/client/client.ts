@@ -41,27 +41,27 @@ import {
   SnapshotServiceService as Snapshots,
   type TriggerSnapshotResponse,
 } from '../gen/raftctl/v1/snapshot.js';
-import { canI, whoAmI } from './auth.js';
 import { type BootstrapPlan, type BootstrapResult, bootstrap } from './bootstrap.js';
 import { callAny, callLeader, callNode } from './calls.js';
-import { changeMembers } from './change-members.js';
-import { ChangesClient } from './changes-client.js';
-import { type ClusterView, viewCluster } from './cluster-view.js';
-import { type Connection, Connections } from './connection.js';
-import { type ReadConsistency, readAt, wireConsistency } from './consistency.js';
+import { ChangesClient, changeMembers } from './changes-client.js';
+import { type ClusterSight, type ClusterView, viewCluster, watchCluster } from './cluster-view.js';
+import { type ClientOptions, type Connection, Connections, type Settings, toSettings } from './connection.js';
 import { Directory, type KnownLeader } from './directory.js';
 import { listEvents, type WatchOptions, watchEvents } from './events.js';
-import { KvClient } from './kv-client.js';
-import { collectEntries } from './log-entries.js';
-import { drain, setElections, undrain } from './node-calls.js';
-import { type ClientOptions, type Settings, toSettings } from './options.js';
-import { proposeOnce } from './propose-once.js';
+import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, readAt, wireConsistency } from './kv-client.js';
+import {
+  awaitStateHash,
+  beginStateHash,
+  canI,
+  collectEntries,
+  drain,
+  setElections,
+  undrain,
+  whoAmI,
+} from './node-calls.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
-import { RegisterClient } from './register-client.js';
 import { Sessions } from './sessions.js';
-import { awaitStateHash, beginStateHash } from './state-hashes.js';
 import { type ClientContext, identify, type UnansweredChange } from './survey.js';
-import { type ClusterSight, watchCluster } from './watch-cluster.js';
 
 /** The leader, and what it says of itself. */
 export interface LeaderSight {

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { canBeDialled, normalizeAddress } from './address.js';
-import type { Settings } from './options.js';
+import type { Settings } from './connection.js';
 
 /** Where the leader was when last heard of. */
 export interface KnownLeader {

@@ -6,10 +6,8 @@ import {
   type ListEventsRequest,
   type ListEventsResponse,
 } from '../gen/raftctl/v1/history.js';
-import { callAny } from './calls.js';
-import { explainAbsence } from './no-leader.js';
-import { pauseBefore } from './pause.js';
-import { answersOf, type ClientContext, survey } from './survey.js';
+import { callAny, pauseBefore } from './calls.js';
+import { answersOf, type ClientContext, explainAbsence, survey } from './survey.js';
 
 /** Which events to watch. */
 export interface WatchOptions {

@@ -17,7 +17,7 @@ import { CutOff, drained, isAbortError, orCutOff } from './cut-off.js';
 import { Deadlines, msUntil, patienceMs } from './deadlines.js';
 import { callerError, toStatus } from './error-status.js';
 import { ReadTurns, type RefusalOfRead } from './read-turns.js';
-import { UndecodableRequest } from './undecodable-request.js';
+import { UndecodableRequest } from './request-checks.js';
 
 /** Whether a call that is cut off may have changed something. */
 export type Effect = 'reads' | 'changes';

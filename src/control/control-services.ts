@@ -11,25 +11,19 @@ import { NodeServiceService } from '../gen/raftctl/v1/node.js';
 import { RegisterServiceService } from '../gen/raftctl/v1/register.js';
 import { SnapshotServiceService } from '../gen/raftctl/v1/snapshot.js';
 import type { NodeApi } from '../node/api.js';
-import { authService } from './auth-service.js';
 import { type CallLimits, CallRunner } from './call-runner.js';
 import { AuditTrail, type AuditTrailOptions } from './callers/audit-trail.js';
 import type { Callers } from './callers/callers.js';
 import type { DirectMethod } from './direct-call.js';
 import { directMethods } from './direct-methods.js';
 import { Health } from './health.js';
-import { historyService } from './history-service.js';
-import { leaderService } from './leader-service.js';
-import { logService } from './log-service.js';
-import { proposalDefinition, proposalService } from './proposal-service.js';
 import type { RefusalOfRead } from './read-turns.js';
-import { registerService } from './register-service.js';
-import { clusterService } from './services/cluster-service.js';
-import { kvService } from './services/kv-service.js';
+import { decodingToHandler } from './request-checks.js';
+import { clusterService, historyService } from './services/cluster-service.js';
+import { kvService, registerService } from './services/kv-service.js';
 import { memberService } from './services/member-service.js';
-import { nodeService } from './services/node-service.js';
-import { snapshotService } from './snapshot-service.js';
-import { decodingToHandler } from './undecodable-request.js';
+import { authService, leaderService, logService, nodeService, snapshotService } from './services/node-service.js';
+import { proposalDefinition, proposalService } from './services/propose-stream.js';
 
 /** How the control plane is set up. */
 export interface ControlOptions {

@@ -17,7 +17,7 @@ import type { Refusal } from './callers/authorization.js';
 import type { AuthContext, Caller, IncomingCall } from './callers/callers.js';
 import { type Deadline, type Deadlines, patienceMs } from './deadlines.js';
 import { toStatus } from './error-status.js';
-import { decodeRequest, UndecodableRequest } from './undecodable-request.js';
+import { decodeRequest, UndecodableRequest } from './request-checks.js';
 
 /** The part of a call that a gate works with. */
 export interface GatedCall {

@@ -20,9 +20,8 @@ import {
   WriteResponse,
 } from '../gen/raftctl/v1/register.js';
 import { type DirectMethod, directMethod } from './direct-call.js';
-import { proposalDefinition, type proposalService } from './proposal-service.js';
-import type { registerService } from './register-service.js';
-import type { kvService } from './services/kv-service.js';
+import type { kvService, registerService } from './services/kv-service.js';
+import { proposalDefinition, type proposalService } from './services/propose-stream.js';
 
 /** The unary methods of which there are as many calls as there is load. */
 export function directMethods(

@@ -11,7 +11,7 @@ import { FairShare } from '../base/fair-share.js';
 import { HealthService, HealthCheckResponse_ServingStatus as ServingStatus } from '../gen/grpc/health/v1/health.js';
 import type { NodeApi } from '../node/api.js';
 import { toStatus } from './error-status.js';
-import { decodingToHandler, UndecodableRequest } from './undecodable-request.js';
+import { decodingToHandler, UndecodableRequest } from './request-checks.js';
 
 /** A burst of changes is looked at once, this many milliseconds after its first. */
 const settleMs = 50;

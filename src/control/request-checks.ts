@@ -1,5 +1,7 @@
+import { configureTextEncoding, getTextEncoding } from '@bufbuild/protobuf/wire';
+import type { ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
 import { isUnspecified, parseAddress } from '../base/address.js';
-import { RaftctlError } from '../base/errors.js';
+import { messageOf, RaftctlError } from '../base/errors.js';
 import { isInstance } from '../base/instance.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
@@ -85,4 +87,62 @@ export function readConsistency(consistency: Consistency): Consistency {
   if (consistency === Consistency.UNSPECIFIED) return Consistency.LINEARIZABLE;
   if (Consistency[consistency] === undefined) throw badField('consistency', `has no value ${consistency}`);
   return consistency;
+}
+
+/** Stands in for a request whose bytes are not the message that the method takes. */
+export class UndecodableRequest {
+  constructor(private readonly reason: string) {}
+
+  /** What the caller is told. */
+  refusal(): RaftctlError {
+    return new RaftctlError('E_USAGE', `the request cannot be decoded: ${this.reason}`);
+  }
+}
+
+/**
+ * The same service, but bytes that cannot be decoded reach the handler as an `UndecodableRequest`. Left alone, grpc-js answers
+ * INTERNAL, as if the fault were the server's, and drops the reason.
+ */
+export function decodingToHandler(service: ServiceDefinition): ServiceDefinition<UntypedServiceImplementation> {
+  return Object.fromEntries(
+    Object.entries(service).map(([name, method]) => {
+      const requestDeserialize = (bytes: Buffer): unknown => decodeRequest(method.requestDeserialize, bytes);
+      return [name, { ...method, requestDeserialize }];
+    }),
+  );
+}
+
+/** The request that a message holds, or what stands in for it. */
+export function decodeRequest<Request>(
+  decode: (bytes: Buffer) => Request,
+  bytes: Buffer,
+): Request | UndecodableRequest {
+  try {
+    return decodeStrictly(() => decode(bytes));
+  } catch (error) {
+    return new UndecodableRequest(messageOf(error));
+  }
+}
+
+const encoding = getTextEncoding();
+let isStrict = false;
+
+// Once: it costs as much as a small message to decode.
+configureTextEncoding({
+  ...encoding,
+  decodeUtf8: (bytes, strict) => encoding.decodeUtf8(bytes, isStrict || strict),
+});
+
+/**
+ * Decodes in such a way that bytes in the place of a text that are no UTF-8 are an error. Left alone, the decoder puts U+FFFD for them: two keys that
+ * differ would become one, and neither the one that was sent. What is in the log is decoded as it ever was: replicas of all versions must agree on it.
+ * @throws whatever `decode` throws, and TypeError for such bytes
+ */
+export function decodeStrictly<T>(decode: () => T): T {
+  isStrict = true;
+  try {
+    return decode();
+  } finally {
+    isStrict = false;
+  }
 }

@@ -1,12 +1,11 @@
-import { stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { messageOf, RaftctlError } from '../base/errors.js';
+import { refuseOpenFile } from '../base/file-access.js';
 import type { Logger } from '../base/logger.js';
-import type { TokenBook } from '../control/index.js';
-import type { NodeCertificate } from '../node/node-certificate.js';
-import type { CredentialsStatus } from '../node/options.js';
+import { TokenBook } from '../control/index.js';
+import type { CredentialsStatus, NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 import { readTlsFiles, type TlsMaterial } from './tls-files.js';
-import { readTokenFile } from './token-file.js';
 
 /** How often the files are looked at, in milliseconds. */
 export const credentialsLookMs = 10_000;
@@ -150,4 +149,18 @@ async function look({ tls, tokens }: CredentialsSource): Promise<string> {
     }
   });
   return (await Promise.all(looks)).join(' ');
+}
+
+/**
+ * Reads the tokens that a node takes. Hashes may be read by others, but not written.
+ * @throws RaftctlError E_USAGE naming the file and the line, or that others may write it
+ */
+export async function readTokenFile(path: string): Promise<TokenBook> {
+  try {
+    refuseOpenFile(path, await stat(path), process, { code: 'E_USAGE', isSecret: false });
+    return TokenBook.parse(await readFile(path, 'utf8'), path);
+  } catch (thrown) {
+    if (thrown instanceof RaftctlError) throw thrown;
+    throw new RaftctlError('E_USAGE', `cannot read ${path}: ${messageOf(thrown)}`, { cause: thrown });
+  }
 }

@@ -1,6 +1,7 @@
+import { createRequire } from 'node:module';
 import { formatAddress, isLoopback, isUnspecified, parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
-import { defaultNodeConfig, type NodeConfig, PROPOSAL_BYTES_LIMIT } from '../node/node-config.js';
+import { defaultNodeConfig, type NodeConfig, PROPOSAL_BYTES_LIMIT } from '../node/options.js';
 
 /** Levels of the log, the most talkative first. */
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const;
@@ -164,4 +165,10 @@ export function advertisedAddress({ advertise, listen }: CheckedOptions, boundPo
 
 function usage(message: string): RaftctlError {
   return new RaftctlError('E_USAGE', message);
+}
+
+/** Version of this program, from its package. */
+export function programVersion(): string {
+  const { version } = createRequire(import.meta.url)('raftctl/package.json') as { version: string };
+  return version;
 }

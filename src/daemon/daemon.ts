@@ -16,8 +16,7 @@ import {
   guarding,
   untilDeadline,
 } from '../control/index.js';
-import { selfAbilities } from '../node/abilities.js';
-import { noMetrics } from '../node/no-metrics.js';
+import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, Metrics, StateMachine } from '../node/ports.js';
 import { RaftNode } from '../node/raft-node.js';
 import { openStore } from '../storage/index.js';
@@ -27,25 +26,25 @@ import {
   GrpcTransport,
   widenSnapshotWindow,
 } from '../transport/index.js';
-import { forwardAudit } from './audit-forwarding.js';
-import { Admission } from './connections/admission.js';
+import { Admission, messageBytesMax, serverOptions, streamsPerConnectionMax } from './connections/admission.js';
 import { defaultListenerLimits, Listener } from './connections/listener.js';
 import { ReadPacer } from './connections/read-pacer.js';
 import { limitMessage } from './connections/stranger-calls.js';
 import { Credentials } from './credentials.js';
-import { advertisedAddress, type CheckedOptions, checkOptions, type DaemonOptions } from './daemon-options.js';
+import {
+  advertisedAddress,
+  type CheckedOptions,
+  checkOptions,
+  type DaemonOptions,
+  programVersion,
+} from './daemon-options.js';
 import { renewStreamTables, StreamLimits, splitStreams, widenWindows } from './http2-servers.js';
 import { IntervalTicker } from './interval-ticker.js';
 import { loadStateMachine } from './load-state-machine.js';
-import { PrometheusMetrics } from './metrics.js';
-import { MetricsServer } from './metrics-server.js';
-import { peerTls } from './node-tls.js';
-import { peerMethod } from './peer-method.js';
-import { Announcer } from './peers.js';
-import { messageBytesMax, serverOptions, streamsPerConnectionMax } from './server-limits.js';
+import { openTraceFile, type TraceFile } from './log.js';
+import { MetricsServer, PrometheusMetrics } from './metrics.js';
+import { Announcer, forwardAudit, peerMethod, peerTls } from './peers.js';
 import type { TlsMaterial } from './tls-files.js';
-import { openTraceFile, type TraceFile } from './trace-file.js';
-import { programVersion } from './version.js';
 
 /** Time for calls that run to be answered when the node stops, before it hands over, in milliseconds. */
 const answerMs = 1000;

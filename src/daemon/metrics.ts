@@ -1,7 +1,15 @@
-import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client';
-import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import { parseAddress } from '../base/address.js';
+import { assert } from '../base/assert.js';
+import { messageOf } from '../base/errors.js';
+import type { Logger } from '../base/logger.js';
+import { QuietLog } from '../base/quiet-log.js';
+import { type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { Metrics } from '../node/ports.js';
-import { addStatusGauges } from './status-gauges.js';
+import { ConnectionBook, type ConnectionLimits } from './connections/connection-book.js';
+import { bindError } from './connections/listener.js';
 
 /** Upper bounds of the buckets of a time, in seconds. */
 const secondsBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
@@ -88,5 +96,164 @@ export class PrometheusMetrics implements Metrics {
 
   #histogram(name: string, help: string): Histogram {
     return new Histogram({ name: `raftctl_${name}`, help, buckets: secondsBuckets, registers: [this.registry] });
+  }
+}
+
+type Reader = (status: NodeStatus) => number;
+
+/** Gauges of the node as a whole: name, what it is, and where the status says it. */
+const plainGauges: readonly [string, string, Reader][] = [
+  ['term', 'Current term.', ({ hardState }) => hardState?.term ?? 0],
+  ['leader', 'Id of the known leader; 0 where there is none.', ({ leader }) => leader],
+  ['is_leader', 'Whether this node is the leader.', ({ role }) => Number(role === Role.LEADER)],
+  ['config_index', 'Index of the last applied change of the members.', ({ configIndex }) => configIndex],
+  ['voters', 'Voters of the applied configuration.', ({ confState }) => confState?.voters.length ?? 0],
+  ['learners', 'Learners of the applied configuration.', ({ confState }) => confState?.learners.length ?? 0],
+  [
+    'joint',
+    'Whether the configuration is joint.',
+    ({ confState }) => Number((confState?.votersOutgoing.length ?? 0) > 0),
+  ],
+  ['log_first_index', 'First index of the log.', ({ log }) => log?.first ?? 0],
+  ['log_last_index', 'Last index of the log.', ({ log }) => log?.last ?? 0],
+  ['log_bytes', 'Bytes of the entries in the log, about.', ({ log }) => log?.bytes ?? 0],
+  ['commit_index', 'Highest index known to be committed.', ({ log }) => log?.commit ?? 0],
+  ['applied_index', 'Highest index that is applied.', ({ log }) => log?.applied ?? 0],
+  ['persisted_index', 'Highest index that is flushed.', ({ log }) => log?.persisted ?? 0],
+  ['snapshot_index', 'Index of the newest snapshot.', ({ snapshots }) => snapshots[0]?.index ?? 0],
+  ['db_bytes', 'Bytes of the data file.', ({ storage }) => storage?.dbBytes ?? 0],
+  ['disk_free_bytes', 'Bytes that are free beside the data file.', ({ storage }) => storage?.diskFreeBytes ?? 0],
+  [
+    'certificate_ends_timestamp_seconds',
+    'When the certificate ends, in seconds since 1970-01-01 UTC; 0 without TLS.',
+    ({ certificateEndsMs }) => (certificateEndsMs ?? 0) / 1000,
+  ],
+  [
+    'credentials_stale',
+    'Whether what the certificate, key or token files hold now cannot be used.',
+    ({ credentialsProblem }) => Number(credentialsProblem !== undefined),
+  ],
+  [
+    'lost_entries',
+    'Entries that this node has lost, so that it must be replaced.',
+    ({ lost }) => (lost === undefined ? 0 : lost.last - lost.first + 1),
+  ],
+  [
+    'space_level',
+    'Room on the disk: 1 ample, 2 too little for writes, 3 for entries too.',
+    ({ space }) => space?.level ?? 0,
+  ],
+  [
+    'memory_bytes',
+    'Memory that the process uses, without the pages of files, which the kernel can take back (on Linux).',
+    ({ load }) => load?.memoryBytes ?? 0,
+  ],
+  ['uptime_seconds', 'Time since the node started.', ({ uptimeMs }) => uptimeMs / 1000],
+];
+
+/** Gauges of each peer; only the leader knows progress. */
+const peerGauges: readonly [string, string, (status: NodeStatus) => [peer: number, value: number][]][] = [
+  [
+    'peer_match_index',
+    'Highest index known to be on the peer; absent until it has told a new leader.',
+    ({ progress }) => progress.flatMap(({ id, match }) => (match === undefined ? [] : [[id, match]])),
+  ],
+  ['peer_inflight', 'Appends on their way to the peer.', ({ progress }) => progress.map((p) => [p.id, p.inflight])],
+  ['peer_connected', 'Whether the peer is connected.', ({ links }) => links.map((l) => [l.id, Number(l.connected)])],
+  [
+    'peer_rtt_seconds',
+    'Round trip to the peer.',
+    ({ links }) => links.flatMap(({ id, rttMs }) => (rttMs === undefined ? [] : [[id, rttMs / 1000]])),
+  ],
+];
+
+/** Adds gauges that ask for the status when they are read. */
+export function addStatusGauges(registry: Registry, status: () => NodeStatus): void {
+  const registers = [registry];
+  for (const [name, help, read] of plainGauges) {
+    const gauge: Gauge = new Gauge({
+      name: `raftctl_${name}`,
+      help,
+      registers,
+      collect: () => gauge.set(read(status())),
+    });
+  }
+  for (const [name, help, read] of peerGauges) {
+    const gauge = new Gauge({
+      name: `raftctl_${name}`,
+      help,
+      labelNames: ['peer'],
+      registers,
+      collect() {
+        gauge.reset();
+        for (const [peer, value] of read(status())) gauge.set({ peer: String(peer) }, value);
+      },
+    });
+  }
+  const help = 'Version and identity of this node.';
+  const build = new Gauge({
+    name: 'raftctl_build_info',
+    help,
+    labelNames: ['version', 'node', 'cluster', 'state_machine'],
+    registers,
+    collect() {
+      const { version, id, clusterId, stateMachine } = status();
+      build.reset();
+      build.set({ version, node: String(id), cluster: clusterId, state_machine: stateMachine }, 1);
+    },
+  });
+}
+
+const clock = () => performance.now();
+
+/** Connections that ask for nothing make room for others. */
+const connectionLimits: ConnectionLimits = {
+  keptMax: 0,
+  connectionsMax: 50,
+  connectionsPerAddressMax: 50,
+  silentMs: 2000,
+  extraMax: 10,
+  extraMs: 5000,
+};
+
+/** `GET /metrics` on a port of its own, for Prometheus. */
+export class MetricsServer {
+  readonly #server: Server;
+
+  constructor(registry: Registry, logger: Logger) {
+    this.#server = createServer({ requestTimeout: 10_000 }, (request, response) => {
+      if (request.url !== '/metrics' || request.method !== 'GET') {
+        response.writeHead(request.url === '/metrics' ? 405 : 404).end();
+        return;
+      }
+      registry.metrics().then(
+        (text) => response.writeHead(200, { 'content-type': registry.contentType }).end(text),
+        (error) => {
+          logger.error('the metrics cannot be read', { error: messageOf(error) });
+          response.writeHead(500).end();
+        },
+      );
+    });
+    const quietLog = new QuietLog(logger, clock);
+    const book = new ConnectionBook(connectionLimits, clock, (from, reason) =>
+      quietLog.warn(reason, 'connection for metrics refused', { from, reason }),
+    );
+    this.#server.on('connection', (socket: Socket) => book.enter(socket));
+  }
+
+  /** @returns the port, which the system chose where 0 was asked for */
+  async listen(text: string): Promise<number> {
+    const address = parseAddress(text);
+    assert(address !== undefined, 'the address is checked before');
+    await new Promise<void>((resolve, reject) => {
+      this.#server.once('error', (cause) => reject(bindError(text, cause)));
+      this.#server.listen(address.port, address.host, resolve);
+    });
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  close(): void {
+    this.#server.close();
+    this.#server.closeAllConnections();
   }
 }

@@ -1,14 +1,27 @@
-import { type ChannelCredentials, Metadata, type ServiceError } from '@grpc/grpc-js';
+import type { ServerHttp2Stream } from 'node:http2';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import { type ChannelCredentials, Metadata, type Server, type ServiceError } from '@grpc/grpc-js';
+import { identityIn } from '../base/certificate-identity.js';
 import type { Logger } from '../base/logger.js';
-import { errorDetailKey } from '../control/index.js';
+import {
+  answerWithStatus,
+  type CallHead,
+  type DirectCall,
+  type DirectMethod,
+  errorDetailKey,
+  type Refusal,
+} from '../control/index.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
+import { type HistoryEvent, HistoryServiceClient } from '../gen/raftctl/v1/history.js';
 import {
   type AnnounceRequest,
   type AnnounceResponse,
   MemberServiceClient,
   type PeerMembers,
 } from '../gen/raftctl/v1/member.js';
-import { nodeChannelOptions } from '../transport/index.js';
+import { connectPath, type GrpcTransport, nodeChannelOptions, type PeerTls } from '../transport/index.js';
+import { countStream } from './http2-servers.js';
+import type { TlsMaterial } from './tls-files.js';
 
 /** What an announcer is made of. */
 export interface AnnouncerOptions {
@@ -109,5 +122,94 @@ function leaderAddress(error: ServiceError): string {
     return ErrorDetail.decode(bytes).leaderHint?.address ?? '';
   } catch {
     return '';
+  }
+}
+
+/** The call by which a peer connects to a server: judged as any other, and then the transport's. */
+export function peerMethod(server: Server, transport: GrpcTransport): DirectMethod {
+  const accept = (call: PeerCall, stream: ServerHttp2Stream) => {
+    if (stream.closed || stream.destroyed) return;
+    countStream(server, stream);
+    transport.accept(stream, call);
+  };
+  return { path: connectPath, hasFallback: false, begin: (stream, head) => new PeerCall(stream, head, accept) };
+}
+
+class PeerCall implements DirectCall {
+  caller: DirectCall['caller'];
+
+  constructor(
+    private readonly stream: ServerHttp2Stream,
+    private readonly head: CallHead,
+    private readonly accept: (call: PeerCall, stream: ServerHttp2Stream) => void,
+  ) {
+    // `close` follows.
+    stream.on('error', () => {});
+  }
+
+  get metadata(): CallHead['metadata'] {
+    return this.head.metadata;
+  }
+
+  getPeer(): string {
+    return this.head.from;
+  }
+
+  getAuthContext(): CallHead['authContext'] {
+    return this.head.authContext;
+  }
+
+  proceed(): void {
+    this.accept(this, this.stream);
+  }
+
+  sendStatus(refusal: Refusal): void {
+    answerWithStatus(this.stream, refusal);
+  }
+}
+
+/**
+ * With what this node dials others.
+ * @param nodeId whom it expects there; undefined: any node of its cluster
+ */
+export function peerTls(tls: TlsMaterial | undefined, nodeId?: number): PeerTls | undefined {
+  if (tls === undefined) return undefined;
+  const { ca, key, cert, identity } = tls;
+  return {
+    ...{ ca, key, cert },
+    checkServerIdentity: (host, certificate) =>
+      checkServerIdentity(host, certificate) ?? checkNode(certificate, identity.clusterId, nodeId),
+  };
+}
+
+function checkNode(
+  { subjectaltname }: PeerCertificate,
+  clusterId: string,
+  nodeId: number | undefined,
+): Error | undefined {
+  const identity = identityIn(subjectaltname);
+  const isOurs = identity?.kind === 'node' && identity.clusterId === clusterId;
+  if (isOurs && (nodeId === undefined || identity.nodeId === nodeId)) return undefined;
+  const whom = nodeId === undefined ? 'a node' : `node ${nodeId}`;
+  return new Error(`the certificate is not that of ${whom} of cluster ${clusterId}: ${subjectaltname ?? 'no names'}`);
+}
+
+/** How long the leader may take to write a record down, in milliseconds. */
+const auditCallMs = 5000;
+
+/** Has the leader at `address` write an audit record down; resolves when it is applied there, and rejects where it is not known to be. */
+export async function forwardAudit(
+  address: string,
+  event: HistoryEvent,
+  credentials: ChannelCredentials,
+): Promise<void> {
+  const client = new HistoryServiceClient(address, credentials, nodeChannelOptions);
+  try {
+    await new Promise<void>((resolve, reject) => {
+      const deadline = Date.now() + auditCallMs;
+      client.recordAudit({ event }, new Metadata(), { deadline }, (error) => (error ? reject(error) : resolve()));
+    });
+  } finally {
+    client.close();
   }
 }

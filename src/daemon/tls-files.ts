@@ -6,7 +6,7 @@ import { type CertificateIdentity, identityIn } from '../base/certificate-identi
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
 import { checkAuthorities, checkCertifiedKey } from '../credentials/index.js';
-import type { NodeCertificate } from '../node/node-certificate.js';
+import type { NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 
 /** What a node's certificate says of it. */

@@ -1,8 +1,7 @@
 import { type ChangeMembersRequest, CheckStatus, type PlanCheck, type PlanSafety } from '../gen/raftctl/v1/member.js';
 import type { PlanningFacts } from './planning-facts.js';
-import type { Phase } from './safety.js';
-import type { Target, TargetSets } from './target.js';
-import type { Transition } from './transition.js';
+import type { Target, TargetSets, Transition } from './target.js';
+import type { Phase } from './tolerance.js';
 
 /** What a check may look at. */
 export interface CheckInput {

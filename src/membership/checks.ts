@@ -1,26 +1,33 @@
 import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
 import { CheckStatus, type PlanCheck } from '../gen/raftctl/v1/member.js';
-import { featureCompat, tlsIdentity } from './ability-checks.js';
 import type { CheckInput, Verdict } from './check-input.js';
 import {
+  configIndex,
   evenVoters,
   incomingQuorumLive,
+  leaderRemoved,
+  leaderStable,
   learnerReady,
+  noChangeInFlight,
+  noTransferInFlight,
   outgoingQuorumLive,
   promotesNothing,
+  targetKnown,
+  targetNonempty,
   toleranceLoss,
 } from './cluster-checks.js';
 import {
-  configIndex,
-  leaderRemoved,
-  leaderStable,
-  noChangeInFlight,
-  noTransferInFlight,
-  targetKnown,
-  targetNonempty,
-} from './leader-checks.js';
-import { clockSkew, diskSpace, diskTraffic, idReuse, nodeIdentity, versionCompat, zoneSpof } from './node-checks.js';
+  clockSkew,
+  diskSpace,
+  diskTraffic,
+  featureCompat,
+  idReuse,
+  nodeIdentity,
+  tlsIdentity,
+  versionCompat,
+  zoneSpof,
+} from './node-checks.js';
 import type { PlanningFacts } from './planning-facts.js';
 import { amount } from './words.js';
 

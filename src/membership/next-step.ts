@@ -1,9 +1,7 @@
-import type { ConfChangeV2, ConfState } from '../gen/raft/v1/raft.js';
-import { ConfChangeTransition } from '../gen/raft/v1/raft.js';
+import { ConfChangeTransition, type ConfChangeV2, type ConfState } from '../gen/raft/v1/raft.js';
 import { ChangePhase, type ChangeRecord, ChangeResult } from '../gen/raftctl/v1/member.js';
 import { isReleased, promotionText, sparesOf, watchedVoters } from './promotion.js';
-import { sameSets, settledSets } from './target.js';
-import { difference, simple, type Transition, transition } from './transition.js';
+import { difference, sameSets, settledSets, simple, type Transition, transition } from './target.js';
 import { braces, listIds } from './words.js';
 
 /** What a running change is to do next. All but `propose` and `end` may take a while; whoever asks asks again then. */

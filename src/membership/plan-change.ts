@@ -2,13 +2,20 @@ import { messageOf, RaftctlError } from '../base/errors.js';
 import type { ConfChangeV2 } from '../gen/raft/v1/raft.js';
 import type { ChangeMembersRequest, ChangePlan, Member } from '../gen/raftctl/v1/member.js';
 import { acceptedRisks, certainties, judge, refusalOf, warningRefusal } from './checks.js';
-import { betterTarget } from './instead.js';
 import type { PlanningFacts } from './planning-facts.js';
 import { checkPromotion } from './promotion.js';
-import { phasesOf, safetyOf } from './safety.js';
 import { stepsOf } from './steps.js';
-import { ascending, resolveTarget, sameSets, settledSets, type Target, type TargetSets } from './target.js';
-import { stableState, transition } from './transition.js';
+import {
+  ascending,
+  resolveTarget,
+  sameSets,
+  settledSets,
+  stableState,
+  type Target,
+  type TargetSets,
+  transition,
+} from './target.js';
+import { phasesOf, safetyOf, tolerance, voterSets, worstAhead } from './tolerance.js';
 
 /** A plan for people, and what to do for those who carry it out. */
 export interface PlannedChange {
@@ -97,4 +104,48 @@ function targetOf(facts: PlanningFacts, request: ChangeMembersRequest): Target {
 function namedMembers(facts: PlanningFacts, target: Target): Member[] {
   const byId = new Map([...facts.members, ...target.members].map((member) => [member.id, member]));
   return ascending(byId.keys()).flatMap((id) => byId.get(id) ?? []);
+}
+
+/** Learners of the target up to which all ways to promote some of them are looked at. */
+const LEARNERS_TRIED_MAX = 10;
+
+/**
+ * Flags for a target of the same nodes that tolerates more in its worst phase, where the wanted one tolerates less than there is now:
+ * the wanted voters, and as few of the wanted learners as voters as that takes. Empty where there is none.
+ */
+export function betterTarget(facts: PlanningFacts, now: TargetSets, target: TargetSets): string {
+  const today = tolerance(voterSets(facts.confState), facts.live);
+  let best = { target, worst: worstOf(facts, now, target) };
+  if (best.worst >= today || target.learners.length > LEARNERS_TRIED_MAX) return '';
+  for (const other of promotions(target)) {
+    const worst = worstOf(facts, now, other);
+    const isBetter = worst > best.worst || (worst === best.worst && isFewer(other, best.target));
+    if (isBetter && !sameSets(other, now)) best = { target: other, worst };
+  }
+  return best.target === target ? '' : flags(best.target);
+}
+
+function worstOf(facts: PlanningFacts, now: TargetSets, target: TargetSets): number {
+  const { joint } = transition({ now, target, members: [], explicitLeave: false });
+  return worstAhead(phasesOf(facts, now, target, joint));
+}
+
+/** The target with each choice of its learners as voters, in the order of the ids. */
+function* promotions(target: TargetSets): Iterable<TargetSets> {
+  const { voters, learners } = target;
+  for (let choice = 1; choice < 2 ** learners.length; choice += 1) {
+    const isChosen = (_: number, at: number) => (choice & (1 << at)) !== 0;
+    yield {
+      voters: ascending([...voters, ...learners.filter(isChosen)]),
+      learners: learners.filter((id, at) => !isChosen(id, at)),
+    };
+  }
+}
+
+function isFewer(left: TargetSets, right: TargetSets): boolean {
+  return left.voters.length < right.voters.length;
+}
+
+function flags({ voters, learners }: TargetSets): string {
+  return `--voters ${voters.join()} --learners ${learners.length === 0 ? 'none' : learners.join()}`;
 }

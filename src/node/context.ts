@@ -4,12 +4,11 @@ import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { SoftState } from '../raft/raft.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
-import { noQuorumError, type QuorumView } from './health/quorum.js';
+import { noQuorumError, type QuorumView, QuorumWatch } from './health/quorum.js';
 import { Workload } from './health/workload.js';
 import type { Conditions } from './loop/conditions.js';
 import type { NodeOptions } from './options.js';
 import type { AppliedMark } from './ports.js';
-import { QuorumWatch } from './quorum-watch.js';
 
 /** What the parts of one node share: its doors, its core, and what they know of the cluster. */
 export class NodeContext {

@@ -27,8 +27,8 @@ export type {
   ReadPermits,
   TransferResult,
 } from './api.js';
-export { defaultNodeConfig, type NodeConfig } from './node-config.js';
 export type { CredentialsStatus, NodeOptions } from './options.js';
+export { defaultNodeConfig, type NodeConfig } from './options.js';
 export type {
   AppliedCommand,
   AppliedMark,

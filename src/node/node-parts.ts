@@ -1,42 +1,34 @@
 import { failureFields } from '../base/errors.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import { checkMessage } from '../raft/malformed.js';
+import type { SoftState } from '../raft/raft.js';
 import { Proposing } from './calls/proposing.js';
 import { Reading } from './calls/reading.js';
 import { StateHashing } from './calls/state-hashing.js';
 import { MembershipChanges } from './changes/changes.js';
 import { NodeContext, stoppedError } from './context.js';
-import { Draining } from './draining.js';
-import { Fencing } from './fencing.js';
 import { PeerProgresses } from './health/peer-progress.js';
+import { RunningCalls } from './health/workload.js';
 import { HistoryFeed } from './history/feed.js';
-import { HistoryRecording } from './history/recording.js';
-import { InstanceRecording } from './instance-recording.js';
-import { Candidacy } from './leadership/candidacy.js';
+import { HistoryRecording, SpaceAlarms } from './history/recording.js';
+import { Candidacy, Draining, Yielding } from './leadership/candidacy.js';
 import { Leadership } from './leadership/transfer.js';
 import { Applier } from './loop/applier.js';
 import { Conditions } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
 import { Driver } from './loop/driver.js';
-import { MemberUpdates } from './member-updates.js';
 import { MemberAddresses } from './members/addresses.js';
 import { DataLoss } from './members/data-loss.js';
-import { answersOfFreshNode } from './members/fresh-node.js';
-import { selfIdentity } from './members/identity.js';
-import { Joining } from './members/joining.js';
+import { Fencing, InstanceRecording, selfIdentity } from './members/identity.js';
+import { answersOfFreshNode, Joining } from './members/joining.js';
 import { KnownPeers } from './members/known-peers.js';
-import { Roster } from './members/roster.js';
-import { nodeSnapshots } from './node-snapshots.js';
+import { MemberUpdates, Roster } from './members/roster.js';
 import type { NodeOptions } from './options.js';
 import type { StateView } from './ports.js';
 import { NodeReport } from './report.js';
-import { RoleChanges } from './role-changes.js';
-import { RunningCalls } from './running-calls.js';
-import type { Snapshots } from './snapshots.js';
-import { SpaceAlarms } from './space-alarms.js';
+import { nodeSnapshots, type Snapshots } from './snapshots.js';
 import { ReplicatedState } from './state/replicated-state.js';
 import { SESSIONS_MAX } from './state/sessions.js';
-import { Yielding } from './yielding.js';
 
 /** What a node is made of, put together once, and whom each turn of its loop concerns. What others ask of the node is `RaftNode`'s. */
 export class NodeParts {
@@ -265,4 +257,34 @@ export class NodeParts {
 
 function isVoteRequest(type: MessageType): boolean {
   return type === MessageType.REQUEST_VOTE || type === MessageType.REQUEST_PRE_VOTE;
+}
+
+/** Tells the parts of a node that are concerned of each change of leader, and of this node's own role. */
+export class RoleChanges {
+  constructor(
+    private readonly context: NodeContext,
+    private readonly recording: HistoryRecording,
+    private readonly reading: Reading,
+    private readonly progresses: PeerProgresses,
+    private readonly proposing: Proposing,
+  ) {}
+
+  onSoftState(soft: SoftState): void {
+    const { softState, options } = this.context;
+    this.context.softState = soft;
+    this.recording.onSoftState(softState, soft);
+    if (softState.leaderId !== soft.leaderId) {
+      options.metrics.leaderChanged();
+      options.logger.info('leader', { leader: soft.leaderId, term: this.context.core.raft.term });
+      this.reading.onLeaderChanged();
+    }
+    const wasLeader = softState.raftState === 'leader';
+    const isLeader = soft.raftState === 'leader';
+    if (isLeader && !wasLeader) this.context.leaderSinceMs = options.clock();
+    if (wasLeader && !isLeader) {
+      this.context.leaderSinceMs = undefined;
+      this.progresses.clear();
+      this.proposing.onLeadershipLost();
+    }
+  }
 }

@@ -34,15 +34,14 @@ import type {
   ProposalResult,
   QueryResult,
 } from './api.js';
-import { checkBootstrap } from './bootstrap.js';
 import { proposeAudit } from './calls/proposing.js';
 import type { StateHashing } from './calls/state-hashing.js';
 import { type NodeContext, stoppedError } from './context.js';
-import { describeEntries, termRuns } from './log-reading.js';
+import { checkBootstrap } from './members/joining.js';
 import { NodeParts } from './node-parts.js';
 import type { NodeOptions } from './options.js';
 import type { SnapshotSource } from './ports.js';
-import { logStatus } from './report.js';
+import { describeEntries, logStatus, termRuns } from './report.js';
 
 /**
  * One node of a cluster: the core, carried by the driver, over the doors it is given. `start` it, ask it through `NodeApi`, `stop` it.

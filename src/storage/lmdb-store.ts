@@ -18,28 +18,30 @@ import { configuredIds } from '../raft/conf-state.js';
 import { SnapshotTemporarilyUnavailableError } from '../raft/errors.js';
 import { emptyConfState } from '../raft/messages.js';
 import type { GetEntriesContext, RaftState } from '../raft/storage.js';
-import { keyBytes } from './byte-order.js';
-import type { DatabaseStats, Environment, KeyspaceNumber } from './database/environment.js';
-import { sealRecord } from './database/sealed-record.js';
-import type { DatabaseCheck } from './database-check.js';
+import type { DatabaseStats, Environment, KeyspaceNumber, WriteBatch } from './database/environment.js';
+import {
+  appliedRecord,
+  bootstrapRecord,
+  boundsRecord,
+  hardStateRecord,
+  type StoredState,
+} from './database/meta-records.js';
+import { keyBytes, sealRecord } from './database/sealed-record.js';
 import type { DiskFailure } from './directory/disk-failure.js';
 import type { DiskSpace } from './directory/disk-space.js';
-import { FIRST_INCARNATION, type StoredIdentity, writeIdentity } from './directory/identity.js';
+import { FIRST_INCARNATION, type StoredIdentity, writeIdentity, writeSettings } from './directory/identity.js';
 import type { DirectoryLock } from './directory/lock.js';
-import { HeldKeyspace } from './held-state.js';
 import type { CommitQueue } from './journal/commit-queue.js';
 import type { Journal } from './journal/journal.js';
 import type { Sweeper } from './journal/sweeper.js';
 import type { EntryLog, Leftover } from './log/entry-log.js';
 import { indexOfKey, logKey } from './log/log-record.js';
-import { writeSettings } from './settings-file.js';
+import type { DatabaseCheck } from './page-check/page-check.js';
 import type { SnapshotCatalog } from './snapshots/catalog.js';
 import { NodeSnapshots } from './snapshots/node-snapshots.js';
-import { ApplyTxn } from './state/apply-txn.js';
+import { ApplyTxn, HeldKeyspace } from './state/apply-txn.js';
 import { KeyspaceReader } from './state/keyspace-reader.js';
 import { Overlay } from './state/overlay.js';
-import { appliedRecord, bootstrapRecord, boundsRecord, hardStateRecord, type StoredState } from './stored-state.js';
-import type { WriteBatch } from './write-batch.js';
 
 /** What a store is put together from, once its directory is known to be sound. */
 export interface LmdbStoreParts {

@@ -4,15 +4,17 @@ import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { REBUILD_HINT } from './damage.js';
 import { DATA_FILE, type Environment, openEnvironment } from './database/environment.js';
-import { DatabaseCheck } from './database-check.js';
+import { bootRecord, readStoredState, type StoredState } from './database/meta-records.js';
 import { DiskFailure } from './directory/disk-failure.js';
 import { DiskSpace, type FreeBytes } from './directory/disk-space.js';
-import { prepareFolder } from './directory/folder.js';
+import { type FileSystemType, prepareFolder, warnOfMemory } from './directory/folder.js';
 import {
   FIRST_INCARNATION,
   IDENTITY_FILE,
   newInstance,
   readIdentity,
+  readSettings,
+  refuseByNotes,
   type StoredIdentity,
   writeIdentity,
 } from './directory/identity.js';
@@ -25,12 +27,8 @@ import { Sweeper } from './journal/sweeper.js';
 import { LmdbStore, type LmdbStoreParts } from './lmdb-store.js';
 import { EntryLog } from './log/entry-log.js';
 import { indexOfKey, logKey } from './log/log-record.js';
-import { type FileSystemType, warnOfMemory } from './network-folder.js';
-import { refuseByNotes } from './offline-notes.js';
-import { checkDataFile, dataFileSize, type FoundPages, findPages } from './page-check/page-check.js';
-import { readSettings } from './settings-file.js';
+import { checkDataFile, DatabaseCheck, dataFileSize, type FoundPages, findPages } from './page-check/page-check.js';
 import { SnapshotCatalog } from './snapshots/catalog.js';
-import { bootRecord, readStoredState, type StoredState } from './stored-state.js';
 
 /** Folder of the snapshot files within the data directory. */
 export const SNAPSHOT_FOLDER = 'snapshots';

@@ -6,7 +6,7 @@ import AuthCanI from '../../commands/auth/can-i.js';
 import AuthToken from '../../commands/auth/token.js';
 import AuthWhoami from '../../commands/auth/whoami.js';
 import { permissionOf } from '../../src/base/permissions.js';
-import { allVerbs, verbMethods } from '../../src/cli/verbs.js';
+import { allVerbs, verbMethods } from '../../src/cli/access/permissions.js';
 import { TokenBook } from '../../src/control/index.js';
 import { FakeNode } from '../client/fake-node.js';
 import { readSourceTree } from '../tidy/source-tree.js';

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { changeBlock, heartbeatLine, phaseLine } from '../../src/cli/change-lines.js';
-import { reportFor } from '../../src/cli/change-report.js';
-import { advance, beginProgress, type ChangeProgress } from '../../src/cli/member/change-progress.js';
+import {
+  advance,
+  beginProgress,
+  type ChangeProgress,
+  changeBlock,
+  heartbeatLine,
+  phaseLine,
+} from '../../src/cli/member/change-progress.js';
+import { reportFor } from '../../src/cli/member/follow.js';
 import type { ChangeMembersResponse } from '../../src/client/index.js';
 import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { catchingUp, changeId, event, storyOf } from './change-fixture.js';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import hook from '../../src/cli/command-not-found.js';
+import { commandNotFound as hook } from '../../src/cli/program.js';
 import { documentOf } from './run-command.js';
 
 /** Calls the hook as the library does, and takes aside what it writes. */

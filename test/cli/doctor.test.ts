@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
-import { doctorText } from '../../src/cli/doctor/doctor-text.js';
-import { type DoctorData, diagnose, doctorError } from '../../src/cli/health/doctor.js';
+import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
 import {

@@ -7,10 +7,9 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import Help from '../../commands/help.js';
 import { ExitCode } from '../../src/base/error-codes.js';
 import { findContext } from '../../src/cli/command/contexts.js';
-import RaftctlHelp from '../../src/cli/help.js';
-import { exitMeanings, helpTopics } from '../../src/cli/help-topics.js';
+import RaftctlHelp, { exitMeanings, helpTopics } from '../../src/cli/help.js';
 import { nodeFlags } from '../../src/cli/node/start-flags.js';
-import { endOnFailure } from '../../src/cli/stdout-failure.js';
+import { endOnFailure } from '../../src/cli/program.js';
 import { bareConfig, documentOf, runCommand } from './run-command.js';
 
 afterEach(() => {

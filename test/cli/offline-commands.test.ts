@@ -9,7 +9,7 @@ import OfflineInfo from '../../commands/offline/info.js';
 import SnapshotRestoreApply from '../../commands/snapshot/restore/apply.js';
 import SnapshotRestorePlan from '../../commands/snapshot/restore/plan.js';
 import { silentLogger } from '../../src/base/logger.js';
-import { applyWholeLog } from '../../src/node/offline-apply.js';
+import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { stoppedNode, temporaryFolder } from '../daemon/offline-fixture.js';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Answering, checkOldMembers } from '../../src/cli/recovery/old-members.js';
+import { checkSuperseded } from '../../src/cli/recovery/reset.js';
 import { certificatesCommand } from '../../src/cli/recovery/restore.js';
-import { checkSuperseded } from '../../src/cli/recovery/unfence.js';
 import { planRestore, type SnapshotFacts } from '../../src/recovery/index.js';
 
 const oldId = '0123456789abcdef0123456789abcdef';

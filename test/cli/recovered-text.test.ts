@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type RecoveredData, recoveredText } from '../../src/cli/recovered-text.js';
+import { type RecoveredData, recoveredText } from '../../src/cli/recovery/recover.js';
 
 const data: RecoveredData = {
   ...{ id: 2, role: 'voter', isBase: false, already: false, incarnation: 40213, index: 8, term: 7 },

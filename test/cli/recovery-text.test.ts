@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { visibleLength } from '../../src/cli/fit-line.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { loadStyle } from '../../src/cli/terminal/style.js';
+import { visibleLength } from '../../src/cli/terminal/table.js';
 import { planRecovery } from '../../src/recovery/index.js';
 import { collected, wish } from '../recovery/collected.js';
 

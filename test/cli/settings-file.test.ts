@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Parser } from '@oclif/core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { nodeFlags } from '../../src/cli/node/start-flags.js';
-import { settingsArguments } from '../../src/cli/settings-file.js';
+import { nodeFlags, settingsArguments } from '../../src/cli/node/start-flags.js';
 
 const known = Object.keys(nodeFlags);
 let folder: string;

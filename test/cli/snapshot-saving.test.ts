@@ -2,9 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { refuseToOverwrite, writeWholeFile } from '../../src/cli/files/write-file.js';
+import { refuseToOverwrite, writeNewFile, writeWholeFile } from '../../src/cli/files/write-file.js';
 import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
-import { writeNewFile } from '../../src/cli/write-new-file.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
 

@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { Assumption } from '../../src/cli/health/assumption.js';
-import { toWhatIfData, type WhatIfWishes, whatIfError } from '../../src/cli/health/what-if.js';
-import { toOkToStopData } from '../../src/cli/ok-to-stop.js';
+import {
+  toOkToStopData,
+  toWhatIfData,
+  type WhatIfWishes,
+  whatIfError,
+  whatIfText,
+} from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
-import { whatIfText } from '../../src/cli/what-if-text.js';
 import { joint, leaderless, oneDown, steady } from './views.js';
 
 const nothing: Assumption = { down: [], zones: [], leaderLost: false, partition: [], addDead: 0, during: undefined };

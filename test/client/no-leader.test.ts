@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explainAbsence } from '../../src/client/no-leader.js';
+import { explainAbsence } from '../../src/client/survey.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';

@@ -23,8 +23,8 @@ import {
   guarding,
   untilDeadline,
 } from '../../src/control/index.js';
+import { messageBytesMax } from '../../src/daemon/connections/admission.js';
 import { splitStreams } from '../../src/daemon/http2-servers.js';
-import { messageBytesMax } from '../../src/daemon/server-limits.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import type { NodeApi } from '../../src/node/api.js';
 

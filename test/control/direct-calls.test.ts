@@ -8,7 +8,7 @@ import { Callers } from '../../src/control/callers/callers.js';
 import { TokenBook } from '../../src/control/callers/tokens.js';
 import type { CallGate, GatedCall } from '../../src/control/direct-call.js';
 import { toStatus } from '../../src/control/error-status.js';
-import { messageBytesMax } from '../../src/daemon/server-limits.js';
+import { messageBytesMax } from '../../src/daemon/connections/admission.js';
 import { CommandKind, ProposeRequest, ProposeResponse } from '../../src/gen/raftctl/v1/proposal.js';
 import { ControlServer } from './control-server.js';
 import { FakeNode } from './fake-node.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { AnswerSlots, watchStatus } from '../../src/control/watch-status.js';
+import { AnswerSlots, watchStatus } from '../../src/control/services/cluster-service.js';
 import { FakeNode } from './fake-node.js';
 
 test('one watcher after the other is answered, and who comes when nobody waits is answered at once', () => {

@@ -1,6 +1,5 @@
 import { Metadata } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
-import { Callers, TokenBook } from '../../src/control/index.js';
 import {
   lateAnswerMs,
   lateAnswersMax,
@@ -8,7 +7,8 @@ import {
   wrongTokenAddressesMax,
   wrongTokensMax,
   wrongTokensWindowMs,
-} from '../../src/control/wrong-tokens.js';
+} from '../../src/control/callers/tokens.js';
+import { Callers, TokenBook } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 
 const right = newToken();

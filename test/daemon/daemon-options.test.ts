@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { advertisedAddress, checkOptions, type DaemonOptions } from '../../src/daemon/daemon-options.js';
-import { defaultNodeConfig } from '../../src/node/node-config.js';
+import { defaultNodeConfig } from '../../src/node/options.js';
 
 const plain: DaemonOptions = { id: 1, dataDir: 'd', listen: '127.0.0.1:7401' };
 const tls = { cert: 'c', key: 'k', ca: 'a' };

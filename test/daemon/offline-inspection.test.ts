@@ -10,11 +10,10 @@ import {
   offlineHash,
   offlineInfo,
 } from '../../src/daemon/offline/index.js';
-import { applyWholeLog } from '../../src/node/offline-apply.js';
+import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { DirectoryLock } from '../../src/storage/directory/lock.js';
 import { openStore } from '../../src/storage/index.js';
-
 import { put, stoppedNode, temporaryFolder } from './offline-fixture.js';
 
 /** A stopped node with so many keys applied, and a snapshot file. */

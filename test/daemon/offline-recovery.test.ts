@@ -6,10 +6,9 @@ import { applyRecovery, collectNode, type RecoveryStep } from '../../src/daemon/
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
 import { KvAnswer, KvQuery, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { eventsAfter } from '../../src/node/state/history-records.js';
-import { readMembers } from '../../src/node/state/member-records.js';
+import { readMembers, readTombstones } from '../../src/node/state/member-records.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
-import { readTombstones } from '../../src/node/tombstones.js';
 import { planRecovery, type RecoveryPlan } from '../../src/recovery/index.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';

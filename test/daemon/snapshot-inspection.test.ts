@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { decodeSnapshot, diffSnapshots, inspectSnapshot } from '../../src/daemon/offline/snapshot-files.js';
 import { KvRecord } from '../../src/gen/raftctl/v1/kv.js';
-import { applyWholeLog } from '../../src/node/offline-apply.js';
+import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { FORMAT_VERSION } from '../../src/storage/snapshots/snapshot-file.js';

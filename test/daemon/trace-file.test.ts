@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startDaemon } from '../../src/daemon/index.js';
-import { openTraceFile } from '../../src/daemon/trace-file.js';
+import { openTraceFile } from '../../src/daemon/log.js';
 import { type TraceEvent, traceLine } from '../../src/raft/index.js';
 import { RecordingLogger } from '../control/control-server.js';
 

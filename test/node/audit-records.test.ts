@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { AuditRecord, EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
-import { recordEvent, tellable } from '../../src/node/audit-records.js';
-import { eventsAfter } from '../../src/node/state/history-records.js';
+import { eventsAfter, recordEvent, tellable } from '../../src/node/state/history-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const record = (node: number, requestId: string, result = 'ok') =>

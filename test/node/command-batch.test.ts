@@ -5,7 +5,7 @@ import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvRecord, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Command, CommandBatch, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import type { OutcomeListener, Proposal, ProposalResult } from '../../src/node/api.js';
-import { batchLength, encodeCommands } from '../../src/node/command-batch.js';
+import { batchLength, encodeCommands } from '../../src/node/loop/proposals.js';
 import type { StateMachine } from '../../src/node/ports.js';
 import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';

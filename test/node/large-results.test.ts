@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
-import { encodeCommands } from '../../src/node/command-batch.js';
+import { encodeCommands } from '../../src/node/loop/proposals.js';
 import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';

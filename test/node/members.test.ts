@@ -2,8 +2,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
-import { applyInstance, applyMembership, memberRecords, readMembers } from '../../src/node/state/member-records.js';
-import { readTombstones } from '../../src/node/tombstones.js';
+import {
+  applyInstance,
+  applyMembership,
+  memberRecords,
+  readMembers,
+  readTombstones,
+} from '../../src/node/state/member-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const member = (id: number, more: Partial<Member> = {}) =>

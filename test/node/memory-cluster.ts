@@ -9,8 +9,7 @@ import { seededRandom } from '../../src/base/random.js';
 import type { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities } from '../../src/gen/raftctl/v1/member.js';
-import { noMetrics } from '../../src/node/no-metrics.js';
-import { defaultNodeConfig, type NodeConfig } from '../../src/node/node-config.js';
+import { defaultNodeConfig, type NodeConfig, noMetrics } from '../../src/node/options.js';
 import type {
   LinkStatus,
   LogStore,

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { EventRate } from '../../src/node/event-rate.js';
-import { PeerReach, type ReachNews } from '../../src/node/history/peer-reach.js';
+import { EventRate, PeerReach, type ReachNews } from '../../src/node/history/peer-reach.js';
 
 const times = { election: 10, minute: 600 };
 

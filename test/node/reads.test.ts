@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PendingReads } from '../../src/node/reads.js';
+import { PendingReads } from '../../src/node/calls/reading.js';
 
 /** A core that writes down which rounds it was asked for. */
 function recordingCore() {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
-import { RunningCalls } from '../../src/node/running-calls.js';
+import { RunningCalls } from '../../src/node/health/workload.js';
 
 test('as many calls run as may, one more is refused and not begun, and the next one runs when one has ended', async () => {
   let refused = 0;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Member, Tombstone } from '../../src/gen/raftctl/v1/member.js';
 import { concatBytes, KeyspacePrefix, u64Bytes } from '../../src/node/state/keyspace.js';
-import { addTombstone, readTombstones, TOMBSTONES_MAX, takeTombstone } from '../../src/node/tombstones.js';
+import { addTombstone, readTombstones, TOMBSTONES_MAX, takeTombstone } from '../../src/node/state/member-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const member = (id: number) => Member.create({ id, name: `n${id}`, address: `h${id}:1` });

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { crc32Joined } from '../../src/storage/crc32-joined.js';
+import { crc32Joined } from '../../src/storage/snapshots/frames.js';
 
 test('the checksum of two runs of bytes follows from those of each, whatever they are', () => {
   const run = fc.uint8Array({ maxLength: 2000 });

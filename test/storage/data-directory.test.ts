@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
-import { prepareFolder } from '../../src/storage/directory/folder.js';
-import { refuseNetworkFolder, warnOfMemory } from '../../src/storage/network-folder.js';
+import { prepareFolder, refuseNetworkFolder, warnOfMemory } from '../../src/storage/directory/folder.js';
 import { openStore } from '../../src/storage/open-store.js';
 
 let root: string;

@@ -2,11 +2,10 @@ import { statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NO_LIMIT } from '../../src/raft/counts.js';
-import { DATA_FILE, openEnvironment } from '../../src/storage/database/environment.js';
+import { DATA_FILE, openEnvironment, WriteBatch, writeToDatabase } from '../../src/storage/database/environment.js';
 import { sealRecord } from '../../src/storage/database/sealed-record.js';
 import { logKey } from '../../src/storage/log/log-record.js';
 import { checkDataFile } from '../../src/storage/page-check/page-check.js';
-import { WriteBatch, writeToDatabase } from '../../src/storage/write-batch.js';
 import { bootstrappedStore, copyOf, openTestStore, run } from './store-fixture.js';
 
 /** A directory whose database has changed and removed many records in one transaction: the pages that this took were free before they were written. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { type Environment, openEnvironment } from '../../src/storage/database/environment.js';
 import { sealRecord } from '../../src/storage/database/sealed-record.js';
 import type { Write } from '../../src/storage/database/table.js';
-import { EarlierState } from '../../src/storage/earlier-state.js';
+import { EarlierState } from '../../src/storage/snapshots/create.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
 

@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
 import { LogBounds } from '../../src/gen/raftctl/v1/storage.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
-import { EntryLog } from '../../src/storage/log/entry-log.js';
+import { EntryLog, LogTail } from '../../src/storage/log/entry-log.js';
 import { encodeLogRecord } from '../../src/storage/log/log-record.js';
-import { LogTail } from '../../src/storage/log-tail.js';
 import { entry, run, shown } from './store-fixture.js';
 
 /** A log on a disk that is a map, which counts what is read from it. */

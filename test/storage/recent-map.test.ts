@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RecentMap } from '../../src/storage/recent-map.js';
+import { RecentMap } from '../../src/storage/state/overlay.js';
 
 test('what was set last is remembered, up to a size, and what was set long ago is not', () => {
   const recent = new RecentMap<number>(100);

@@ -1,13 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { seededRandom } from '../../src/base/random.js';
-import { openEnvironment } from '../../src/storage/database/environment.js';
+import { openEnvironment, type WriteBatch } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
 import { CommitQueue } from '../../src/storage/journal/commit-queue.js';
 import { Journal } from '../../src/storage/journal/journal.js';
 import { STAGED_BYTES } from '../../src/storage/limits.js';
 import { openUnderLock } from '../../src/storage/open-store.js';
-import type { WriteBatch } from '../../src/storage/write-batch.js';
 import { install, Machine } from '../simulation/cluster/machine.js';
 import { VirtualTime } from '../simulation/cluster/virtual-time.js';
 import { describeStorage } from './storage-contract.js';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SnapshotFileChunk } from '../../src/gen/raftctl/v1/storage.js';
-import { ChunkFrame } from '../../src/storage/snapshot-chunk.js';
 import { encodeFrame } from '../../src/storage/snapshots/frames.js';
+import { ChunkFrame } from '../../src/storage/snapshots/snapshot-file.js';
 
 test('a chunk of a snapshot has the bytes that its generated codec gives it, however long its records are', () => {
   const frame = new ChunkFrame();

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { SortedKeys } from '../../src/storage/sorted-keys.js';
+import { SortedKeys } from '../../src/storage/state/overlay.js';
 
 const aKey = fc.nat({ max: 3000 }).map((number) => String(number).padStart(4, '0'));
 

@@ -93,7 +93,6 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/control/deadlines.ts': 'gRPC gives deadlines by the wall clock',
   'src/control/direct-call.ts': 'the same form of a deadline',
   'src/daemon/peers.ts': 'gRPC takes deadlines by the wall clock',
-  'src/daemon/audit-forwarding.ts': 'gRPC takes deadlines by the wall clock',
   'src/daemon/daemon.ts': 'tells other nodes the time',
   'src/daemon/tls-files.ts': 'validity of a certificate',
   'src/maelstrom/run-maelstrom.ts': 'a name that differs from run to run',

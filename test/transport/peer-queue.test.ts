@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Message, Message as MessageCodec, MessageType } from '../../src/gen/raft/v1/raft.js';
-import { PROPOSAL_BYTES_LIMIT } from '../../src/node/node-config.js';
+import { PROPOSAL_BYTES_LIMIT } from '../../src/node/options.js';
 import { defaultTransportConfig } from '../../src/transport/index.js';
 import { messageBytes } from '../../src/transport/message-size.js';
 import { PeerQueue } from '../../src/transport/peer-queue.js';

@@ -1,8 +1,7 @@
 import { Args, Flags } from '@oclif/core';
-import { type AbortResult, abortChange } from '../../../src/cli/change-abort.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { waitFlags, whoAsks } from '../../../src/cli/member/change-flags.js';
-import { changeStatusText } from '../../../src/cli/member/change-status.js';
+import { type AbortResult, abortChange, changeStatusText } from '../../../src/cli/member/change-status.js';
 
 export default class MemberChangeAbort extends ClusterCommand<typeof MemberChangeAbort> {
   static override summary = 'take back a change of the members that has not ended';

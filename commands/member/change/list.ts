@@ -1,6 +1,6 @@
-import { type ChangeRecordData, toRecordData } from '../../../src/cli/change-record-data.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../../src/cli/index.js';
+import { type ChangeRecordData, toRecordData } from '../../../src/cli/member/change-data.js';
 import { changeListText } from '../../../src/cli/member/change-status.js';
 
 /** `data` of `member change list`. */

@@ -1,9 +1,9 @@
 import { Args } from '@oclif/core';
-import { setsText } from '../../../src/cli/change-lines.js';
-import { reversal } from '../../../src/cli/change-revert.js';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
 import { type ChangeData, toSets } from '../../../src/cli/member/change-data.js';
+import { setsText } from '../../../src/cli/member/change-progress.js';
 import { rememberedChange } from '../../../src/cli/member/change-status.js';
+import { reversal } from '../../../src/cli/member/target.js';
 
 export default class MemberChangeRevert extends ChangeCommand<typeof MemberChangeRevert> {
   static override summary = 'undo a change of the members that has ended, by a new one';

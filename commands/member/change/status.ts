@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
-import type { ChangeStatusData } from '../../../src/cli/change-record-data.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import type { ChangeStatusData } from '../../../src/cli/member/change-data.js';
 import { changeStatusText, lookAtChange, looks } from '../../../src/cli/member/change-status.js';
 
 export default class MemberChangeStatus extends ClusterCommand<typeof MemberChangeStatus> {

@@ -1,11 +1,9 @@
 import { Args } from '@oclif/core';
-import { stillRunning } from '../../../src/cli/change-end.js';
-import type { ChangeStatusData } from '../../../src/cli/change-record-data.js';
-import { reportFor } from '../../../src/cli/change-report.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import { type ChangeStatusData, stillRunning } from '../../../src/cli/member/change-data.js';
 import { waitFlags } from '../../../src/cli/member/change-flags.js';
 import { changeStatusText, lookAtChange } from '../../../src/cli/member/change-status.js';
-import { followChange } from '../../../src/cli/member/follow.js';
+import { followChange, reportFor } from '../../../src/cli/member/follow.js';
 
 export default class MemberChangeWatch extends ClusterCommand<typeof MemberChangeWatch> {
   static override summary = 'follow a change of the members to its end';

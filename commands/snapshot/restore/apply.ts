@@ -1,14 +1,13 @@
 import { Args, Flags } from '@oclif/core';
 import { BaseCommand } from '../../../src/cli/command/base-command.js';
-import { idFlag } from '../../../src/cli/command/flags.js';
-import { dataDirFlag } from '../../../src/cli/data-dir-flag.js';
+import { dataDirFlag, idFlag } from '../../../src/cli/command/flags.js';
+import { readDocumentFile } from '../../../src/cli/files/write-file.js';
 import {
   type RestoredData,
   restoreConfirmedBy,
   restoredText,
   restoreStepText,
 } from '../../../src/cli/recovery/restore.js';
-import { readDocumentFile } from '../../../src/cli/recovery-files.js';
 import { confirmName } from '../../../src/cli/terminal/confirm.js';
 import { openDocument } from '../../../src/recovery/index.js';
 

@@ -1,6 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { BaseCommand } from '../../../src/cli/command/base-command.js';
 import { memberAddressFlag, numberFlag } from '../../../src/cli/command/flags.js';
+import { outFile, refuseExistingPlan, writeDocumentFile } from '../../../src/cli/files/write-file.js';
 import { whoAsks } from '../../../src/cli/member/change-flags.js';
 import { checkOldMembers, lookAt, memberLookFlags, newCluster } from '../../../src/cli/recovery/old-members.js';
 import {
@@ -9,7 +10,6 @@ import {
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
-import { outFile, refuseExistingPlan, writeDocumentFile } from '../../../src/cli/recovery-files.js';
 import { canAsk, confirmName } from '../../../src/cli/terminal/confirm.js';
 import { planRestore, sealDocument } from '../../../src/recovery/index.js';
 

@@ -1,12 +1,17 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { type CertificateIdentity, formatIdentity, isClusterId } from '../../base/certificate-identity.js';
+import {
+  type CertificateIdentity,
+  formatIdentity,
+  isClientName,
+  isClusterId,
+} from '../../base/certificate-identity.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
-import { CertificateAuthority, newClusterId } from '../../credentials/index.js';
-import { parseClientName, parseClientRole } from '../client-name.js';
+import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
+import { CertificateAuthority, newClusterId, newToken, tokenLine } from '../../credentials/index.js';
+import { writeNewFile } from '../files/write-file.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { writeNewFile } from '../write-new-file.js';
 
 const dayMs = 86_400_000;
 /** The authority outlives what it signs. */
@@ -156,4 +161,32 @@ export async function certsText(data: CertsData, options: TableOptions): Promise
   const rows = data.files.map(({ identity, cert, key, expires }) => [identity, cert, key, expires.slice(0, 10)]);
   const table = await renderTable(heads, rows, options);
   return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext: raftctl cluster bootstrap --cluster-id ${data.clusterId} …   unless the cluster exists`;
+}
+
+/** `data` of `auth token`: never the token itself. */
+export interface TokenData {
+  readonly name: string;
+  readonly role: ClientRole;
+  readonly file: string;
+  /** For the token file of the nodes. */
+  readonly line: string;
+}
+
+/** Makes a token and writes it into a new file. @throws RaftctlError as `writeNewFile` */
+export function makeToken(name: string, role: ClientRole, file: string): TokenData {
+  const token = newToken();
+  writeNewFile(file, `${token}\n`, 0o600);
+  return { name, role, file, line: tokenLine(role, name, token) };
+}
+
+/** @throws RaftctlError E_USAGE for what can be no name of a client */
+export function parseClientName(text: string): string {
+  if (isClientName(text)) return text;
+  throw new RaftctlError('E_USAGE', `"${text}" is no name: it must be 1 to 64 letters, digits and . _ @ -`);
+}
+
+/** @throws RaftctlError E_USAGE for a role that there is not */
+export function parseClientRole(text: string): ClientRole {
+  if (isClientRole(text)) return text;
+  throw new RaftctlError('E_USAGE', `there is no role "${text}"`, { facts: [`roles: ${clientRoles.join(', ')}`] });
 }

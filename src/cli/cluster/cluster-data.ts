@@ -1,8 +1,15 @@
 import type { LostEntries } from '../../base/lost-entries.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { phaseNames, progressNames, roleNames, spaceNames } from '../command/wire-names.js';
-import { isActive, type QuorumData, toQuorumData } from '../quorum-data.js';
-import { type ConfigData, type SetName, setOf, toConfigData } from './configuration.js';
+import {
+  type ConfigData,
+  isActive,
+  type QuorumData,
+  type SetName,
+  setOf,
+  toConfigData,
+  toQuorumData,
+} from './configuration.js';
 
 /** `data` of `status`. */
 export interface ClusterStatusData {

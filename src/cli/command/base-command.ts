@@ -1,20 +1,22 @@
 import { Command, type Interfaces } from '@oclif/core';
 import type { RaftctlError } from '../../base/errors.js';
-import { errorText } from '../error-text.js';
+import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
+import type { TableOptions } from '../terminal/table.js';
 import {
+  type ClusterIdentity,
   colorChoiceOf,
   documentText,
   guessOutputFlags,
   isDocument,
+  type Outcome,
   type OutputFlags,
   outputFormatOf,
   refuseUnknownFormat,
-} from '../output-mode.js';
-import { withRecoveryHint } from '../recovery-hint.js';
-import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
-import type { TableOptions } from '../terminal/table.js';
-import { type ClusterIdentity, type Outcome, type Source, toEnvelope, type Warning } from './documents.js';
-import { toRaftctlError } from './errors.js';
+  type Source,
+  toEnvelope,
+  type Warning,
+} from './documents.js';
+import { errorText, toRaftctlError, withRecoveryHint } from './errors.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
 
 /** Values of a command's own flags, and of those of its base that it does not define anew. */

@@ -1,6 +1,7 @@
-import type { Command } from '@oclif/core';
+import type { Command, Config } from '@oclif/core';
 import { messageOf, RaftctlError } from '../../base/errors.js';
-import { closest } from '../closest.js';
+import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
+import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf, toEnvelope } from './documents.js';
 
 /** What the parser of the command line adds to an error that a flag's own parser threw. */
 const parsingPattern = /^Parsing (--\S+) \n\t([\s\S]*)\nSee more help with --help$/;
@@ -105,4 +106,91 @@ function sentence(message: string): string {
     .filter((line) => line !== '' && !/^(?:Note: --|Alternatively, you can use)/.test(line));
   const body = /^The following errors? occurred:$/.test(first) ? rest.join('; ') : [first, ...rest].join(' ');
   return body.charAt(0).toLowerCase() + body.slice(1);
+}
+
+/** Codes after which it goes without saying that nothing was changed, because nothing was sent. */
+const speaksForItself: ReadonlySet<string> = new Set([
+  'E_USAGE',
+  'E_NOT_FOUND',
+  'E_UNHEALTHY',
+  'E_PENDING',
+  'E_INTERNAL',
+]);
+
+/**
+ * An error for people: the sentence, the facts, what was changed, a hint, the code.
+ * @param mutating whether the command could have changed something
+ */
+export function errorText(error: RaftctlError, style: Style, mutating: boolean): string {
+  const lines = [`${style.red('error:')} ${escapeControl(error.message)}`];
+  for (const fact of error.facts) lines.push(`  ${escapeControl(fact)}`);
+  if (mutating && !speaksForItself.has(error.code)) lines.push(`  ${changedText[error.changed]}`);
+  if (error.hint !== undefined && error.hint !== '') lines.push(`hint: ${escapeControl(error.hint)}`);
+  lines.push(`code: ${error.code} (exit ${error.exitCode})`);
+  return lines.join('\n');
+}
+
+const changedText = {
+  no: 'nothing was changed',
+  yes: 'a part was changed',
+  unknown: 'it is not known whether anything was changed',
+} as const;
+
+const recovery = 'quorum lost? raftctl recover --help';
+
+/** The error, with a hint at its end if too few voters run: the majority may be lost for good. With a majority there is nothing to recover. */
+export function withRecoveryHint(error: RaftctlError): RaftctlError {
+  if (error.code !== 'E_NO_QUORUM' || error.hint?.endsWith(recovery)) return error;
+  return error.with({ hint: error.hint ? `${error.hint}; ${recovery}` : recovery });
+}
+
+/** The one of the names that differs least from the word, if it is near enough to have been meant. */
+export function closest(word: string, names: readonly string[]): string | undefined {
+  let best: string | undefined;
+  let bestDistance = Math.max(2, Math.floor(word.length / 3)) + 1;
+  for (const name of names) {
+    const distance = editDistance(word, name);
+    if (distance < bestDistance) [best, bestDistance] = [name, distance];
+  }
+  return best;
+}
+
+/** Letters to add, drop or exchange to make one word of the other (Levenshtein). */
+function editDistance(from: string, to: string): number {
+  let row = Array.from({ length: to.length + 1 }, (_, column) => column);
+  for (let i = 1; i <= from.length; i++) {
+    const next = [i];
+    for (let j = 1; j <= to.length; j++) {
+      const exchanged = (row[j - 1] ?? 0) + (from[i - 1] === to[j - 1] ? 0 : 1);
+      next.push(Math.min(exchanged, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
+    }
+    row = next;
+  }
+  return row[to.length] ?? 0;
+}
+
+/** The error for a command that does not exist, with the one that was meant. @param others further names that would have been right */
+export function unknownCommand(
+  words: string,
+  config: Pick<Config, 'commands'>,
+  others: readonly string[] = [],
+): RaftctlError {
+  const names = config.commands.filter(({ hidden }) => !hidden).map(({ id }) => id.replaceAll(':', ' '));
+  const near = closest(words, [...names, ...others]);
+  const command = others.length > 0 ? 'raftctl help' : 'raftctl';
+  return new RaftctlError('E_USAGE', `there is no command "${words}"`, {
+    hint: near === undefined ? 'raftctl help' : `did you mean: ${command} ${near}`,
+  });
+}
+
+/** Writes an error that ended the program before there was a command to write it: in the forms for programs, with the envelope. */
+export async function writeRefusal(error: RaftctlError, argv: readonly string[]): Promise<void> {
+  const flags = guessOutputFlags(argv);
+  const format = outputFormatOf(flags, process.env);
+  if (isDocument(format)) {
+    const outcome = { kind: 'Error', data: null, error, source: undefined, cluster: undefined, warnings: [] };
+    process.stdout.write(await documentText(toEnvelope(outcome, new Date()), format));
+  }
+  const style = await loadStyle(wantsColor(colorChoiceOf(flags), process.stderr.isTTY === true, process.env));
+  process.stderr.write(`${errorText(error, style, false)}\n`);
 }

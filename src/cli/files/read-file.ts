@@ -1,7 +1,6 @@
 import { closeSync, constants, createReadStream, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { Socket } from 'node:net';
-import { RaftctlError } from '../../base/errors.js';
-import { reasonOf } from '../file-reason.js';
+import { messageOf, RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../terminal/units.js';
 
 /** Most bytes of a configuration, a plan, or another document that is read whole. */
@@ -96,4 +95,19 @@ export async function readWhole(input: AsyncIterable<unknown>, name: string, byt
 
 function tooLarge(name: string, bytesMax: number): RaftctlError {
   return new RaftctlError('E_TOO_LARGE', `${name} has more than ${formatBytes(bytesMax)}, the most that is read of it`);
+}
+
+const reasons: Readonly<Record<string, string>> = {
+  ENOENT: 'there is no such file',
+  EACCES: 'it may not be read by you',
+  EPERM: 'it may not be read by you',
+  EISDIR: 'it is a directory',
+  EPIPE: 'nobody reads it any more',
+  ENOTDIR: 'a part of the path is no directory',
+};
+
+/** Why a file cannot be read, in words instead of the system's. */
+export function reasonOf(thrown: unknown): string {
+  const code = thrown instanceof Error && 'code' in thrown ? String(thrown.code) : '';
+  return reasons[code] ?? messageOf(thrown);
 }

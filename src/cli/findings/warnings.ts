@@ -1,7 +1,8 @@
 import { describeLoss, replaceCommand } from '../../base/lost-entries.js';
 import type { ClusterStatusData, CopyData, NodeData } from '../cluster/cluster-data.js';
 import type { Warning } from '../command/documents.js';
-import { formatBytes, formatDuration } from '../terminal/units.js';
+import { renderTable, type TableOptions } from '../terminal/table.js';
+import { formatBytes, formatDuration, formatTime } from '../terminal/units.js';
 
 /** Wall clocks of a cluster may be this far apart, in milliseconds, before it is worth a word: history and certificates go by them. */
 export const clockSpreadMsMax = 500;
@@ -182,4 +183,46 @@ function diskWarnings(node: NodeData): Warning[] {
   if (diskFreeBytes === null || diskFreeBytes >= diskFreeBytesMin) return [];
   const message = `the disk of ${name} has ${formatBytes(diskFreeBytes)} free.`;
   return [{ code: 'W_DISK', message, nodes: [id] }];
+}
+
+/** `data` of `alarm list`. */
+export interface AlarmsData {
+  readonly alarms: readonly AlarmData[];
+}
+
+/** Something that keeps a node from its work until somebody helps. */
+export interface AlarmData {
+  readonly alarm: 'no-space';
+  readonly node: number;
+  readonly name: string;
+  readonly level: 'low' | 'full';
+  /** By the clock of the node. */
+  readonly since: string | null;
+  readonly message: string;
+}
+
+/** The alarms of the nodes that answer. */
+export function toAlarmsData({ nodes }: ClusterStatusData): AlarmsData {
+  return {
+    alarms: nodes.flatMap((node): AlarmData[] => {
+      const { id, name, space, spaceSince } = node;
+      const message = spaceAlarm(node);
+      if (message === undefined || (space !== 'low' && space !== 'full')) return [];
+      return [{ alarm: 'no-space', node: id, name, level: space, since: spaceSince, message }];
+    }),
+  };
+}
+
+/** A row an alarm. */
+export async function alarmsText({ alarms }: AlarmsData, options: TableOptions): Promise<string> {
+  if (alarms.length === 0) return 'no alarms';
+  const heads = ['NODE', 'ALARM', 'LEVEL', 'SINCE', 'MESSAGE'];
+  const rows = alarms.map(({ alarm, name, level, since, message }) => {
+    return [name, alarm, level, since === null ? '-' : formatTime(since), message];
+  });
+  return renderTable(
+    heads.map((head) => ({ head })),
+    rows,
+    options,
+  );
 }

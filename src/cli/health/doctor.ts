@@ -2,12 +2,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import type { Client, ClusterView } from '../../client/index.js';
 import { type ClusterStatusData, type NodeData, toStatusData } from '../cluster/cluster-data.js';
-import { changeCauses } from '../doctor/change-causes.js';
-import { identityCauses } from '../doctor/identity-causes.js';
-import { networkCauses } from '../doctor/network-causes.js';
-import { leadershipCauses } from '../findings/cluster-causes.js';
+import { changeCauses, leadershipCauses, networkCauses } from '../findings/cluster-causes.js';
 import type { Examination, Finding } from '../findings/finding.js';
-import { nodeCauses } from '../findings/node-causes.js';
+import { identityCauses, nodeCauses } from '../findings/node-causes.js';
+import { escapeControl, type Style } from '../terminal/style.js';
+import { fitParts, fitSentence } from '../terminal/table.js';
+import { counted } from '../terminal/units.js';
 
 /** `data` of `cluster doctor`. */
 export interface DoctorData {
@@ -98,4 +98,25 @@ async function ifKnown<Answer>(asked: Promise<Answer>): Promise<Answer | undefin
     if (thrown instanceof RaftctlError) return undefined;
     throw thrown;
   }
+}
+
+/** What a doctor has found, for people: each with its evidence and what to do. */
+export function doctorText({ looked, findings }: DoctorData, style: Style, width: number | undefined): string {
+  const { nodes, reachable, leader } = looked;
+  const seen = `${counted(nodes, 'node')} looked at, ${reachable} in reach, ${leader === null ? 'nobody leads' : `node ${leader} leads`}`;
+  if (findings.length === 0) return `nothing found: ${seen}`;
+  return [...findings.map((finding) => findingText(finding, style, width)), seen].join('\n\n');
+}
+
+function findingText(
+  { rank, severity, what, evidence, next }: RankedFinding,
+  style: Style,
+  width: number | undefined,
+): string {
+  const sign = severity === 'acts-now' ? style.red('ACTS NOW') : style.yellow('warning ');
+  const lines = [`${rank}  ${sign}  ${fitSentence(escapeControl(what), width && width - 13, ' '.repeat(13))}`];
+  for (const line of evidence) lines.push(`   ${fitSentence(escapeControl(line), width && width - 3, '     ')}`);
+  const [first, ...others] = next.map(escapeControl);
+  if (first !== undefined) lines.push(fitParts([`   next: ${first}`, ...others], width, ' · ', '         '));
+  return lines.join('\n');
 }

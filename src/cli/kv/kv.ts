@@ -1,10 +1,16 @@
 import { RaftctlError } from '../../base/errors.js';
 import { checkJson, checkKey } from '../../base/kv-limits.js';
-import type { KvExpectation, KvPair } from '../../client/index.js';
-import { APPLIED_BEFORE } from '../proposal-data.js';
-import { RawJson } from '../raw-json.js';
+import type {
+  BatchItem,
+  Client,
+  KvExpectation,
+  KvPair,
+  ProposeResponse,
+  RegisterExpectation,
+} from '../../client/index.js';
+import { RawJson } from '../command/documents.js';
 import { escapeControl } from '../terminal/style.js';
-import { readText } from './payload.js';
+import { encodeBytes, readPayload, readText } from './payload.js';
 
 /** `data` of `kv get`. */
 export interface KvValueData {
@@ -99,4 +105,141 @@ export function kvWriteText({ key, version, index, duplicate }: KvWriteData): st
 /** What a read ends with that found nothing. */
 export function noSuchKey(key: string): RaftctlError {
   return new RaftctlError('E_NOT_FOUND', `there is no key "${key}"`, { hint: 'raftctl kv list' });
+}
+
+/** `data` of `register read`. */
+export interface RegisterValueData {
+  readonly value: string;
+  readonly valueEncoding: 'utf8' | 'base64';
+  readonly bytes: number;
+  /** 0 while it was never written. */
+  readonly version: number;
+  readonly modifiedIndex: number;
+}
+
+/** `data` of `register write` and `register cas`. */
+export interface RegisterWriteData {
+  readonly index: number;
+  readonly term: number;
+  readonly requestId: string;
+  readonly version: number;
+  readonly applied: boolean;
+  /** It was applied before, under the same request id. */
+  readonly duplicate: boolean;
+}
+
+/** A write that was applied, in one line: `version 3 index 42`. */
+export function registerWriteText({ version, index, duplicate }: RegisterWriteData): string {
+  return `version ${version} index ${index}${duplicate ? APPLIED_BEFORE : ''}`;
+}
+
+/** The register as data. */
+export function toRegisterValueData(
+  register: { readonly value: Uint8Array; readonly version: number; readonly modifiedIndex: number } | undefined,
+): RegisterValueData {
+  const { value = new Uint8Array(), version = 0, modifiedIndex = 0 } = register ?? {};
+  const { data, dataEncoding } = encodeBytes(value);
+  return { value: data, valueEncoding: dataEncoding, bytes: value.length, version, modifiedIndex };
+}
+
+/** The one expectation that the flags give. @throws RaftctlError E_USAGE */
+export async function toRegisterExpectation(flags: {
+  readonly 'expect-version': number | undefined;
+  readonly 'expect-value': string | undefined;
+}): Promise<RegisterExpectation> {
+  const { 'expect-version': version, 'expect-value': value } = flags;
+  if ((version === undefined) === (value === undefined)) {
+    throw new RaftctlError('E_USAGE', 'give one of: --expect-version N, --expect-value DATA');
+  }
+  if (version !== undefined) return { condition: { $case: 'version', value: version } };
+  return { condition: { $case: 'value', value: await readPayload(value ?? '') } };
+}
+
+/** What stands behind a change that was known again by its request id. */
+export const APPLIED_BEFORE = ' (applied before)';
+
+/** `data` of `propose`. */
+export interface ProposalData {
+  readonly index: number;
+  readonly term: number;
+  readonly requestId: string;
+  /** What the state machine answered; null for nothing. */
+  readonly result: string | null;
+  readonly resultEncoding: 'utf8' | 'base64' | null;
+  /** It had been applied before, under the same request id; of several: all of them. */
+  readonly duplicate: boolean;
+  /** Proposals that were applied. */
+  readonly count: number;
+  /** Those among them that had been applied before. */
+  readonly duplicates: number;
+  /** Index of the first of them; `index` is that of the last. */
+  readonly firstIndex: number;
+  readonly failed: number;
+}
+
+/** The answer to the last of some proposals as data. */
+export function toProposalData(
+  last: ProposeResponse,
+  requestId: string,
+  counts: Pick<ProposalData, 'count' | 'duplicates' | 'firstIndex' | 'failed'> = {
+    count: 1,
+    duplicates: last.duplicate ? 1 : 0,
+    firstIndex: last.index,
+    failed: 0,
+  },
+): ProposalData {
+  const { data, dataEncoding } = encodeBytes(last.result);
+  const empty = last.result.length === 0;
+  return {
+    index: last.index,
+    term: last.term,
+    requestId,
+    result: empty ? null : data,
+    resultEncoding: empty ? null : dataEncoding,
+    duplicate: counts.duplicates === counts.count,
+    ...counts,
+  };
+}
+
+/** `index 42 term 7`. */
+export function proposalText({ index, term, count, duplicates, firstIndex, duplicate }: ProposalData): string {
+  const where = count > 1 ? `${count} proposals, index ${firstIndex}..${index}` : `index ${index}`;
+  const some = duplicates > 0 ? ` (${duplicates} of them applied before)` : '';
+  return `${where} term ${term}${duplicate ? APPLIED_BEFORE : some}`;
+}
+
+/** What became of a batch. */
+export interface BatchResult {
+  readonly data: ProposalData;
+  /** What the batch ends with where not all of it was applied. */
+  readonly error: RaftctlError | undefined;
+}
+
+/** Proposes all items over one stream. @throws RaftctlError where none was applied */
+export async function proposeMany(
+  client: Client,
+  items: Iterable<BatchItem> | AsyncIterable<BatchItem>,
+): Promise<BatchResult> {
+  let [count, duplicates, failed] = [0, 0, 0];
+  let [first, last]: (ProposeResponse | undefined)[] = [];
+  let refusal: { position: number; error: RaftctlError } | undefined;
+  for await (const outcome of client.proposeStream(items)) {
+    if ('failed' in outcome) {
+      failed += 1;
+      refusal ??= { position: outcome.position, error: outcome.failed };
+      continue;
+    }
+    count += 1;
+    if (outcome.ok.duplicate) duplicates += 1;
+    if (first === undefined || outcome.ok.index < first.index) first = outcome.ok;
+    if (last === undefined || outcome.ok.index > last.index) last = outcome.ok;
+  }
+  if (first === undefined || last === undefined) {
+    throw refusal?.error ?? new RaftctlError('E_USAGE', 'the batch is empty');
+  }
+  const data = toProposalData(last, client.clientId, { count, duplicates, firstIndex: first.index, failed });
+  if (refusal === undefined) return { data, error: undefined };
+  const facts = [`proposal ${refusal.position + 1}: ${refusal.error.message}`];
+  const message = `${failed} of ${failed + count} proposals were refused`;
+  return { data, error: new RaftctlError('E_PARTIAL', message, { facts, changed: 'yes' }) };
 }

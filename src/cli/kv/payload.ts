@@ -1,8 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { RaftctlError } from '../../base/errors.js';
 import type { BatchItem, CommandKind } from '../../client/index.js';
-import { reasonOf } from '../file-reason.js';
-import { decodeText, readInputFile, readWhole } from '../files/read-file.js';
+import { decodeText, readInputFile, readWhole, reasonOf } from '../files/read-file.js';
 import { formatBytes } from '../terminal/units.js';
 
 /** Most bytes of one proposal that are read: the largest message that any node takes. */

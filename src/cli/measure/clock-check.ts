@@ -1,10 +1,9 @@
 import type { RaftctlError } from '../../base/errors.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { clockSpreadMsMax } from '../findings/warnings.js';
-import { medianOf, membersIn } from '../repeated-views.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { formatLatency, orUnknown } from '../terminal/units.js';
-import { type CheckResult, checkError, judge, toThousandths } from './checks.js';
+import { type CheckResult, checkError, judge, medianOf, membersIn, toThousandths } from './checks.js';
 
 /** `data` of `check clock`. */
 export interface CheckClockData {

@@ -1,11 +1,9 @@
 import type { RaftctlError } from '../../base/errors.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
-import { fitSentence, usualWidth } from '../fit-line.js';
-import { medianOf, membersIn } from '../repeated-views.js';
 import { escapeControl } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatLatency, orUnknown } from '../terminal/units.js';
-import { type CheckResult, checkError, judge, toThousandths } from './checks.js';
+import { type CheckResult, checkError, judge, medianOf, membersIn, toThousandths } from './checks.js';
 
 /** `data` of `check net`. */
 export interface CheckNetData {

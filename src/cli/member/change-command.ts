@@ -1,17 +1,23 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import type { ChangeMembersRequest, ChangePlan, ChangeRecord, ListMembersResponse } from '../../client/index.js';
-import { endOf, hasEnded, stillRunning } from '../change-end.js';
-import { reportFor } from '../change-report.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { connectionFlags, outputFlags } from '../command/flags.js';
 import { checkNames } from '../command/wire-names.js';
-import { checkJoiners } from '../joiner-check.js';
 import { canAsk, confirm } from '../terminal/confirm.js';
-import { type ChangeData, checkWarning, recordedChange, toChangeData } from './change-data.js';
+import {
+  type ChangeData,
+  checkWarning,
+  endOf,
+  hasEnded,
+  recordedChange,
+  stillRunning,
+  toChangeData,
+} from './change-data.js';
 import { type ChangeFlagValues, type ChangeTarget, changeFlags, toRequest } from './change-flags.js';
 import { rememberedChange } from './change-status.js';
-import { beginTimeoutMs, type Followed, followChange, restingPhases } from './follow.js';
+import { beginTimeoutMs, type Followed, followChange, reportFor, restingPhases } from './follow.js';
+import { checkJoiners } from './joiner.js';
 import { changeLine, planText } from './plan-text.js';
 import { targetFrom } from './target.js';
 

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import { Flags } from '@oclif/core';
 import type { ChangeMembersRequest } from '../../client/index.js';
+import { parsePromotion, type WhenToPromote } from '../command/flag-values.js';
 import { durationFlag, idFlag, numberFlag, requestIdFlag } from '../command/flags.js';
-import { type PromotionFlagValues, promotionOf } from '../promotion-flags.js';
 
 const helpGroup = 'CHANGE';
 
@@ -128,3 +128,51 @@ function userName(): string {
     return String(process.getuid?.() ?? 'unknown');
   }
 }
+
+/** When new voters are promoted, and how long they are waited for. */
+export const promotionFlags = {
+  'promote-when': Flags.custom<WhenToPromote>({ parse: async (text) => parsePromotion(text) })({
+    description:
+      "when a new voter that is ready becomes one: at once; when somebody asks, with raftctl member promote; or when a voter (of those that leave, where any does) has been down for so long. Until then the change runs, and no other can begin. Quote the last one: 'voter-down>30s'",
+    helpValue: "ready|manual|'voter-down>30s'",
+    helpGroup,
+  }),
+  'max-rounds': numberFlag({
+    description:
+      'give up when a new voter is not ready after so many rounds of catching up, since more is written than it takes in; a new leader counts anew',
+    min: 1,
+    helpValue: 'N',
+    helpGroup,
+  }),
+};
+
+/** To keep a learner that is ready. */
+export const spareFlag = {
+  'keep-spare': Flags.boolean({
+    description: 'wait until the new learner is ready to vote, and leave it a learner',
+    helpGroup,
+    exclusive: ['promote-when'],
+  }),
+};
+
+/** Values of these flags. */
+export interface PromotionFlagValues {
+  readonly 'promote-when'?: WhenToPromote | undefined;
+  readonly 'max-rounds'?: number | undefined;
+  readonly 'keep-spare'?: boolean | undefined;
+}
+
+/** What they say in a request. */
+export function promotionOf(
+  flags: PromotionFlagValues,
+): Pick<ChangeMembersRequest, 'promotion' | 'maxRounds' | 'keepSpare'> {
+  const wanted = flags['promote-when'];
+  return {
+    promotion: wanted && { when: whenNumbers[wanted.when], voterDownMs: wanted.voterDownMs },
+    maxRounds: flags['max-rounds'],
+    keepSpare: flags['keep-spare'] || undefined,
+  };
+}
+
+/** Of the wire; as numbers, so that nothing of the generated code is loaded for them. */
+export const whenNumbers = { ready: 1, manual: 2, 'voter-down': 3 } as const;

@@ -1,7 +1,18 @@
-import type { ClusterView, ListMembersResponse, Member, Tombstone } from '../../client/index.js';
+import { RaftctlError } from '../../base/errors.js';
+import type {
+  Client,
+  ClusterView,
+  ListMembersResponse,
+  Member,
+  Tombstone,
+  UpdateMemberRequest,
+} from '../../client/index.js';
 import { type ClusterStatusData, toStatusData } from '../cluster/cluster-data.js';
 import { type ConfigData, type SetName, setOf, toConfigData } from '../cluster/configuration.js';
+import type { Warning } from '../command/documents.js';
+import { escapeControl, factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
+import { checkJoiners } from './joiner.js';
 
 /** `data` of `member list`. */
 export interface MemberListData {
@@ -107,4 +118,99 @@ export async function memberListText(data: MemberListData, options: MemberTableO
     rows.push([String(id), name, 'removed', '-', address, zone ?? '-', '-', `removed @${removedIndex}${when}`]);
   }
   return renderTable(columns, rows, options);
+}
+
+/** `data` of `member show`: a member, or a voter that left. */
+export type MemberDetailData = (MemberData & { readonly removed: false }) | (RemovedData & { readonly removed: true });
+
+/** One member of a list. @throws RaftctlError E_NOT_FOUND */
+export function memberDetail({ members, removed, announced }: MemberListData, id: number): MemberDetailData {
+  const member = members.find((candidate) => candidate.id === id);
+  if (member !== undefined) return { ...member, removed: false };
+  const gone = removed.find((candidate) => candidate.id === id);
+  if (gone !== undefined) return { ...gone, removed: true };
+  const waiting = announced.find((candidate) => candidate.id === id);
+  throw new RaftctlError('E_NOT_FOUND', `there is no member ${id}`, {
+    facts:
+      waiting === undefined
+        ? [`members: ${members.map((candidate) => candidate.id).join(', ')}`]
+        : [`a node ${id} has announced itself from ${waiting.address}`],
+    hint: waiting === undefined ? 'raftctl member list' : `raftctl member add ${waiting.address}`,
+  });
+}
+
+/** A member for people. */
+export function memberDetailText(data: MemberDetailData): string {
+  const head = [
+    ['MEMBER', `${data.id}  ${data.name}`],
+    ['ADDRESS', data.address],
+    ['ZONE', data.zone ?? '-'],
+  ] as const;
+  if (data.removed) {
+    const when = data.removedAt === null ? '' : `  ${data.removedAt}`;
+    return factsText([...head, ['REMOVED', `@${data.removedIndex}${when}`]]);
+  }
+  return factsText([
+    ...head,
+    ['SET', data.set],
+    ['ROLE', data.role],
+    ['STATUS', data.status],
+    ['PRIORITY', String(data.priority ?? '-')],
+    ['ADDED', `@${data.addedIndex}`],
+    ['INSTANCE', data.instance ?? '?'],
+  ]);
+}
+
+/** `data` of `member update`. */
+export interface MemberUpdateData {
+  readonly id: number;
+  readonly name: string;
+  readonly address: string;
+  readonly zone: string | null;
+  readonly priority: number | null;
+  /** False where it was so already. */
+  readonly changed: boolean;
+}
+
+/**
+ * Gives a member what the request names. A new address is looked at first: another node that answers there is refused.
+ * @param accept told if nobody answers at the new address; throws if that is not accepted
+ * @throws RaftctlError E_USAGE where nothing is given, E_NOT_FOUND, E_WRONG_NODE
+ */
+export async function updateMember(
+  client: Client,
+  request: UpdateMemberRequest,
+  accept: (warning: Warning) => Promise<void>,
+): Promise<MemberUpdateData> {
+  const { id, address, name, zone, priority } = request;
+  if ([address, name, zone, priority].every((value) => value === undefined)) {
+    throw new RaftctlError('E_USAGE', 'nothing to change: give --address, --name, --zone or --priority', {
+      hint: 'raftctl member update --help',
+    });
+  }
+  if (address !== undefined) {
+    const silent = await checkJoiners(client, [{ id, address, name: '', addedIndex: 0 }]);
+    if (silent.length > 0) {
+      await accept({ code: 'W_NOT_UP_YET', message: `nobody answers at ${address} yet`, nodes: [id] });
+    }
+  }
+  const { member, changed } = await client.updateMember(request);
+  if (member === undefined) throw new RaftctlError('E_NOT_FOUND', `there is no member ${id}`);
+  return {
+    id,
+    name: member.name || `n${id}`,
+    address: member.address,
+    zone: member.zone ?? null,
+    priority: member.priority ?? null,
+    changed,
+  };
+}
+
+/** `member 3  n3  10.0.0.33:7400  zone eu-west-1c  priority 10`. */
+export function memberUpdateText({ id, name, address, zone, priority, changed }: MemberUpdateData): string {
+  const parts = [`member ${id}`, escapeControl(name), address];
+  if (zone) parts.push(`zone ${escapeControl(zone)}`);
+  if (priority !== null) parts.push(`priority ${priority}`);
+  if (!changed) parts.push('(it was so already)');
+  return parts.join('  ');
 }

@@ -3,9 +3,9 @@ import type { Client, ClusterView } from '../../client/index.js';
 import { tolerance, voterSets } from '../../membership/tolerance.js';
 import { toStatusData } from '../cluster/cluster-data.js';
 import type { Warning } from '../command/documents.js';
-import { makePlan } from '../make-plan.js';
 import { checkWarning } from './change-data.js';
 import { toRequest } from './change-flags.js';
+import { makePlan } from './plan.js';
 import { removal } from './target.js';
 
 /** `data` of a command that answers whether something may be done. */

@@ -1,11 +1,10 @@
 import { describeCuts } from '../../membership/words.js';
-import { setsText } from '../change-lines.js';
 import type { ClusterIdentity } from '../command/documents.js';
-import { fitSentence } from '../fit-line.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { type Column, renderTable, type TableOptions } from '../terminal/table.js';
+import { type Column, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { counted, formatIds } from '../terminal/units.js';
 import type { ChangeData, SafetyData, SetsData } from './change-data.js';
+import { setsText } from './change-progress.js';
 
 /** What a plan is shown with. */
 export interface PlanTextOptions extends TableOptions {

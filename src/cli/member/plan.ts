@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError } from '../../base/errors.js';
-import type { ChangeMembersRequest } from '../../client/index.js';
+import type { ChangeMembersRequest, Client } from '../../client/index.js';
 import { readInputText } from '../files/read-file.js';
-import { writeDocumentFile } from '../recovery-files.js';
-import type { ChangeData } from './change-data.js';
+import { writeDocumentFile } from '../files/write-file.js';
+import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';
+import { type PlanFlagValues, planFlags } from './change-flags.js';
+import { rememberedChange } from './change-status.js';
+import { checkJoiners } from './joiner.js';
 
 /** A plan as it is handed over from who makes it to who carries it out; sealed, so that what is read is what was written. */
 export interface PlanFile {
@@ -195,4 +198,68 @@ function isText(value: unknown): value is string {
 
 function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && Number(value) >= 0;
+}
+
+/** A plan of the server, and the file that holds it. */
+export interface MadePlan {
+  readonly data: ChangeData;
+  readonly file: PlanFile;
+}
+
+/** Lets the server plan a change and check it; changes nothing. @param request a dry run */
+export async function makePlan(client: Client, request: ChangeMembersRequest): Promise<MadePlan> {
+  await checkJoiners(client, request.peers);
+  for await (const event of client.changeMembers(request)) {
+    if (event.plan === undefined) continue;
+    const data = toChangeData(event.plan, event, true);
+    const { clusterId } = await client.listMembers();
+    return { data, file: toPlanFile(request, data, event.plan.hash, clusterId, new Date()) };
+  }
+  throw new RaftctlError('E_CONN_TIMEOUT', 'no plan came in time', { retryable: true });
+}
+
+/** With what a command ends that was asked for a plan; undefined where all is well. @param detailed a change is worth an exit code */
+export function planError(data: ChangeData, detailed: boolean): RaftctlError | undefined {
+  const failed = data.checks.filter(({ status }) => status === 'fail');
+  if (failed.length > 0) {
+    const facts = failed.map(({ id, message }) => `${id}: ${message}`);
+    return new RaftctlError('E_REFUSED', 'the change would be refused', { facts });
+  }
+  return detailed && !data.unchanged ? new RaftctlError('E_DIFFERS', 'the plan changes something') : undefined;
+}
+
+/** @throws RaftctlError E_USAGE for a flag that says what the plan says already */
+export function requirePlansOwn(flags: PlanFlagValues): void {
+  const { reason: _, ...own } = flags;
+  const given = Object.entries(own).find(([name, value]) => Object.hasOwn(planFlags, name) && value !== undefined);
+  if (given === undefined) return;
+  throw new RaftctlError('E_USAGE', `--${given[0]}: the plan says that already`, {
+    hint: 'give it to raftctl member plan instead',
+  });
+}
+
+/** @throws RaftctlError E_WRONG_CLUSTER where the plan was made for another cluster than the one that answers */
+export async function requireCluster(client: Client, file: PlanFile, path: string): Promise<void> {
+  const { clusterId } = await client.listMembers();
+  if (clusterId === file.clusterId) return;
+  throw new RaftctlError('E_WRONG_CLUSTER', `the plan in ${path} is for another cluster`, {
+    facts: [`it was made for ${file.clusterId}`, `this one is     ${clusterId}`],
+  });
+}
+
+/**
+ * What became of a plan that was applied before; undefined where it was not, or is being carried out just now.
+ * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED where it did not come to its end
+ */
+export async function applied(client: Client, requestId: string): Promise<ChangeData | undefined> {
+  try {
+    const record = await rememberedChange(client, requestId);
+    if (record.endedMs === 0) return undefined;
+    const end = endOf(record);
+    if (end !== undefined) throw end;
+    return recordedChange(record);
+  } catch (thrown) {
+    if (thrown instanceof RaftctlError && thrown.code === 'E_NOT_FOUND') return undefined;
+    throw thrown;
+  }
 }

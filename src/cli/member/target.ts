@@ -1,9 +1,13 @@
+import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
-import type { ChangeRecord, ListMembersResponse, Member } from '../../client/index.js';
+import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
-import type { MemberAddress } from '../command/flag-values.js';
-import { resultNames } from '../command/wire-names.js';
+import type { JoinerAddress, MemberAddress } from '../command/flag-values.js';
+import { idFlag, idSetFlag, joinerFlag, memberAddressFlag } from '../command/flags.js';
+import { phaseNames, resultNames } from '../command/wire-names.js';
+import { type SetsData, toSets } from './change-data.js';
 import type { ChangeTarget } from './change-flags.js';
+import { resolveJoiner } from './joiner.js';
 
 /** Sets as they are given on the command line; undefined keeps what is there. */
 export interface GivenSets {
@@ -179,4 +183,140 @@ function votersOf({ confState }: ListMembersResponse): readonly number[] {
 
 function learnersOf({ confState }: ListMembersResponse): readonly number[] {
   return confState?.learners ?? [];
+}
+
+const helpGroup = 'CHANGE';
+
+/** What is to be planned: the flags of `member change`, or one of the other changes by its name. */
+export const targetFlags = {
+  voters: idSetFlag({ description: 'all voters there are to be', helpGroup }),
+  learners: idSetFlag({ description: 'all learners there are to be', helpGroup }),
+  peer: memberAddressFlag({ description: 'address of a node that the cluster does not know', helpGroup }),
+  'explicit-leave': Flags.boolean({
+    description: 'stay in the joint configuration until raftctl member change leave',
+    helpGroup,
+  }),
+  add: joinerFlag({ description: 'a node that is to join, as member add does', helpGroup }),
+  voter: Flags.boolean({ description: 'add it as a voter', helpGroup, dependsOn: ['add'] }),
+  promote: idSetFlag({ description: 'learners that are to be voters, as member promote does', helpGroup }),
+  demote: idSetFlag({ description: 'voters that are to be learners, as member demote does', helpGroup }),
+  remove: idSetFlag({ description: 'members that are to go, as member remove does', helpGroup }),
+  replace: idFlag({ description: 'a member that is to go, as member replace does', helpGroup, dependsOn: ['with'] }),
+  with: joinerFlag({ description: 'the node that comes in its place', helpGroup, dependsOn: ['replace'] }),
+  'keep-old-as-learner': Flags.boolean({
+    description: 'keep the one that is replaced as a learner',
+    helpGroup,
+    dependsOn: ['replace'],
+  }),
+};
+
+/** Values of these flags. */
+export interface TargetFlagValues {
+  readonly voters?: readonly number[] | undefined;
+  readonly learners?: readonly number[] | undefined;
+  readonly peer?: readonly MemberAddress[] | undefined;
+  readonly 'explicit-leave': boolean;
+  readonly add?: JoinerAddress | undefined;
+  readonly voter: boolean;
+  readonly 'keep-spare'?: boolean | undefined;
+  readonly promote?: readonly number[] | undefined;
+  readonly demote?: readonly number[] | undefined;
+  readonly remove?: readonly number[] | undefined;
+  readonly replace?: number | undefined;
+  readonly with?: JoinerAddress | undefined;
+  readonly 'keep-old-as-learner': boolean;
+}
+
+/** The target that the flags mean. @throws RaftctlError E_USAGE unless exactly one change is named */
+export async function plannedTarget(
+  client: Client,
+  flags: TargetFlagValues,
+  say: (line: string) => void,
+): Promise<ChangeTarget> {
+  const { voters, learners, peer, add, promote, demote, remove, replace, with: joiner } = flags;
+  const sets = voters !== undefined || learners !== undefined ? 'sets' : undefined;
+  const named = [sets, add, promote, demote, remove, replace].filter((part) => part !== undefined);
+  if (named.length !== 1) {
+    throw new RaftctlError(
+      'E_USAGE',
+      'name one change: --voters and --learners, --add, --promote, --demote, --remove, or --replace with --with',
+      { hint: 'raftctl member plan --help' },
+    );
+  }
+  const explicitLeave = flags['explicit-leave'];
+  if (sets !== undefined) return { ...targetOf({ voters, learners, peers: peer ?? [] }), explicitLeave };
+  const current = await client.listMembers();
+  const resolve = (wish: JoinerAddress) => resolveJoiner(client, wish, current, say);
+  if (add !== undefined) {
+    const asVoter = flags.voter && flags['keep-spare'] !== true;
+    return { ...addition(current, await resolve(add), asVoter), explicitLeave };
+  }
+  if (promote !== undefined) return { ...promotion(current, promote), explicitLeave };
+  if (demote !== undefined) return { ...demotion(current, demote), explicitLeave };
+  if (remove !== undefined) return { ...removal(current, remove), explicitLeave };
+  if (replace === undefined || joiner === undefined) throw new Error('one of the changes was named');
+  const member = await resolve(joiner);
+  return { ...replacement(current, replace, member, flags['keep-old-as-learner']), explicitLeave };
+}
+
+/**
+ * The target that undoes a change that has ended: the sets from before it, with the addresses that were known then.
+ * @throws RaftctlError E_CHANGE_RUNNING where it runs, E_CONFLICT where others have changed the members since
+ */
+export function reversal(record: ChangeRecord, current: ListMembersResponse): ChangeTarget {
+  const { id, members } = record;
+  if (resultNames[record.result] === 'running') {
+    throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} is running`, {
+      hint: `raftctl member change abort ${id}`,
+    });
+  }
+  const before = toSets(record.from);
+  const now = toSets(current.confState);
+  const made = toSets(record.to);
+  if (!same(now, made) && !same(now, before) && resultNames[record.result] === 'done') {
+    throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
+      facts: [`it made     ${setsWords(made)}`, `they are now ${setsWords(now)}`],
+      hint: `if that is what you want: raftctl member change ${asFlags(before)}`,
+    });
+  }
+  const ids = [...before.voters, ...before.learners];
+  const strangers = members.filter((member) => {
+    return ids.includes(member.id) && !current.members.some((known) => known.id === member.id);
+  });
+  return {
+    voters: { ids: [...before.voters] },
+    learners: { ids: [...before.learners] },
+    peers: strangers,
+    ifConfigIndex: current.configIndex,
+  };
+}
+
+/** `--voters 1,2 --learners none`. */
+export function asFlags({ voters, learners }: SetsData): string {
+  return `--voters ${voters.join(',')} --learners ${learners.length === 0 ? 'none' : learners.join(',')}`;
+}
+
+function setsWords({ voters, learners }: SetsData): string {
+  return `voters ${voters.join(',')}${learners.length === 0 ? '' : `, learners ${learners.join(',')}`}`;
+}
+
+function same(left: SetsData, right: SetsData): boolean {
+  return left.voters.join() === right.voters.join() && left.learners.join() === right.learners.join();
+}
+
+/**
+ * The change that runs and waits for these nodes to be promoted; undefined where none does.
+ * @throws RaftctlError E_CONFLICT where it promotes others with them
+ */
+export async function waitingChange(client: Client, ids: readonly number[]): Promise<ChangeRecord | undefined> {
+  const [newest] = await client.changes.list(1);
+  if (newest === undefined || resultNames[newest.result] !== 'running') return undefined;
+  if (phaseNames[newest.phase] !== 'ready' && newest.promotionRequested !== true) return undefined;
+  const { voters } = toSets(newest.from);
+  const newVoters = toSets(newest.to).voters.filter((id) => !voters.includes(id));
+  if (!newVoters.some((id) => ids.includes(id))) return undefined;
+  if (newVoters.length === ids.length && newVoters.every((id) => ids.includes(id))) return newest;
+  throw new RaftctlError('E_CONFLICT', `change ${newest.id} promotes ${newVoters.join(', ')}, all at once`, {
+    hint: `raftctl member promote ${newVoters.join(' ')}`,
+  });
 }

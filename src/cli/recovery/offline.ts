@@ -1,8 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { ConfState, ListEntriesResponse } from '../../client/index.js';
 import { type ConfigData, configText, toConfigData } from '../cluster/configuration.js';
-import { factsText } from '../facts-text.js';
 import { type EntryData, logEntriesText, toEntryData } from '../status/log.js';
+import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { counted, formatBytes } from '../terminal/units.js';
 

@@ -5,7 +5,7 @@ import { type NewCluster, type RestorePlan, replacesCluster } from '../../recove
 import { type ConnectionFlags, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
 import type { Warning } from '../command/documents.js';
 import { connectionFlags, outputFlags } from '../command/flags.js';
-import { notUpYet } from '../joiner-check.js';
+import { notUpYet } from '../member/joiner.js';
 
 /** The program that answers at an address. */
 export interface Answering {

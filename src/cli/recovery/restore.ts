@@ -1,8 +1,7 @@
 import { parseAddress } from '../../base/address.js';
 import { type RestoredNode, type RestorePlan, replacesCluster, type SnapshotFacts } from '../../recovery/index.js';
-import { factsText } from '../facts-text.js';
-import { shellWord } from '../shell-word.js';
-import { escapeControl, type Style } from '../terminal/style.js';
+import { shellWord } from '../terminal/shell.js';
+import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';
 

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { RaftctlError } from '../../base/errors.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
-import { reasonOf } from '../file-reason.js';
+import { reasonOf } from '../files/read-file.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
 import { formatBytes } from '../terminal/units.js';
 

@@ -1,9 +1,13 @@
-import { RaftctlError } from '../../base/errors.js';
-import type { EventType, HistoryEvent } from '../../client/index.js';
-import { closest } from '../closest.js';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { messageOf, RaftctlError } from '../../base/errors.js';
+import type { Client, EventType, HistoryEvent, WatchOptions } from '../../client/index.js';
 import { type ConfigData, toConfigData } from '../cluster/configuration.js';
+import { safeJson } from '../command/documents.js';
+import { closest } from '../command/errors.js';
 import { parseDuration } from '../command/flag-values.js';
 import { eventTypeNames } from '../command/wire-names.js';
+import { LineWriter } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { type Column, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatDuration, formatTime } from '../terminal/units.js';
@@ -167,4 +171,77 @@ export function leaderHistoryText(
     ...(wide ? [votes === null ? '?' : votes.join(',')] : []),
   ]);
   return renderTable(heads, rows, options);
+}
+
+/** What becomes of each event. */
+export interface EventSink {
+  /** One JSON document a line instead of a line for people. */
+  readonly documents: boolean;
+  /** Command of the shell to run for each. */
+  readonly exec: string | undefined;
+  /** More variables for that command. */
+  readonly variables: NodeJS.ProcessEnv;
+  readonly signal: AbortSignal;
+  /** Says what goes on beside the events. */
+  readonly say: (line: string) => void;
+}
+
+/** Writes each event as it happens, until the signal is aborted. @throws RaftctlError when no node answers any more */
+export async function writeEvents(client: Client, options: WatchOptions, sink: EventSink): Promise<void> {
+  const onMove = (address: string, reason: RaftctlError) => sink.say(`${reason.message}; going on at ${address}`);
+  const lines = new LineWriter();
+  for await (const happened of client.watchEvents({ ...options, onMove }, sink.signal)) {
+    const event = toEventData(happened);
+    await lines.write(sink.documents ? safeJson(JSON.stringify(event)) : eventLine(event));
+    if (sink.exec !== undefined) await runIt(sink.exec, event, sink);
+  }
+}
+
+async function runIt(command: string, event: EventData, { variables, say }: EventSink): Promise<void> {
+  const failure = await runForEvent(command, event, variables);
+  if (failure !== undefined) say(`warning: the command for event ${event.seq} ${failure}`);
+}
+
+/** @param what is written, one a line @throws RaftctlError E_USAGE for a form that is for one document */
+export function requireLines(format: string, what = 'events'): void {
+  if (format !== 'json' && format !== 'yaml') return;
+  throw new RaftctlError('E_USAGE', `${what} are many documents: ${format} is for one`, { hint: 'use -o ndjson' });
+}
+
+/** What a command is told of an event, in variables of its environment. */
+export function eventVariables(event: EventData): Record<string, string> {
+  const { seq, ts, type, term, node, cause, detail, changeId, who, reason } = event;
+  return {
+    RAFTCTL_EVENT_SEQ: String(seq),
+    RAFTCTL_EVENT_TS: ts ?? '',
+    RAFTCTL_EVENT_TYPE: type,
+    RAFTCTL_EVENT_TERM: String(term),
+    RAFTCTL_EVENT_NODE: node === null ? '' : String(node),
+    RAFTCTL_EVENT_CAUSE: cause,
+    RAFTCTL_EVENT_TEXT: detail,
+    RAFTCTL_EVENT_CHANGE: changeId ?? '',
+    RAFTCTL_EVENT_BY: who ?? '',
+    RAFTCTL_EVENT_REASON: reason ?? '',
+    RAFTCTL_EVENT_JSON: JSON.stringify(event),
+  };
+}
+
+/**
+ * Runs a command of the shell for an event, and waits for its end: events are handed over one after the other, in their order.
+ * @param variables more of its environment
+ * @returns why it did not end well; undefined where it did
+ */
+export async function runForEvent(
+  command: string,
+  event: EventData,
+  variables: NodeJS.ProcessEnv,
+): Promise<string | undefined> {
+  const env = { ...process.env, ...variables, ...eventVariables(event) };
+  const child = spawn(command, { shell: true, env, stdio: ['ignore', 'inherit', 'inherit'] });
+  try {
+    const [exitCode, signal] = await once(child, 'close');
+    return exitCode === 0 ? undefined : `ended with ${exitCode === null ? signal : `exit ${exitCode}`}`;
+  } catch (thrown) {
+    return messageOf(thrown);
+  }
 }

@@ -1,8 +1,8 @@
 import type { Client, GetLogInfoResponse, ListEntriesResponse } from '../../client/index.js';
 import { type LogData, toLogData } from '../cluster/cluster-data.js';
 import { entryTypeNames } from '../command/wire-names.js';
-import { factsText } from '../facts-text.js';
 import { encodeBytes } from '../kv/payload.js';
+import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { formatBytes } from '../terminal/units.js';
 

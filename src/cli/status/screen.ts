@@ -1,11 +1,12 @@
-import type { ClusterStatusData, NodeData } from '../cluster/cluster-data.js';
-import { configParts } from '../cluster/configuration.js';
-import type { ClusterIdentity, Warning } from '../command/documents.js';
-import { fitParts, fitSentence } from '../fit-line.js';
-import { quorumText } from '../quorum-data.js';
+import type { ClusterView } from '../../client/index.js';
+import { type ClusterStatusData, type NodeData, toStatusData } from '../cluster/cluster-data.js';
+import { configParts, quorumText } from '../cluster/configuration.js';
+import { type ClusterIdentity, identityOf, type Warning } from '../command/documents.js';
+import { nextCommands, statusWarnings } from '../findings/warnings.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { type Column, renderTable, type TableOptions } from '../terminal/table.js';
+import { type Column, fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatBytes, formatDuration, orUnknown } from '../terminal/units.js';
+import type { Screen } from './watch-command.js';
 
 /** What `status` shows beside its data. */
 export interface StatusTextOptions extends TableOptions {
@@ -125,4 +126,31 @@ const wideColumns: readonly NodeColumn[] = [
 function columnsOf({ config }: ClusterStatusData, wide: boolean): readonly NodeColumn[] {
   const chosen = wide ? wideColumns : columns;
   return config.joint ? [...chosen.slice(0, 3), setColumn, ...chosen.slice(3)] : chosen;
+}
+
+/** How `status` is shown. */
+export interface StatusScreenOptions extends TableOptions {
+  readonly style: Style;
+  readonly wide: boolean;
+  /** Whether somebody reads along who may want to know the next command. */
+  readonly hints: boolean;
+}
+
+/** Characters of a line where no terminal says how many it has: what is piped is read on one, or mailed. */
+const pipeWidth = 80;
+
+/** How wide the screen may be; undefined where all columns were asked for, and none may be left out. */
+export function screenWidth(width: number | undefined, wide: boolean): number | undefined {
+  return wide ? undefined : (width ?? pipeWidth);
+}
+
+/** A view as `status` shows it. */
+export async function statusScreen(view: ClusterView, options: StatusScreenOptions): Promise<Screen> {
+  const now = new Date();
+  const data = toStatusData(view, now);
+  const warnings = statusWarnings(data, now);
+  const next = options.hints ? nextCommands(data, warnings) : [];
+  const width = screenWidth(options.width, options.wide);
+  const text = await statusText(data, { ...options, width, cluster: identityOf(view), warnings, next });
+  return { data, warnings, text };
 }

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+
 /** Exit code of a command that Ctrl-C ended: what a shell shows of a process that SIGINT ended. */
 export const INTERRUPTED_EXIT = 130;
 
@@ -49,4 +51,31 @@ export async function tidyWhenInterrupted<Result>(
   const rest = place === null ? 'nothing is left behind' : `what was written is below ${place}`;
   process.stderr.write(`interrupted: ${rest}\n`);
   process.exit(exitCode);
+}
+
+/** Writes many lines to stdout, no faster than they are read. */
+export class LineWriter {
+  readonly #gone = readerGone();
+
+  /** Whether nobody reads any more, as after `| head`. */
+  get isGone(): boolean {
+    return this.#gone.aborted;
+  }
+
+  /** Resolves once another line may be written. */
+  async write(line: string): Promise<void> {
+    if (this.isGone || process.stdout.write(`${line}\n`)) return;
+    await once(process.stdout, 'drain', { signal: this.#gone }).catch(() => undefined);
+  }
+}
+
+/**
+ * Aborted when nobody reads stdout any more, as after `| head`. A command that would go on for ever ends then.
+ * @param stream stdout, or what stands for it
+ */
+export function readerGone(stream: NodeJS.EventEmitter = process.stdout): AbortSignal {
+  const gone = new AbortController();
+  stream.once('error', () => gone.abort());
+  stream.once('close', () => gone.abort());
+  return gone.signal;
 }

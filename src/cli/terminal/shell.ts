@@ -1,7 +1,6 @@
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Config, type Interfaces } from '@oclif/core';
-import { shellWord } from '../shell-word.js';
 
 /** What a shell reads when it starts, of what the generator writes. */
 const scripts = {
@@ -34,4 +33,9 @@ export async function writeFunctions({ root, pjson, version, cacheDir }: Interfa
   for (const command of config.plugins.get(generator)?.commands ?? []) command.hidden = true;
   await config.runCommand('autocomplete:create');
   await writeFile(writtenFor, commands);
+}
+
+/** A text as a POSIX shell takes it for one word. */
+export function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

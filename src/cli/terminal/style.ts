@@ -53,3 +53,15 @@ export function escapeControl(text: string): string {
     return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
   });
 }
+
+/** Names and values below each other, the values aligned; values are made safe to show. */
+export function factsText(facts: readonly (readonly [name: string, value: string])[]): string {
+  const width = Math.max(0, ...facts.map(([name]) => name.length));
+  return facts.map(([name, value]) => `${name.padEnd(width)}  ${escapeControl(value)}`.trimEnd()).join('\n');
+}
+
+/** Whether the locale says that text is UTF-8, by the first of the variables that counts and is set. */
+export function isUtf8(env: NodeJS.ProcessEnv): boolean {
+  const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '';
+  return /utf-?8/i.test(locale);
+}

@@ -1,12 +1,14 @@
+import type { ClusterView } from '../../client/index.js';
+import { describeCuts } from '../../membership/words.js';
 import type { ClusterStatusData, NodeData } from '../cluster/cluster-data.js';
 import { configText } from '../cluster/configuration.js';
 import { statusWarnings } from '../findings/warnings.js';
+import { toWhatIfData, verdictWords, type WhatIfPhase } from '../health/what-if.js';
 import { eventLine } from '../status/events.js';
+import { loadText } from '../status/nodes.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { formatBytes, formatDuration, formatShare, orUnknown } from '../terminal/units.js';
-import { nodePanel } from './node-panel.js';
+import { formatBytes, formatDuration, formatIds, formatShare, orUnknown } from '../terminal/units.js';
 import { commitRate, flagsOf, selectedNode, shownNodes, type TopState } from './state.js';
-import { whatIfPanel } from './what-if-panel.js';
 
 /** The screen that a frame is drawn for. */
 export interface ScreenSize {
@@ -207,4 +209,53 @@ function eventLines({ events }: TopState, room: number): Line[] {
 
 function nameOf(id: number, { nodes }: ClusterStatusData): string {
   return nodes.find((node) => node.id === id)?.name ?? `n${id}`;
+}
+
+/** What is known of one node, a line each. */
+export function nodePanel(node: NodeData, data: ClusterStatusData): string[] {
+  const { progress, log, error } = node;
+  const leads = data.leader?.id === node.id;
+  const lines = [
+    `node     ${node.id}  ${node.name}  ${node.address}${node.zone === null ? '' : `  zone ${node.zone}`}`,
+    `role     ${node.role} (${node.set})   term ${orUnknown(node.term)}   ${standing(node)}`,
+    `log      ${log === null ? '?' : `${log.first}..${log.last}   commit ${log.commit}`}   applied ${orUnknown(node.applied)}`,
+    `load     ${loadText(node)}`,
+    `storage  ${orUnknown(node.dbBytes, formatBytes)}   disk free ${orUnknown(node.diskFreeBytes, formatBytes)}   snapshot ${node.snapshotIndex ?? '-'}`,
+  ];
+  if (progress !== null) {
+    const { state, match, next, lag, rate, inflight, inflightMax, paused } = progress;
+    lines.push(
+      `tracker  ${state}   match ${orUnknown(match)}   next ${next}   lag ${orUnknown(lag)}   ${rate}/s   inflight ${inflight}/${inflightMax}${paused ? '   paused' : ''}`,
+    );
+  }
+  if (!leads) {
+    lines.push(
+      `link     last seen ${orUnknown(node.lastSeenMs, formatDuration)}   rtt ${orUnknown(node.rttMs, formatDuration)}`,
+    );
+  }
+  if (error !== null) lines.push(`error    ${error.message}`);
+  return lines;
+}
+
+function standing({ version, uptimeMs, drained, electionsPaused }: NodeData): string {
+  const rests = drained ? '   drained' : electionsPaused ? '   elections paused' : '';
+  return `version ${orUnknown(version)}   up ${orUnknown(uptimeMs, formatDuration)}${rests}`;
+}
+
+/** What would be if a node were down, a line each: as `raftctl cluster what-if --down` says it. */
+export function whatIfPanel(view: ClusterView, { id, name, reachable }: NodeData): string[] {
+  const nothing = { zones: [], leaderLost: false, partition: [], addDead: 0, during: undefined };
+  const data = toWhatIfData(view, { ...nothing, down: [id] }, { matrix: false, requireTolerance: 0 });
+  return [
+    `what if ${name} ${reachable ? 'were down' : 'stays down'}: ${verdictWords(data)}`,
+    ...data.phases.map(phaseLine),
+    `as raftctl cluster what-if --down ${id} says, of what is seen now`,
+  ];
+}
+
+function phaseLine({ name, sets, writes, election, keepsLeader, mayWin, tolerates, minimalCuts }: WhatIfPhase): string {
+  const quorum = sets.map(({ size, needed, live }) => `${needed}/${size} live ${live}`).join(' and ');
+  const leads = keepsLeader ? 'the leader stays' : election ? `${formatIds(mayWin)} may be elected` : 'nobody can lead';
+  const then = tolerates === null ? '' : `   tolerates ${tolerates}   then fatal: ${describeCuts(minimalCuts)}`;
+  return `  ${name}   quorum ${quorum}   writes ${writes ? 'yes' : 'NO'}   ${leads}${then}`;
 }

@@ -2,8 +2,7 @@ import type { Metadata, ServerInterceptingCallInterface } from '@grpc/grpc-js';
 import { formatIdentity, identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { Standing } from '../../base/permissions.js';
-import { WrongTokens } from '../wrong-tokens.js';
-import type { TokenBook, TokenOwner } from './tokens.js';
+import { type TokenBook, type TokenOwner, WrongTokens } from './tokens.js';
 
 /** What the connection of a call shows of its other end. */
 export type AuthContext = ReturnType<ServerInterceptingCallInterface['getAuthContext']>;

@@ -10,8 +10,8 @@ import {
 import { parseAddress } from '../../base/address.js';
 import { assert } from '../../base/assert.js';
 import { identityIn } from '../../base/certificate-identity.js';
+import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Rank } from '../../control/index.js';
-import { bindError } from '../bind-error.js';
 import { ConnectionBook, type ConnectionLimits } from './connection-book.js';
 import { readAuthorities, revocationOf } from './revocation.js';
 
@@ -245,3 +245,12 @@ function keepCertificate(socket: TLSSocket) {
 }
 
 const addressOf = ({ remoteAddress = 'unknown', remotePort = 0 }: Socket) => `${remoteAddress}:${remotePort}`;
+
+/** What the operator is told when a port cannot be listened on. */
+export function bindError(address: string, cause: unknown): RaftctlError {
+  const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
+  if (code === 'EADDRINUSE') {
+    return new RaftctlError('E_ADDRESS_IN_USE', `the address ${address} is in use by another process`, { cause });
+  }
+  return new RaftctlError('E_USAGE', `cannot listen on ${address}: ${messageOf(cause)}`, { cause });
+}

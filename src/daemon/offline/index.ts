@@ -13,6 +13,5 @@ export {
   offlineInfo,
 } from './inspection.js';
 export { applyRecovery, type RecoveryStep } from './recover.js';
-export { type ResetFacts, resetNode } from './reset.js';
+export { type ResetFacts, resetNode, unfenceNode } from './reset.js';
 export { applyRestore, type RestoreStep } from './restore.js';
-export { unfenceNode } from './unfence.js';

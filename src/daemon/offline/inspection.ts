@@ -1,9 +1,10 @@
+import { stat, statfs } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { ConfState, HardState } from '../../gen/raft/v1/raft.js';
-import { Entry } from '../../gen/raft/v1/raft.js';
+import { messageOf, RaftctlError } from '../../base/errors.js';
+import { type ConfState, Entry, type HardState } from '../../gen/raft/v1/raft.js';
 import type { DescribedEntry } from '../../node/api.js';
-import { summarize } from '../../node/log-reading.js';
 import type { NodeSettings } from '../../node/ports.js';
+import { summarize } from '../../node/report.js';
 import { readMembers } from '../../node/state/member-records.js';
 import { ReplicatedState } from '../../node/state/replicated-state.js';
 import { SESSIONS_MAX } from '../../node/state/sessions.js';
@@ -16,11 +17,16 @@ import {
   copyVerified,
   type DatabaseDetails,
   type DirectoryCheck,
+  type FileSystem,
+  type FlushTrial,
+  fileSystemOf,
   OfflineDirectory,
   type OfflineReading,
+  trialBytesMax,
+  tryFlushes,
 } from '../../storage/offline/index.js';
 import { loadStateMachine } from '../load-state-machine.js';
-import { backupPath } from '../offline-backup.js';
+import { backupPath } from './reset.js';
 
 /** Which database was looked at, and as of when. */
 export interface LookedAt {
@@ -208,4 +214,37 @@ async function readStopped<T>(
 
 function lookedAt({ environment }: OfflineReading, { path, identity }: OfflineDirectory): LookedAt {
   return { dataDir: path, nodeId: identity.nodeId, database: environment.details };
+}
+
+/** What a folder is on. */
+export interface ExaminedDisk {
+  readonly fileSystem: FileSystem;
+  readonly freeBytes: number;
+  /** Whether it was written to: not over a network, where no database can be opened, nor where there is too little room. */
+  readonly tried: boolean;
+}
+
+/**
+ * Looks at what a folder is on, and writes to it as a node would. Leaves nothing behind.
+ * @throws RaftctlError E_USAGE where the folder is not there or cannot be written to, E_DISK where a write fails
+ */
+export async function examineDisk(trial: FlushTrial): Promise<ExaminedDisk> {
+  const { folder } = trial;
+  const found = await stat(folder).catch(() => undefined);
+  if (!found?.isDirectory()) {
+    throw new RaftctlError('E_USAGE', `there is no folder ${folder}`, {
+      hint: 'name one that is there, on the disk that the node is to have',
+    });
+  }
+  const fileSystem = await fileSystemOf(folder);
+  const { bavail, bsize } = await statfs(folder);
+  const freeBytes = bavail * bsize;
+  const tried = fileSystem.kind !== 'network' && freeBytes >= trialBytesMax;
+  if (tried) await tryFlushes(trial).catch((thrown: unknown) => refuse(thrown, folder));
+  return { fileSystem, freeBytes, tried };
+}
+
+function refuse(thrown: unknown, folder: string): never {
+  if (thrown instanceof RaftctlError) throw thrown;
+  throw new RaftctlError('E_USAGE', `cannot write in ${folder}: ${messageOf(thrown)}`, { cause: thrown });
 }

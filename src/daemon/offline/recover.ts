@@ -2,7 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { assert } from '../../base/assert.js';
 import { RaftctlError } from '../../base/errors.js';
 import { type Logger, silentLogger } from '../../base/logger.js';
-import { applyWholeLog } from '../../node/offline-apply.js';
+import { applyWholeLog } from '../../node/loop/applier.js';
 import type { NodeSwitches } from '../../node/ports.js';
 import { recoverRecords } from '../../node/state/offline-records.js';
 import { confStateEqual } from '../../raft/conf-change.js';

@@ -1,7 +1,8 @@
-import { resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
+import { readMembers } from '../../node/state/member-records.js';
+import type { FencedNode } from '../../recovery/index.js';
 import { copyDataDirectory, emptyDirectory, OfflineDirectory, readRetiredIds } from '../../storage/offline/index.js';
-import { backupPath } from '../offline-backup.js';
 
 /** Whose data directory is to be emptied, as far as it says. */
 export interface ResetFacts {
@@ -71,5 +72,40 @@ async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_CORRUPT') throw thrown;
     return { ...identity, clusterName: '', membership: 'unknown' };
+  }
+}
+
+/**
+ * Where a data directory is copied to before something is done to it: beside it, unless another folder is named.
+ * @param what is done to it
+ */
+export function backupPath(dataDir: string, what: string, now: Date, folder: string | undefined): string {
+  const path = resolve(dataDir);
+  const stamp = now.toISOString().replace(/[-:]|\.\d+/g, '');
+  return join(resolve(folder ?? dirname(path)), `${basename(path)}.${what}-${stamp}`);
+}
+
+/**
+ * Lets a stopped node take part again that was fenced off, because a copy of its cluster was taken for the cluster.
+ * @param permit throws if the node must stay fenced off
+ * @throws RaftctlError E_REFUSED for a node that is not fenced off, E_DATA_DIR_LOCKED while it runs, and what `permit` throws
+ */
+export async function unfenceNode(dataDir: string, permit: (node: FencedNode) => Promise<void>): Promise<FencedNode> {
+  const directory = await OfflineDirectory.open(dataDir);
+  try {
+    const { nodeId, clusterId, incarnation, supersededBy, copies = [] } = directory.identity;
+    if (supersededBy === undefined) {
+      throw new RaftctlError('E_REFUSED', `node ${nodeId} is not fenced off`, { hint: 'start it' });
+    }
+    const node = await directory.read(({ stored, view }) => ({
+      ...{ nodeId, clusterId, incarnation, supersededBy },
+      clusterName: stored.bootstrapSpec?.name ?? '',
+      members: readMembers(view).map(({ id, address }) => ({ id, address })),
+    }));
+    await permit(node);
+    await directory.setIdentity({ ...directory.identity, supersededBy: undefined, copies: [...copies, supersededBy] });
+    return node;
+  } finally {
+    await directory.close();
   }
 }

@@ -6,12 +6,11 @@ import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposedEntry } from '../../raft/raw-node.js';
 import type { CallOptions, OutcomeListener, Proposal, ProposalResult } from '../api.js';
-import { batchLength, encodeCommands } from '../command-batch.js';
 import type { NodeContext } from '../context.js';
+import type { RunningCalls } from '../health/workload.js';
 import type { Inbox, QueuedProposal } from '../loop/inbox.js';
-import { PendingProposals, tell } from '../loop/proposals.js';
-import type { NodeConfig } from '../node-config.js';
-import type { RunningCalls } from '../running-calls.js';
+import { batchLength, encodeCommands, PendingProposals, tell } from '../loop/proposals.js';
+import type { NodeConfig } from '../options.js';
 import { sessionProblem } from '../state/sessions.js';
 
 /** Takes proposals at the door of the leader and sees them to their answer. */

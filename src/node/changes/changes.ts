@@ -12,27 +12,37 @@ import {
   type PromoteChangeResponse,
 } from '../../gen/raftctl/v1/member.js';
 import { planChange, waitsForPromotion } from '../../membership/index.js';
-import type { Announcements } from '../announcements.js';
 import type { CallOptions } from '../api.js';
 import { type Proposing, proposeControl } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
 import type { SnapshotTransfers } from '../health/peer-progress.js';
 import type { Leadership } from '../leadership/transfer.js';
+import type { Announcements } from '../members/roster.js';
 import type { StateView } from '../ports.js';
 import { isRunning, isUnchanged } from '../state/change-records.js';
-import { quorumAcks } from './acknowledgements.js';
 import { AppliedChanges } from './applied-changes.js';
 import { ChangeWatchers, changeEvent, eventOf, plannedEvent, planOf } from './events.js';
 import { ChangeExecutor } from './executor.js';
-import { answeredChange, newChange } from './new-change.js';
-import { isLeftBehind, leftBehindRecord, proposeWayOut, rolledBack } from './operator-steps.js';
-import { planHash } from './plan-hash.js';
-import { planningFacts, requirePlan, sameChange } from './planning.js';
-import { promoteWaiting } from './promoting.js';
-import { leadershipLost, notFound, outcomeUnknown, staysJoint, tooLate } from './refusals.js';
-import { refuseWhileRunning, rests } from './resting-change.js';
-import { answersRequest } from './same-target.js';
-import { abortObstacle, situationOf } from './situation.js';
+import { isLeftBehind, leftBehindRecord, promoteWaiting, proposeWayOut, rolledBack } from './operator-steps.js';
+import {
+  answeredChange,
+  answersRequest,
+  newChange,
+  planHash,
+  planningFacts,
+  requirePlan,
+  sameChange,
+} from './planning.js';
+import {
+  leadershipLost,
+  notFound,
+  outcomeUnknown,
+  refuseWhileRunning,
+  rests,
+  staysJoint,
+  tooLate,
+} from './refusals.js';
+import { abortObstacle, quorumAcks, situationOf } from './situation.js';
 
 /**
  * Changes of the members: plans them, begins them, tells of them, takes them back. A change is a record that all nodes have

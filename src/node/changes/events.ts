@@ -11,7 +11,7 @@ import type { CallOptions } from '../api.js';
 import type { NodeContext } from '../context.js';
 import { isRunning } from '../state/change-records.js';
 import type { AppliedChanges, AppliedConfState } from './applied-changes.js';
-import { planHash } from './plan-hash.js';
+import { planHash } from './planning.js';
 import { leadershipLost } from './refusals.js';
 
 /** What an event may say beside its phase. */

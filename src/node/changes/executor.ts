@@ -14,13 +14,12 @@ import { isBeyondAbort, isTarget, type NextStep, nextStep, sparesOf, wayOf } fro
 import { ProposalDroppedError } from '../../raft/errors.js';
 import type { NodeContext } from '../context.js';
 import type { SnapshotTransfers } from '../health/peer-progress.js';
-import { unrecordedInstance } from '../instance-recording.js';
 import type { Leadership } from '../leadership/transfer.js';
-import { isAcknowledged, quorumAcks } from './acknowledgements.js';
+import { unrecordedInstance } from '../members/identity.js';
 import type { AppliedChanges } from './applied-changes.js';
-import { bottleneckOf, CatchUpWatch } from './catch-up.js';
-import { DownVoters } from './down-voters.js';
+import { bottleneckOf, CatchUpWatch, DownVoters } from './catch-up.js';
 import { changeEvent } from './events.js';
+import { isAcknowledged, quorumAcks } from './situation.js';
 
 /** An abort that somebody asked for where there was no leader. */
 export interface NotedAbort {

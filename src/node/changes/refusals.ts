@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { ChangePhase, type ChangeRecord, ChangeResult } from '../../gen/raftctl/v1/member.js';
+import { waitsForPromotion } from '../../membership/index.js';
 
 /** Whether a change stays joint until somebody leaves it. */
 export function staysJoint({ request, phase }: ChangeRecord): boolean {
@@ -33,4 +34,30 @@ export function tooLate({ id, result, phase }: ChangeRecord): RaftctlError {
   // Of one that was aborted nothing is left to revert.
   const more = result === ChangeResult.ABORTED ? {} : { hint: `raftctl member change revert ${id}` };
   return new RaftctlError('E_CONFLICT', message, more);
+}
+
+/** Whether a change has come as far as it goes by itself for now: who follows it need not wait for more. */
+export function rests(record: ChangeRecord): boolean {
+  return staysJoint(record) || waitsForPromotion(record);
+}
+
+/**
+ * @param whileLeft what it ends with where the change stays joint until somebody leaves it
+ * @throws RaftctlError E_CHANGE_RUNNING, or `whileLeft`
+ */
+export function refuseWhileRunning(running: ChangeRecord, whileLeft: 'E_CHANGE_RUNNING' | 'E_JOINT'): never {
+  const { id } = running;
+  if (staysJoint(running)) {
+    throw new RaftctlError(whileLeft, `the configuration is joint: change ${id} waits to be left`, {
+      hint: `raftctl member change leave ${id}, or back: raftctl member change abort ${id}`,
+    });
+  }
+  if (waitsForPromotion(running)) {
+    throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} of the members is running: ${running.text}`, {
+      hint: `raftctl member change status ${id}, or back: raftctl member change abort ${id}`,
+    });
+  }
+  throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} of the members is running`, {
+    hint: `raftctl member change watch ${id}`,
+  });
 }

@@ -1,8 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { SpaceStatus } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
-import type { NodeConfig } from '../node-config.js';
-import type { NodeOptions } from '../options.js';
+import type { NodeConfig, NodeOptions } from '../options.js';
 
 /** A level is left for a better one when there is this share of its bound more: a disk at the bound would make the node dither. */
 const leavingShare = 1 / 8;

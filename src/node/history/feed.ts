@@ -7,9 +7,8 @@ import type {
   WatchEventsRequest,
 } from '../../gen/raftctl/v1/history.js';
 import { type CallOptions, turnOf } from '../api.js';
-import { tellable } from '../audit-records.js';
 import { type NodeContext, stoppedError } from '../context.js';
-import { allEventsAfter, historyBounds, isOfTypes, latestEvents } from '../state/history-records.js';
+import { allEventsAfter, historyBounds, isOfTypes, latestEvents, tellable } from '../state/history-records.js';
 
 /** Events that are read at a time for a watcher. */
 const READ_EVENTS_MAX = 64;

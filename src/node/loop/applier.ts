@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import type { Logger } from '../../base/logger.js';
 import { type ConfState, type Entry, EntryType } from '../../gen/raft/v1/raft.js';
 import { MembershipContext } from '../../gen/raftctl/v1/member.js';
 import { decodeConfChange } from '../../raft/conf-change.js';
@@ -6,14 +7,15 @@ import { RaftError } from '../../raft/errors.js';
 import type { RawNode } from '../../raft/raw-node.js';
 import type { ProposalResult } from '../api.js';
 import type { StateHashing } from '../calls/state-hashing.js';
-import type { Workload } from '../health/workload.js';
-import type { NodeOptions } from '../options.js';
-import type { AppliedMark, StateTxn, StateView } from '../ports.js';
+import { Workload } from '../health/workload.js';
+import { defaultNodeConfig, type NodeOptions, noMetrics } from '../options.js';
+import type { AppliedMark, LogStore, StateMachine, StateTxn, StateView } from '../ports.js';
 import { noteConfiguration } from '../state/change-records.js';
 import { applyMembership } from '../state/member-records.js';
-import type { ReplicatedState } from '../state/replicated-state.js';
-import type { SessionOutcome } from '../state/sessions.js';
-import type { PendingProposals } from './proposals.js';
+import { ReplicatedState } from '../state/replicated-state.js';
+import { SESSIONS_MAX, type SessionOutcome } from '../state/sessions.js';
+import { newCore } from './core.js';
+import { PendingProposals } from './proposals.js';
 
 /** What applying needs of its node. */
 export interface ApplyContext {
@@ -119,4 +121,33 @@ function membershipContext(bytes: Uint8Array): MembershipContext {
   } catch {
     return MembershipContext.create();
   }
+}
+
+/** Bytes of entries that are applied in one transaction. */
+const pageBytes = 4 * 1024 * 1024;
+
+/**
+ * Applies the whole log of a node that does not run, to its last entry, as if all of it were committed. In the way in which the node
+ * itself applies, and each page with the mark that says so: whoever is interrupted goes on where it stopped.
+ * @returns where apply stands then
+ * @throws whatever the state machine throws
+ */
+export async function applyWholeLog(store: LogStore, stateMachine: StateMachine, logger: Logger): Promise<AppliedMark> {
+  const { nodeId } = store.identity;
+  const core = newCore({ id: nodeId, config: defaultNodeConfig, random: () => 0, logger }, store, store.applied.index);
+  const options = { store, metrics: noMetrics, clock: () => 0, logger };
+  const workload = new Workload(options.clock);
+  const context: ApplyContext = { options, core, workload, applied: store.applied };
+  const state = new ReplicatedState(stateMachine, SESSIONS_MAX);
+  const applier = new Applier(context, state, new PendingProposals(nodeId, 0), () => {});
+  const { hardState } = store.initialState();
+  const last = store.lastIndex();
+  while (context.applied.index < last) {
+    const next = context.applied.index + 1;
+    const applied = applier.apply(store.entries(next, last + 1, pageBytes, { kind: 'empty', canAsync: false }));
+    const commit = Math.max(hardState.commit, applied.index);
+    await store.write({ entries: [], applied, hardState: { ...hardState, commit } });
+  }
+  await store.settled();
+  return context.applied;
 }

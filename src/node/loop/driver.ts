@@ -1,6 +1,12 @@
 import type { Logger } from '../../base/logger.js';
-import type { Entry, HardState, Message, SnapshotMetadata } from '../../gen/raft/v1/raft.js';
-import { EntryType, MessageType } from '../../gen/raft/v1/raft.js';
+import {
+  type Entry,
+  EntryType,
+  type HardState,
+  type Message,
+  MessageType,
+  type SnapshotMetadata,
+} from '../../gen/raft/v1/raft.js';
 import {
   CommitConflictError,
   FatalRaftError,
@@ -13,7 +19,7 @@ import type { ProposedEntry, RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
 import type { Ready } from '../../raft/ready.js';
 import type { Workload } from '../health/workload.js';
-import type { NodeConfig } from '../node-config.js';
+import type { NodeConfig } from '../options.js';
 import type { AppliedMark, LogStore, Metrics, MonotonicClock, Transport } from '../ports.js';
 import { Inbox, type QueuedProposal } from './inbox.js';
 

@@ -1,6 +1,6 @@
 import type { Message } from '../../gen/raft/v1/raft.js';
 import type { OutcomeListener, Proposal } from '../api.js';
-import type { NodeConfig } from '../node-config.js';
+import type { NodeConfig } from '../options.js';
 
 /** A proposal that is to be in the log, and who is to hear what becomes of it. */
 export interface QueuedProposal extends Proposal {

@@ -1,8 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
 import { ControlCommand, ControlResult } from '../../gen/raftctl/v1/control.js';
-import { recordEvent } from '../audit-records.js';
 import type { StateTxn } from '../ports.js';
 import { advanceChange, beginChange, endChange, requestAbort, requestPromotion } from './change-records.js';
+import { recordEvent } from './history-records.js';
 import type { ControlOutcome, ControlPosition } from './keyspace.js';
 import { applyInstance, applySetMember } from './member-records.js';
 import { checkHashState } from './state-hash.js';

@@ -1,10 +1,18 @@
 import { AuditRecord, EventType } from '../../gen/raftctl/v1/history.js';
-import { ChangeResult, Member } from '../../gen/raftctl/v1/member.js';
-import type { AppliedMark, StateTxn } from '../ports.js';
+import { ChangeRecord, ChangeResult, Member } from '../../gen/raftctl/v1/member.js';
+import type { AppliedMark, StateRecord, StateTxn } from '../ports.js';
 import { endChange, isRunning, newestChange } from './change-records.js';
-import { appendEvent } from './history-records.js';
-import { applyMembership, putMember, readMembers } from './member-records.js';
-import { skipRevisions } from './revision.js';
+import { appendEvent, decodeHistoryRecord, type StoredHistory } from './history-records.js';
+import { KeyspacePrefix } from './keyspace.js';
+import {
+  applyMembership,
+  decodeTombstoneRecord,
+  putMember,
+  readMembers,
+  type StoredTombstone,
+} from './member-records.js';
+import { decodeRevision, type StoredRevision, skipRevisions } from './revision.js';
+import { decodeSessionRecord, type StoredSession } from './session-records.js';
 
 /** What is to be remembered of a recovery without a quorum. */
 export interface Recovery {
@@ -87,4 +95,47 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
     cause: cause === 'recovered' ? 'recover apply' : 'snapshot restore apply',
     audit: AuditRecord.create({ from: 'offline', target: 'the whole cluster', result: 'ok' }),
   });
+}
+
+/** A record of the node's whole keyspace, taken apart for people to read. */
+export type StoredRecord =
+  /** The state machine's own, under its own key: only the machine knows what it says. */
+  | { readonly type: 'machine'; readonly key: Uint8Array; readonly value: Uint8Array }
+  | StoredSession
+  | { readonly type: 'member'; readonly member: Member }
+  | { readonly type: 'change'; readonly change: ChangeRecord }
+  | StoredTombstone
+  | StoredHistory
+  | StoredRevision
+  /** What this version does not know, or what makes no sense to it. */
+  | { readonly type: 'unknown'; readonly key: Uint8Array; readonly value: Uint8Array };
+
+/** Takes a record of a node's keyspace apart. Never throws: what cannot be read is `unknown`. */
+export function decodeStoredRecord({ key, value }: StateRecord): StoredRecord {
+  try {
+    return decode(key[0], { key: key.subarray(1), value }) ?? { type: 'unknown', key, value };
+  } catch {
+    return { type: 'unknown', key, value };
+  }
+}
+
+function decode(prefix: number | undefined, record: StateRecord): StoredRecord | undefined {
+  switch (prefix) {
+    case KeyspacePrefix.machine:
+      return { type: 'machine', ...record };
+    case KeyspacePrefix.sessions:
+      return decodeSessionRecord(record);
+    case KeyspacePrefix.members:
+      return { type: 'member', member: Member.decode(record.value) };
+    case KeyspacePrefix.changes:
+      return { type: 'change', change: ChangeRecord.decode(record.value) };
+    case KeyspacePrefix.tombstones:
+      return decodeTombstoneRecord(record);
+    case KeyspacePrefix.history:
+      return decodeHistoryRecord(record);
+    case KeyspacePrefix.revision:
+      return decodeRevision(record);
+    default:
+      return undefined;
+  }
 }

@@ -38,3 +38,14 @@ export function checksumOf(record: Uint8Array): number {
   // A view of the four bytes would cost more than all else that is done here.
   return (((record[0] ?? 0) << 24) | ((record[1] ?? 0) << 16) | ((record[2] ?? 0) << 8) | (record[3] ?? 0)) >>> 0;
 }
+
+/** A key as a string whose order, compared unit by unit, is the order of the bytes. */
+export function keyText(key: Uint8Array): string {
+  const buffer = Buffer.isBuffer(key) ? key : Buffer.from(key.buffer, key.byteOffset, key.length);
+  return buffer.toString('latin1');
+}
+
+/** The bytes of `keyText`. */
+export function keyBytes(text: string): Uint8Array {
+  return Buffer.from(text, 'latin1');
+}

@@ -2,11 +2,10 @@ import { AssertionError } from '../../base/assert.js';
 import { type Deferred, deferred } from '../../base/deferred.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import type { Environment } from '../database/environment.js';
+import { type Environment, WriteBatch, writeToDatabase } from '../database/environment.js';
+import { journalMark } from '../database/meta-records.js';
 import type { Write } from '../database/table.js';
 import { JOURNAL_BYTES_MAX, SETTLE_BYTES, SETTLE_DELAY_MS } from '../limits.js';
-import { journalMark } from '../stored-state.js';
-import { WriteBatch, writeToDatabase } from '../write-batch.js';
 import type { Journal } from './journal.js';
 
 /** Runs something in so many milliseconds. */

@@ -3,12 +3,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { REBUILD_HINT } from '../damage.js';
-import { type Environment, openEnvironment } from '../database/environment.js';
-import type { JournalMark } from '../database/meta-records.js';
-import { JOURNAL_PAGE_BYTES, type JournalRecord, recordAt, writesOf } from '../journal-record.js';
-import { journalMark } from '../stored-state.js';
-import { WriteBatch, writeToDatabase } from '../write-batch.js';
-import { JOURNAL_FILES, removeJournal } from './journal.js';
+import { type Environment, openEnvironment, WriteBatch, writeToDatabase } from '../database/environment.js';
+import { type JournalMark, journalMark } from '../database/meta-records.js';
+import { JOURNAL_FILES, JOURNAL_PAGE_BYTES, type JournalRecord, recordAt, removeJournal, writesOf } from './journal.js';
 
 /**
  * Brings the database up to what its journal has.

@@ -1,11 +1,11 @@
 import { assert } from '../../base/assert.js';
+import { RenewedMap } from '../../base/renewed-map.js';
 import type { Entry } from '../../gen/raft/v1/raft.js';
 import type { LogBounds } from '../../gen/raftctl/v1/storage.js';
 import { CompactedError, UnavailableError } from '../../raft/errors.js';
 import { damagedEntry } from '../damage.js';
 import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
-import { VERIFIED_BYTES_MAX, VERIFIED_ENTRIES_MAX } from '../limits.js';
-import { LogTail } from '../log-tail.js';
+import { LOG_TAIL_BYTES_MAX, OBJECTS_BYTES, VERIFIED_BYTES_MAX, VERIFIED_ENTRIES_MAX } from '../limits.js';
 import { decodeLogRecord, encodeLogRecord, isIntact, type LogRecord } from './log-record.js';
 
 /** Reads the record of an index from the database. */
@@ -239,4 +239,71 @@ function verifyRecord(index: number, record: Uint8Array, previous: number): void
 
 function leftover(from: number, to: number): Leftover | undefined {
   return from <= to ? { from, to } : undefined;
+}
+
+/** An entry in memory. */
+export interface TailEntry {
+  readonly entry: Entry;
+  /** Encoded bytes. */
+  readonly bytes: number;
+  /** Its checksum in the chain. */
+  readonly checksum: number;
+  /** The write that carries it. */
+  readonly write: number;
+}
+
+/**
+ * The end of the log in memory: every entry that is not settled (in the database), and recent ones up to a number of bytes.
+ *
+ * Invariant: its indexes are contiguous, and what is below the first of them is settled.
+ */
+export class LogTail {
+  readonly #entries = new RenewedMap<number, TailEntry>();
+  #first = 1;
+  #bytes = 0;
+
+  constructor(private readonly bytesMax = LOG_TAIL_BYTES_MAX) {}
+
+  get(index: number): TailEntry | undefined {
+    return this.#entries.get(index);
+  }
+
+  /** Adds the next entry, or the first one. */
+  push(item: TailEntry): void {
+    if (this.#entries.size === 0) this.#first = item.entry.index;
+    this.#entries.set(item.entry.index, item);
+    this.#bytes += item.bytes + OBJECTS_BYTES;
+  }
+
+  /** Takes off entries from the end, down to and including `index`. */
+  truncateFrom(index: number): void {
+    for (let last = this.#first + this.#entries.size - 1; last >= Math.max(index, this.#first); last--)
+      this.#drop(last);
+  }
+
+  /** Lets go of entries up to and including `index`, whether they are settled or not: the log no longer holds them. */
+  dropThrough(index: number): void {
+    while (this.#entries.size > 0 && this.#first <= index) this.#drop(this.#first++);
+  }
+
+  /** Lets go of the oldest entries that `settledWrite` and writes before it have carried to the database, while there are too many bytes. */
+  evict(settledWrite: number): void {
+    while (this.#bytes > this.bytesMax) {
+      const oldest = this.#entries.get(this.#first);
+      if (oldest === undefined || oldest.write > settledWrite) return;
+      this.#drop(this.#first++);
+    }
+  }
+
+  clear(): void {
+    this.#entries.clear();
+    this.#bytes = 0;
+  }
+
+  #drop(index: number): void {
+    const item = this.#entries.get(index);
+    if (item === undefined) return;
+    this.#bytes -= item.bytes + OBJECTS_BYTES;
+    this.#entries.delete(index);
+  }
 }

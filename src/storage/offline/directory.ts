@@ -1,12 +1,23 @@
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { NodeSettings } from '../../node/ports.js';
-import { readIdentity, type StoredIdentity, writeIdentity } from '../directory/identity.js';
-import { addressOfHolder, DirectoryLock } from '../directory/lock.js';
+import {
+  IDENTITY_FILE,
+  RETIRED_FILE,
+  readIdentity,
+  readSettings,
+  retireId,
+  type StoredIdentity,
+  writeIdentity,
+  writeSettings,
+} from '../directory/identity.js';
+import { addressOfHolder, DirectoryLock, LOCK_FILE } from '../directory/lock.js';
+import { syncFolder } from '../directory/small-files.js';
 import type { LmdbStore } from '../lmdb-store.js';
 import { openUnderLock } from '../open-store.js';
 import { dataFileSize } from '../page-check/page-check.js';
-import { readSettings, writeSettings } from '../settings-file.js';
 import { type OfflineReading, readOffline } from './reading.js';
 
 /**
@@ -114,4 +125,21 @@ function notADirectory(path: string): RaftctlError {
   return new RaftctlError('E_USAGE', `${path} is no data directory of a node: it does not say whose it is`, {
     hint: 'name the folder that the node was started with: --data-dir DIR',
   });
+}
+
+/**
+ * Removes everything of a node from its data directory but the note that its id must not be used again. The identity goes last, so that
+ * what a crash has left can be reset again.
+ */
+export async function emptyDirectory(directory: OfflineDirectory): Promise<void> {
+  const { path, identity } = directory;
+  // A node of no cluster has promised nothing to anybody.
+  if (identity.clusterId !== '') await retireId(path, identity.nodeId);
+  const kept = (name: string) => name === RETIRED_FILE || name === IDENTITY_FILE || name.startsWith(LOCK_FILE);
+  for (const name of await readdir(path)) {
+    if (!kept(name)) await rm(join(path, name), { recursive: true, force: true });
+  }
+  await syncFolder(path);
+  await rm(join(path, IDENTITY_FILE), { force: true });
+  await syncFolder(path);
 }

@@ -3,20 +3,18 @@
  */
 
 export type { DatabaseDetails } from '../database/environment.js';
-export { type FileSystem, fileSystemOf } from '../network-folder.js';
-export { copyDataDirectory, exists } from '../offline-copy.js';
+export { type FileSystem, fileSystemOf } from '../directory/folder.js';
 export {
   type RecoveryNote,
   readRecoveryNote,
   readRetiredIds,
   refuseRetiredId,
   writeRecoveryNote,
-} from '../offline-notes.js';
-export { emptyDirectory } from '../offline-reset.js';
+} from '../directory/identity.js';
 export type { NewSnapshotHeader } from '../snapshots/snapshot-file.js';
 export { checkDirectory, type DirectoryCheck } from './check.js';
-export { type CompactedDatabase, compactDatabase, copyVerified } from './copy.js';
-export { OfflineDirectory, refuseRunning } from './directory.js';
+export { type CompactedDatabase, compactDatabase, copyDataDirectory, copyVerified, exists } from './copy.js';
+export { emptyDirectory, OfflineDirectory, refuseRunning } from './directory.js';
 export { type FlushTrial, trialBytesMax, tryFlushes } from './flush-trial.js';
 export type { OfflineReading } from './reading.js';
 export { RestoredDirectory } from './restore.js';

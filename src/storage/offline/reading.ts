@@ -8,6 +8,7 @@ import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import type { StateRecord } from '../../node/ports.js';
 import { damagedEntry } from '../damage.js';
 import { type Environment, openEnvironment } from '../database/environment.js';
+import { readStoredState, type StoredState } from '../database/meta-records.js';
 import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
 import { settleJournal } from '../journal/replay.js';
 import { decodeLogRecord, isIntact, logKey } from '../log/log-record.js';
@@ -16,7 +17,6 @@ import { checkDataFile, dataFileSize } from '../page-check/page-check.js';
 import { COMPLETE } from '../snapshots/catalog.js';
 import { summarise } from '../snapshots/snapshot-file.js';
 import { KeyspaceReader } from '../state/keyspace-reader.js';
-import { readStoredState, type StoredState } from '../stored-state.js';
 
 /** Records of the state that are read before other work, such as Ctrl-C, has its turn. */
 const RECORDS_PER_TURN = 1000;

@@ -3,15 +3,20 @@ import { join } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { DATA_FILE, READERS_FILE } from '../database/environment.js';
 import { prepareFolder } from '../directory/folder.js';
-import { IDENTITY_FILE, readIdentity, type StoredIdentity } from '../directory/identity.js';
+import {
+  IDENTITY_FILE,
+  RECOVERY_FILE,
+  RETIRED_FILE,
+  readIdentity,
+  SETTINGS_FILE,
+  type StoredIdentity,
+} from '../directory/identity.js';
 import { DirectoryLock, LOCK_FILE } from '../directory/lock.js';
 import { syncFolder } from '../directory/small-files.js';
 import { removeJournal } from '../journal/journal.js';
 import type { LmdbStore } from '../lmdb-store.js';
-import { exists } from '../offline-copy.js';
-import { RECOVERY_FILE, RETIRED_FILE } from '../offline-notes.js';
 import { openUnderLock, SNAPSHOT_FOLDER, type StoreOptions } from '../open-store.js';
-import { SETTINGS_FILE } from '../settings-file.js';
+import { exists } from './copy.js';
 
 /** Where a new directory is made, within the one whose place it takes: on the same file system. */
 const ASIDE = 'restore.partial';

@@ -5,10 +5,10 @@ import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import type { SnapshotFileHeader, SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
 import type { StateRecord, StateTxn, StateView } from '../../node/ports.js';
-import { ArrivingBytes } from '../arriving-bytes.js';
 import { syncFolder } from '../directory/small-files.js';
 import { SNAPSHOT_CHUNK_BYTES } from '../limits.js';
 import type { LmdbStore } from '../lmdb-store.js';
+import { ArrivingBytes } from '../snapshots/receive.js';
 import {
   type NewSnapshotHeader,
   readSnapshot,

@@ -1,12 +1,15 @@
 import { readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { TABLE_NAMES } from '../database/environment.js';
-import { byBytes, byNumber, type KeyOrder, loneKey } from '../key-order.js';
 import {
   branchKeys,
+  byBytes,
+  byNumber,
   damaged,
   HEADER_BYTES,
+  type KeyOrder,
   largeValuePages,
+  loneKey,
   NO_PAGE,
   NODE_HEADER_BYTES,
   nodesOf,

@@ -8,8 +8,8 @@ import type { SnapshotSource } from '../../node/ports.js';
 import { damagedSnapshot } from '../damage.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
 import { syncFolder } from '../directory/small-files.js';
-import { readInto } from '../frame-reader.js';
 import { SNAPSHOT_CHUNK_BYTES, SNAPSHOTS_KEPT } from '../limits.js';
+import { readInto } from './frames.js';
 import { type SnapshotSummary, summarise } from './snapshot-file.js';
 
 /** Ending of the name of a complete file. */

@@ -4,13 +4,13 @@ import type { Logger } from '../../base/logger.js';
 import type { ConfState, SnapshotMetadata } from '../../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import type { SnapshotFileHeader, SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
-import type { NodeIdentity, SnapshotSink, SnapshotSource, SnapshotStore } from '../../node/ports.js';
+import type { NodeIdentity, SnapshotSink, SnapshotSource, SnapshotStore, StateRecord } from '../../node/ports.js';
 import type { Environment, KeyspaceNumber } from '../database/environment.js';
+import { type CarriedRecord, CHECKSUM_BYTES, sealInto } from '../database/sealed-record.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
 import type { CommitQueue } from '../journal/commit-queue.js';
 import type { Sweeper } from '../journal/sweeper.js';
 import { STAGED_BYTES } from '../limits.js';
-import { type SealedChunk, sealChunk } from '../sealed-chunk.js';
 import type { SnapshotCatalog } from './catalog.js';
 import { createSnapshot } from './create.js';
 import { IncomingSnapshot } from './receive.js';
@@ -243,4 +243,27 @@ function sameConfState(a: ConfState | undefined, b: ConfState | undefined): bool
     sameIds(a.learnersNext, b.learnersNext) &&
     a.autoLeave === b.autoLeave
   );
+}
+
+/** Records as they lie in the database, and the buffer that their values share. */
+export interface SealedChunk {
+  readonly records: readonly StateRecord[];
+  /** The database's until it has them. */
+  readonly buffer: Buffer;
+}
+
+/** @param spare a buffer that may be used again: V8 looks through its whole heap whenever some tens of megabytes were made anew */
+export function sealChunk(records: readonly CarriedRecord[], spare: Buffer = Buffer.alloc(0)): SealedChunk {
+  let bytes = 0;
+  for (const { value } of records) bytes += CHECKSUM_BYTES + value.length;
+  const buffer = spare.length < bytes ? Buffer.allocUnsafeSlow(bytes) : spare;
+  let end = 0;
+  const sealed = records.map((record) => {
+    const start = end;
+    end += CHECKSUM_BYTES + record.value.length;
+    const value = buffer.subarray(start, end);
+    sealInto(value, record);
+    return { key: Uint8Array.prototype.slice.call(record.key), value };
+  });
+  return { records: sealed, buffer };
 }

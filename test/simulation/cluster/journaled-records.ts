@@ -1,6 +1,6 @@
 import { journalMarkCodec } from '../../../src/storage/database/meta-records.js';
 import { unsealRecord } from '../../../src/storage/database/sealed-record.js';
-import { type JournalRecord, readWrites, recordAt } from '../../../src/storage/journal-record.js';
+import { type JournalRecord, readWrites, recordAt } from '../../../src/storage/journal/journal.js';
 import { textOf } from './ordered-table.js';
 
 const tables = ['log', 'meta', 'state-a', 'state-b'];

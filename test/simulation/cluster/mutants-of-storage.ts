@@ -37,7 +37,7 @@ export const storageMutants: readonly Mutant[] = [
         to: '',
       },
       {
-        file: 'storage/stored-state',
+        file: 'storage/database/meta-records',
         from: 'commit: Math.max(hardState.commit, applied.index)',
         to: 'commit: hardState.commit',
       },

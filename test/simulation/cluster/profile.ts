@@ -1,5 +1,5 @@
 import { type Random, randomInt } from '../../../src/base/random.js';
-import { defaultNodeConfig, type NodeConfig } from '../../../src/node/node-config.js';
+import { defaultNodeConfig, type NodeConfig } from '../../../src/node/options.js';
 import type { ClientSettings } from './client.js';
 import type { FaultName } from './faults.js';
 import type { DiskSpeed } from './machine.js';
