@@ -11,6 +11,6 @@
  *
  * Must never: write anything but messages to stdout; answer with a definite error what may have been done; decide anything about Raft.
  *
- * Read next: lin-kv.ts (what is answered), request-handler.ts (when it is not), links.ts (why nodes say hello), and docs/maelstrom.md.
+ * Read next: lin-kv.ts (what is answered), request-handler.ts (when it is not), links.ts (why nodes say hello), and docs/internals/maelstrom.md.
  */
 export { runMaelstrom } from './run-maelstrom.js';

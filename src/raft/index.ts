@@ -27,7 +27,7 @@
  * }
  * ```
  *
- * To start: `docs/tutorial.md` builds a cluster step by step, `docs/examples/` holds whole programs, `docs/divergences.md` says where this
+ * To start: `docs/tutorial.md` builds a cluster step by step, `docs/examples/` holds whole programs, `docs/internals/divergences.md` says where this
  * core leaves the paper, raft-rs and etcd/raft. To read on: `raw-node.ts` is the door, `step.ts` looks at terms and at time and hands on to
  * the role (`follower.ts`, `candidate.ts`, `leader.ts`); `raft.ts` is the one record of state; `handout.ts` keeps the books of what was
  * handed out and made durable; the log is `raft-log.ts` over `Storage` and `unstable.ts`; `quorum/`, `tracker/` and `confchange/` are

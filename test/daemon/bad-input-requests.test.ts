@@ -19,7 +19,7 @@ import { allMethods } from '../fuzz/protos.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { WireClient } from '../fuzz/wire-client.js';
 
-/** What requests say, by the numbers of docs/bad-input.md. One node for all: none of it may harm the next. */
+/** What requests say, by the numbers of docs/internals/bad-input.md. One node for all: none of it may harm the next. */
 let node: RunningNode;
 let client: Client;
 let wire: WireClient;

@@ -9,7 +9,7 @@ import { KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { framed, WireClient, type WireEnd } from '../fuzz/wire-client.js';
 
-/** What is said to a port below the messages of gRPC, by the numbers of docs/bad-input.md. One node for all: none of it may harm the next. */
+/** What is said to a port below the messages of gRPC, by the numbers of docs/internals/bad-input.md. One node for all: none of it may harm the next. */
 let node: RunningNode;
 beforeAll(async () => {
   node = await RunningNode.start();

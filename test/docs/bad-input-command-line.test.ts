@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 const root = join(import.meta.dirname, '../..');
-const text = readFileSync(join(root, 'docs/bad-input-command-line.md'), 'utf8');
+const text = readFileSync(join(root, 'docs/internals/bad-input-command-line.md'), 'utf8');
 const rows = [...text.matchAll(/^\| (\d+) \| (.*) \|$/gm)].map(([, number, rest = '']) => {
   const named = [...rest.matchAll(/`(test\/[^`]+\.ts)` “([^”]+)”/g)];
   const tests = named.map(([, file = '', title = '']) => ({ file, title }));

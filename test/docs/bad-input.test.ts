@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { doors } from '../fuzz/doors.js';
 
 const root = join(import.meta.dirname, '../..');
-const text = readFileSync(join(root, 'docs/bad-input.md'), 'utf8');
+const text = readFileSync(join(root, 'docs/internals/bad-input.md'), 'utf8');
 const rows = [...text.matchAll(/^\| (\d+) \| (.*) \|$/gm)].map(([, number, rest = '']) => {
   const tests = [...rest.matchAll(/`(test\/[^`]+\.ts)` “([^”]+)”/g)].map(([, file = '', title = '']) => ({
     file,
@@ -28,6 +28,6 @@ test.each(rows)('line $number has tests, and they are there', ({ rest, tests, fi
 });
 
 test('every door that is fuzzed is named', () => {
-  const both = text + readFileSync(join(root, 'docs/bad-input-command-line.md'), 'utf8');
+  const both = text + readFileSync(join(root, 'docs/internals/bad-input-command-line.md'), 'utf8');
   for (const door of Object.keys(doors)) expect(both).toContain(`| \`${door}\` |`);
 });

@@ -18,7 +18,7 @@ const change = (changes: string, transition = AUTO) => ({
   context: EMPTY,
 });
 
-/** What is known to go wrong in raft-rs, told once for each: here it does not. `docs/scenarios.md` lists them. */
+/** What is known to go wrong in raft-rs, told once for each: here it does not. `docs/internals/scenarios.md` lists them. */
 describe('defects of raft-rs', () => {
   test('D1: a leader that was removed goes on committing and writing, and does not fall over its own missing progress', () => {
     const network = Network.ofVoters(3);

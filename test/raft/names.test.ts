@@ -35,7 +35,7 @@ function missing(page: string, exported: ReadonlyMap<string, ReadonlySet<string>
   });
 }
 
-const page = readFileSync(join(checkout, 'docs/names.md'), 'utf8');
+const page = readFileSync(join(checkout, 'docs/internals/names.md'), 'utf8');
 const exported = exportsOf(readFileSync(join(checkout, 'test/raft/public-api.txt'), 'utf8'));
 
 test('every name that the page of names gives for one of raft-rs or etcd/raft is exported', () => {

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 
-/** One row of a table of `docs/scenarios.md`. */
+/** One row of a table of `docs/internals/scenarios.md`. */
 interface Row {
   /** Heading above the table, without its count. */
   readonly section: string;
@@ -96,7 +96,7 @@ function closingParenthesis(source: string, from: number): number {
 
 const TOKEN = /\/\/.*|'(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`|[()]/g;
 
-const rows = rowsOf(readFileSync('docs/scenarios.md', 'utf8'));
+const rows = rowsOf(readFileSync('docs/internals/scenarios.md', 'utf8'));
 const section = (name: string) => rows.filter((row) => row.section === name).map((row) => row.name);
 
 describe('the table of scenarios', () => {

@@ -173,7 +173,7 @@ function openDatabase(dataDir: string, mode: Mode): RootDatabase<Uint8Array, Uin
       noSubdir: false,
       mapSize: MAP_BYTES,
       // Commits resolve when they are flushed, and what was rejected stays gone; by default neither holds, and a meta page may reach the
-      // disk before the pages it speaks of: that lasted 4 simulated power cuts, this lost nothing in hundreds (docs/durability.md). What
+      // disk before the pages it speaks of: that lasted 4 simulated power cuts, this lost nothing in hundreds (docs/internals/durability.md). What
       // makes LMDB faster by leaving flushes out (noSync, noMetaSync, useWritemap) is never set.
       overlappingSync: false,
       // What belongs together is written at once (`Environment.write`). Left to itself, lmdb makes a transaction of each turn of the event loop, with a
