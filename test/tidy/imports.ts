@@ -137,3 +137,9 @@ export function loadedPackages(tree: SourceTree, entry: string): Set<string> {
   }
   return packages;
 }
+
+/** The files of the tree that a file imports, in any form. */
+export function importedFiles(tree: SourceTree, file: string): string[] {
+  const targets = findImports(parse(tree, file)).map(({ specifier }) => resolveImport(tree, file, specifier));
+  return [...new Set(targets.flatMap((target) => (target.kind === 'file' ? [target.path] : [])))];
+}
