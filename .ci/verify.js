@@ -61,8 +61,6 @@ function packageContent() {
     'package.json',
     'oclif.manifest.json',
     'bin/raftctl.js',
-    'bin/raftctl-maelstrom.js',
-    'dist/src/maelstrom/index.js',
     'dist/bundle/commands/status.cjs',
     'dist/bundle/src/cli/program.cjs',
     'dist/src/raft/index.d.ts',

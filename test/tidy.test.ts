@@ -92,8 +92,7 @@ describe('the checkout', () => {
   });
 
   test('tells nobody to give a flag that does not exist', () => {
-    // The room that is left out has a program of its own.
-    const sources = [...tree].filter(([file]) => /^(src\/(?!maelstrom)|commands\/)/.test(file)).map(([, text]) => text);
+    const sources = [...tree].filter(([file]) => /^(src|commands)\//.test(file)).map(([, text]) => text);
     const manual = pages.map((page) => documentOf(join('man', page))).join('\n');
     expect(unknownFlags(sources.join('\n'), manual)).toEqual([]);
   });

@@ -1,8 +1,8 @@
 import type { Random } from '../../src/base/random.js';
-import { type Body, Code } from '../../src/maelstrom/protocol.js';
 import { oneOf } from '../base/choice.js';
 import type { Call } from '../linearizability/history.js';
 import type { Ask, KeyedCall, Outcome } from '../linearizability/workload.js';
+import { type Body, Code } from './node/protocol.js';
 import type { Router } from './router.js';
 
 /** A client waits so long for an answer, in milliseconds: longer than a node does, which then says more. */

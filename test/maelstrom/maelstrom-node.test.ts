@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
-import type { Body } from '../../src/maelstrom/protocol.js';
 import { temporaryFolder } from '../end-to-end/binary.js';
 import { LinkFaults } from './link-faults.js';
 import { MaelstromProcess } from './maelstrom-process.js';
+import type { Body } from './node/protocol.js';
 import { Router } from './router.js';
 
 const folder = temporaryFolder();

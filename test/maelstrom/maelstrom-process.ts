@@ -3,9 +3,9 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { type Ending, ending } from '../end-to-end/binary.js';
 
-const program = fileURLToPath(new URL('../../bin/raftctl-maelstrom.js', import.meta.url));
+const program = fileURLToPath(new URL('./node/raftctl-maelstrom.js', import.meta.url));
 /** From the compiled place and from the source alike. */
-const binary = program.replace('/dist/bin/', '/bin/');
+const binary = program.replace('/dist/test/', '/test/');
 /** Characters of the log that are kept, for whoever reads why a run failed. */
 const logCharacters = 8000;
 

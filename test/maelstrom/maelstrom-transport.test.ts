@@ -3,11 +3,11 @@ import { silentLogger } from '../../src/base/logger.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import { Calls } from '../../src/maelstrom/calls.js';
-import { MaelstromTransport } from '../../src/maelstrom/maelstrom-transport.js';
-import type { Envelope } from '../../src/maelstrom/protocol.js';
-import { errorBody } from '../../src/maelstrom/request-handler.js';
 import type { SnapshotSource } from '../../src/node/ports.js';
+import { Calls } from './node/calls.js';
+import { MaelstromTransport } from './node/maelstrom-transport.js';
+import type { Envelope } from './node/protocol.js';
+import { errorBody } from './node/request-handler.js';
 
 const member = (id: number) => ({ id, name: `n${id}`, address: `n${id}`, addedIndex: 1 });
 

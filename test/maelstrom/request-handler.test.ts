@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { Calls } from '../../src/maelstrom/calls.js';
-import type { KvRequest } from '../../src/maelstrom/lin-kv.js';
-import { type Body, Code } from '../../src/maelstrom/protocol.js';
-import { RequestHandler } from '../../src/maelstrom/request-handler.js';
+import { Calls } from './node/calls.js';
+import type { KvRequest } from './node/lin-kv.js';
+import { type Body, Code } from './node/protocol.js';
+import { RequestHandler } from './node/request-handler.js';
 
 const write: KvRequest = { client: 'c1', body: { type: 'write', key: 'a', value: 1, msg_id: 7 } };
 

@@ -1,7 +1,7 @@
 import { deferred } from '../../src/base/deferred.js';
-import { type Body, type Envelope, parseEnvelope } from '../../src/maelstrom/protocol.js';
 import type { LinkFaults } from './link-faults.js';
 import { MaelstromProcess } from './maelstrom-process.js';
+import { type Body, type Envelope, parseEnvelope } from './node/protocol.js';
 
 export interface RouterOptions {
   readonly nodes: readonly string[];

@@ -95,7 +95,6 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/daemon/peers.ts': 'gRPC takes deadlines by the wall clock',
   'src/daemon/daemon.ts': 'tells other nodes the time',
   'src/daemon/tls-files.ts': 'validity of a certificate',
-  'src/maelstrom/run-maelstrom.ts': 'a name that differs from run to run',
 };
 
 /** Calls of `Date.now()` in other files, and listed files without one. */

@@ -1,6 +1,6 @@
-import { messageOf } from '../base/errors.js';
-import { Message, MessageType } from '../gen/raft/v1/raft.js';
-import type { SnapshotSink, SnapshotSource, TransportEvents } from '../node/index.js';
+import { messageOf } from '../../../src/base/errors.js';
+import { Message, MessageType } from '../../../src/gen/raft/v1/raft.js';
+import type { SnapshotSink, SnapshotSource, TransportEvents } from '../../../src/node/index.js';
 import { type Body, Code, RequestError } from './protocol.js';
 
 /** How long the answer to one part may take, in milliseconds; to the last one, which loads the file, longer. */

@@ -1,5 +1,5 @@
-import { messageOf, RaftctlError } from '../base/errors.js';
-import type { NodeApi } from '../node/index.js';
+import { messageOf, RaftctlError } from '../../../src/base/errors.js';
+import type { NodeApi } from '../../../src/node/index.js';
 import type { Calls } from './calls.js';
 import { type KvRequest, LinKv } from './lin-kv.js';
 import { type Body, Code, RequestError } from './protocol.js';

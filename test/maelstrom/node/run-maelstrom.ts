@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { messageOf, RaftctlError } from '../base/errors.js';
-import type { Logger } from '../base/logger.js';
-import { stderrLogger } from '../daemon/log.js';
+import { messageOf, RaftctlError } from '../../../src/base/errors.js';
+import type { Logger } from '../../../src/base/logger.js';
+import { stderrLogger } from '../../../src/daemon/log.js';
 import { Calls } from './calls.js';
 import { LineChannel } from './line-channel.js';
 import { type Cast, MaelstromNode, nameOf } from './maelstrom-node.js';

@@ -1,9 +1,9 @@
-import { messageOf } from '../base/errors.js';
-import type { Message } from '../gen/raft/v1/raft.js';
-import type { Member } from '../gen/raftctl/v1/member.js';
-import type { LinkStatus, PeerIdentity, SnapshotSource, Transport, TransportEvents } from '../node/index.js';
-import { whyDropped } from '../transport/message-filter.js';
-import { decodeBatch, encodeBatch } from '../wire/index.js';
+import { messageOf } from '../../../src/base/errors.js';
+import type { Message } from '../../../src/gen/raft/v1/raft.js';
+import type { Member } from '../../../src/gen/raftctl/v1/member.js';
+import type { LinkStatus, PeerIdentity, SnapshotSource, Transport, TransportEvents } from '../../../src/node/index.js';
+import { whyDropped } from '../../../src/transport/message-filter.js';
+import { decodeBatch, encodeBatch } from '../../../src/wire/index.js';
 import type { Calls } from './calls.js';
 import { type LinkOptions, Links } from './links.js';
 import { Code, type Envelope, RequestError } from './protocol.js';

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
-import { messageOf, RaftctlError } from '../base/errors.js';
-import { type LogLevel, logLevels } from '../daemon/daemon-options.js';
+import { messageOf, RaftctlError } from '../../../src/base/errors.js';
+import { type LogLevel, logLevels } from '../../../src/daemon/daemon-options.js';
 
 /** What the program is told on its command line; whatever is left out has a default. */
 export interface MaelstromOptions {

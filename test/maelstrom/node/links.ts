@@ -1,10 +1,10 @@
-import { messageOf } from '../base/errors.js';
-import type { Logger } from '../base/logger.js';
-import type { Member } from '../gen/raftctl/v1/member.js';
-import { PeerHello } from '../gen/raftctl/v1/transport.js';
-import type { LinkStatus, MonotonicClock, PeerIdentity, TransportEvents } from '../node/index.js';
-import { admit } from '../transport/admission.js';
-import { makeHello } from '../transport/hello.js';
+import { messageOf } from '../../../src/base/errors.js';
+import type { Logger } from '../../../src/base/logger.js';
+import type { Member } from '../../../src/gen/raftctl/v1/member.js';
+import { PeerHello } from '../../../src/gen/raftctl/v1/transport.js';
+import type { LinkStatus, MonotonicClock, PeerIdentity, TransportEvents } from '../../../src/node/index.js';
+import { admit } from '../../../src/transport/admission.js';
+import { makeHello } from '../../../src/transport/hello.js';
 import type { Body } from './protocol.js';
 
 /** A peer that has said nothing for so long is taken for gone, in milliseconds. */

@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import type { Logger } from '../base/logger.js';
+import type { Logger } from '../../../src/base/logger.js';
 import { type Body, type Envelope, parseEnvelope } from './protocol.js';
 
 /** Characters of a line, at most: a chunk of a snapshot takes a third of a million. */

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import type { Logger } from '../base/logger.js';
-import { programVersion } from '../daemon/daemon-options.js';
-import { IntervalTicker } from '../daemon/interval-ticker.js';
-import type { BootstrapSpec } from '../gen/raftctl/v1/cluster.js';
-import { defaultNodeConfig, type LogStore, RaftNode } from '../node/index.js';
-import { noMetrics } from '../node/options.js';
-import { KvMachine } from '../state-machine/index.js';
-import { openStore } from '../storage/index.js';
+import type { Logger } from '../../../src/base/logger.js';
+import { programVersion } from '../../../src/daemon/daemon-options.js';
+import { IntervalTicker } from '../../../src/daemon/interval-ticker.js';
+import type { BootstrapSpec } from '../../../src/gen/raftctl/v1/cluster.js';
+import { defaultNodeConfig, type LogStore, RaftNode } from '../../../src/node/index.js';
+import { noMetrics } from '../../../src/node/options.js';
+import { KvMachine } from '../../../src/state-machine/index.js';
+import { openStore } from '../../../src/storage/index.js';
 import { MaelstromTransport, type MaelstromTransportOptions } from './maelstrom-transport.js';
 
 /** Who a node is, as Maelstrom says at the beginning. */

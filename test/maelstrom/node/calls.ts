@@ -1,4 +1,4 @@
-import { type Deferred, deferred } from '../base/deferred.js';
+import { type Deferred, deferred } from '../../../src/base/deferred.js';
 import { type Body, Code, RequestError } from './protocol.js';
 
 /** Requests of this node to others, each with its answer. */

@@ -1,8 +1,8 @@
-import { RaftctlError } from '../base/errors.js';
-import { checkJson, checkKey } from '../base/kv-limits.js';
-import { KvAnswer, KvCommand, KvQuery, KvResult } from '../gen/raftctl/v1/kv.js';
-import { CommandKind, Consistency } from '../gen/raftctl/v1/proposal.js';
-import type { NodeApi } from '../node/index.js';
+import { RaftctlError } from '../../../src/base/errors.js';
+import { checkJson, checkKey } from '../../../src/base/kv-limits.js';
+import { KvAnswer, KvCommand, KvQuery, KvResult } from '../../../src/gen/raftctl/v1/kv.js';
+import { CommandKind, Consistency } from '../../../src/gen/raftctl/v1/proposal.js';
+import type { NodeApi } from '../../../src/node/index.js';
 import { type Body, Code, RequestError } from './protocol.js';
 
 type KvOp = NonNullable<KvCommand['op']>;
