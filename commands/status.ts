@@ -7,7 +7,7 @@ import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 export default class Status extends WatchCommand<typeof Status> {
   static override summary = 'show the cluster on one screen';
   static override description =
-    'Asks every member for its own view; works without a leader too, and then ends with exit 6. If there is a leader that does not serve this client, the error says why. With --node, that node alone is asked, and its view is shown as raftctl node show does. With --watch it is shown again and again until Ctrl-C; -o ndjson then writes one document each time. For a verdict in the exit code: raftctl cluster health; for what is wrong: raftctl cluster doctor. Where a line has no room for all columns, and through a pipe beyond 80 characters, those that matter least are left out; -o wide leaves none out.';
+    'Asks every member for its own view; works without a leader too, and then ends with exit 6. If there is a leader that does not serve this client, the error says why. With --node, that node alone is asked, and its view is shown as raftctl node show does. With --watch it is shown again and again until Ctrl-C; -o ndjson then writes one document each time. For a verdict in the exit code: raftctl cluster health; for what is wrong: raftctl doctor. Where a line has no room for all columns, and through a pipe beyond 80 characters, those that matter least are left out; -o wide leaves none out.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> -o wide --watch=5s',

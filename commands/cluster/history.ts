@@ -1,11 +1,11 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/index.js';
-import { type EventData, eventsText, parseEventTypes, parseSince, toEventData } from '../../src/cli/status/events.js';
+import { eventsText, parseEventTypes, parseSince, withLeaderships } from '../../src/cli/status/events.js';
 
 /** `data` of `cluster history`. */
 interface HistoryData {
-  readonly events: readonly EventData[];
+  readonly events: ReturnType<typeof withLeaderships>;
   /** Sequence number of the oldest event that is remembered; null where there is none. */
   readonly oldest: number | null;
 }
@@ -32,7 +32,13 @@ export default class ClusterHistory extends ClusterCommand<typeof ClusterHistory
     const types = type === undefined ? [] : parseEventTypes(type);
     const { events, oldest } = await (await this.connect()).listEvents({ since: seq, types, limit });
     const fromMs = agoMs === undefined ? 0 : Date.now() - agoMs;
-    return { events: events.filter(({ atMs }) => atMs >= fromMs).map(toEventData), oldest: oldest || null };
+    return {
+      events: withLeaderships(
+        events.filter(({ atMs }) => atMs >= fromMs),
+        new Date(),
+      ),
+      oldest: oldest || null,
+    };
   }
 
   protected override text({ events }: HistoryData): Promise<string> {

@@ -56,7 +56,7 @@ export const commandNotFound: Hook.CommandNotFound = async function ({ id, argv 
   const words = id.replaceAll(':', ' ');
   const error = words.startsWith('-')
     ? new RaftctlError('E_USAGE', `options go behind the command: ${words}`, { hint: 'raftctl COMMAND --help' })
-    : unknownCommand(words, config);
+    : unknownCommand(words, config, [], argv);
   await writeRefusal(error, [words, ...argv]);
   this.exit(error.exitCode);
 };

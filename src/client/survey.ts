@@ -319,7 +319,7 @@ function withoutLeader(
   const [moved, ...others] = movedNodes(answersOf(probes).map(({ status }) => status));
   const facts = [...voterFacts(confState, known, probes), ...(moved ? [moved, ...others].map(movedText) : [])];
   const addressOf = (id: number) => known.members.find((member) => member.id === id)?.address;
-  const hint = out.length > 0 ? 'raftctl cluster doctor' : moved && joinHint(moved);
+  const hint = out.length > 0 ? 'raftctl doctor' : moved && joinHint(moved);
   for (const set of sets) {
     const missing = set.filter((id) => out.includes(id) || !isRunning(id, addressOf(id), probes));
     const up = set.length - missing.length;

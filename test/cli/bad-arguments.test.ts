@@ -1,6 +1,6 @@
 import { Parser } from '@oclif/core';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import ClusterDoctor from '../../commands/cluster/doctor.js';
+import Doctor from '../../commands/doctor.js';
 import KvGet from '../../commands/kv/get.js';
 import KvPut from '../../commands/kv/put.js';
 import MemberChange from '../../commands/member/change.js';
@@ -243,7 +243,7 @@ describe('bad input 55: what nodes say of themselves cannot move the cursor', ()
     ['member list', MemberList],
     ['node list', NodeList],
     ['progress', Progress],
-    ['cluster doctor', ClusterDoctor],
+    ['doctor', Doctor],
   ])('%s', async (id, command) => {
     for (const form of ['wide', 'table', 'name']) {
       const { stdout, stderr } = await runCommand(command, id, ['-e', nodes[0].address, '-o', form, '--no-color']);

@@ -1,9 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import CheckClock from '../../commands/check/clock.js';
 import CheckDisk from '../../commands/check/disk.js';
 import CheckNet from '../../commands/check/net.js';
-import { checkClockError, toCheckClockData } from '../../src/cli/measure/clock-check.js';
 import { checkDiskError, type DiskFacts, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
 import { checkNetError, toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView } from '../../src/client/index.js';
@@ -125,42 +123,6 @@ describe('check net', () => {
   });
 });
 
-describe('check clock', () => {
-  const withClocks = (...aheadMs: (number | undefined)[]): ClusterView => {
-    const view = steady();
-    return { ...view, nodes: view.nodes.map((node, at) => ({ ...node, clockAheadMs: aheadMs[at] })) };
-  };
-
-  test('holds all clocks against the one of the leader, this machine’s as well', () => {
-    const data = toCheckClockData([withClocks(9000, 9001, 9002, 9900)]);
-    expect(data.clocks.map(({ name, aheadMs }) => [name, aheadMs])).toEqual([
-      ['n1', 0],
-      ['n2', 1],
-      ['n3', 2],
-      ['n4', 900],
-      ['here', -9000],
-    ]);
-    expect(checkClockError(data)).toMatchObject({
-      ...{ exitCode: 5, message: 'the clocks do not agree' },
-      hint: 'let NTP set the clock of n4; let NTP set the clock of this machine',
-    });
-  });
-
-  test('believes the quickest answer', () => {
-    const slow = withClocks(0, 700, 0, 0);
-    const held = { ...slow, nodes: slow.nodes.map((node) => ({ ...node, rttMs: 800 })) };
-    expect(checkClockError(toCheckClockData([held, withClocks(0, 3, 0, 0)]))).toBeUndefined();
-  });
-
-  test('asks the leader for the clock of a node that does not answer here, and says so where nobody knows', () => {
-    const view = withClocks(0, undefined, 0, undefined);
-    for (const link of view.leader?.links ?? []) if (link.id === 2) link.clockOffsetMs = 40;
-    const data = toCheckClockData([view]);
-    expect(data.clocks[1]).toEqual({ node: 2, name: 'n2', aheadMs: 40, uncertainMs: null });
-    expect(checkClockError(data)?.message).toBe('not every clock could be read');
-  });
-});
-
 describe('with nodes that answer', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   let at: string[];
@@ -173,10 +135,7 @@ describe('with nodes that answer', () => {
     for (const node of nodes) node.stop();
   });
 
-  test('net and clock say in words and by the exit code what they found', async () => {
-    const clock = await runCommand(CheckClock, 'check clock', at);
-    expect([clock.exitCode, clock.stderr]).toEqual([0, '']);
-    expect(clock.stdout).toMatch(/^CLOCK +AHEAD +GIVE-OR-TAKE +RESULT\n[\s\S]*\nhere .* ok\n\nok: the clocks agree\n$/);
+  test('check net reports its result in words and in the exit code', async () => {
     const net = await runCommand(CheckNet, 'check net', [...at, '--duration', '0']);
     expect([net.exitCode, net.stderr]).toEqual([5, '']);
     expect(net.stdout).toContain('! n1 - n2: not connected\n');

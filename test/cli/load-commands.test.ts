@@ -93,7 +93,7 @@ describe('load on a cluster', () => {
     });
     const run = await runCommand(CheckPerf, 'check perf', at);
     expect(run.exitCode).toBe(5);
-    expect(run.stdout + run.stderr).toContain('calls ended with E_NO_SPACE: raftctl cluster doctor');
+    expect(run.stdout + run.stderr).toContain('calls ended with E_NO_SPACE: raftctl doctor');
   });
 
   test('is not put on a cluster that is not well', async () => {

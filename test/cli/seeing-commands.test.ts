@@ -1,10 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import ClusterDoctor from '../../commands/cluster/doctor.js';
 import ClusterHealth from '../../commands/cluster/health.js';
 import ClusterHistory from '../../commands/cluster/history.js';
-import ClusterWhatIf from '../../commands/cluster/what-if.js';
+import Doctor from '../../commands/doctor.js';
 import KvPut from '../../commands/kv/put.js';
-import LeaderHistory from '../../commands/leader/history.js';
 import LeaderStepDown from '../../commands/leader/step-down.js';
 import LeaderTransfer from '../../commands/leader/transfer.js';
 import MemberList from '../../commands/member/list.js';
@@ -18,6 +16,7 @@ import NodeUndrain from '../../commands/node/undrain.js';
 import Status from '../../commands/status.js';
 import Wait from '../../commands/wait.js';
 import Watch from '../../commands/watch.js';
+import WhatIf from '../../commands/what-if.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { EventType, HistoryEvent, type ListEventsRequest } from '../../src/gen/raftctl/v1/history.js';
 import { ChangeRecord, ChangeResult, GetChangeResponse } from '../../src/gen/raftctl/v1/member.js';
@@ -63,20 +62,14 @@ describe('whether and what if', () => {
   });
 
   test('what if: exit 0 and 5, and a document that says the same', async () => {
-    const run = await runCommand(ClusterWhatIf, 'cluster:what-if', ['--down', '3', ...at, '--json']);
+    const run = await runCommand(WhatIf, 'what-if', ['--down', '3', ...at, '--json']);
     expect(documentOf(run)).toMatchObject({ kind: 'WhatIf', ok: true, data: { verdict: 'no-margin', tolerates: 0 } });
-    const strict = await runCommand(ClusterWhatIf, 'cluster:what-if', [
-      '--down',
-      '3',
-      '--require-tolerance',
-      '1',
-      ...at,
-    ]);
+    const strict = await runCommand(WhatIf, 'what-if', ['--down', '3', '--require-tolerance', '1', ...at]);
     expect(strict.exitCode).toBe(5);
     expect(strict.stdout).toContain('TOO LITTLE MARGIN');
-    expect((await runCommand(ClusterWhatIf, 'cluster:what-if', ['--down', '2,3', ...at])).exitCode).toBe(5);
-    expect((await runCommand(ClusterWhatIf, 'cluster:what-if', ['--partition', '1/1,2', ...at])).exitCode).toBe(2);
-    expect((await runCommand(ClusterWhatIf, 'cluster:what-if', ['--during', '/nowhere', ...at])).exitCode).toBe(2);
+    expect((await runCommand(WhatIf, 'what-if', ['--down', '2,3', ...at])).exitCode).toBe(5);
+    expect((await runCommand(WhatIf, 'what-if', ['--partition', '1/1,2', ...at])).exitCode).toBe(2);
+    expect((await runCommand(WhatIf, 'what-if', ['--during', '/nowhere', ...at])).exitCode).toBe(2);
   });
 
   test('is a node ready: it says why not', async () => {
@@ -99,11 +92,11 @@ describe('whether and what if', () => {
   });
 
   test('what is wrong: nothing, or what acts now', async () => {
-    const well = await runCommand(ClusterDoctor, 'cluster:doctor', at);
+    const well = await runCommand(Doctor, 'doctor', at);
     expect(well.exitCode).toBe(0);
     expect(well.stdout).toContain('nothing found');
     alone();
-    const ill = await runCommand(ClusterDoctor, 'cluster:doctor', [...at, '--json']);
+    const ill = await runCommand(Doctor, 'doctor', [...at, '--json']);
     expect(ill.exitCode).toBe(5);
     expect(documentOf(ill)).toMatchObject({
       kind: 'Doctor',
@@ -221,21 +214,21 @@ describe('what happened', () => {
   });
 
   test('leaders have held it until the next one', async () => {
-    const { data } = documentOf(await runCommand(LeaderHistory, 'leader:history', [...at, '--json']));
+    const { data } = documentOf(await runCommand(ClusterHistory, 'cluster:history', [...at, '--json']));
     expect(data).toMatchObject({
-      leaders: [
-        { leader: 2, term: 6, heldMs: 2 * 3_600_000, cause: 'elected' },
-        { leader: 1, term: 7, cause: 'transferred' },
+      events: [
+        { node: 2, term: 6, heldMs: 2 * 3_600_000, cause: 'elected' },
+        { node: 1, term: 7, cause: 'transferred' },
       ],
     });
   });
 
   test('of leaders -o wide tells whose votes had come, where that was written down', async () => {
-    const { stdout } = await runCommand(LeaderHistory, 'leader:history', [...at, '-o', 'wide']);
-    expect(stdout).toMatch(/^SINCE +TERM +LEADER +HELD +CAUSE +VOTES\n.* elected +2,3\n.* transferred +\?\n$/);
-    expect((await runCommand(LeaderHistory, 'leader:history', at)).stdout).not.toContain('VOTES');
-    const { data } = documentOf(await runCommand(LeaderHistory, 'leader:history', [...at, '--json']));
-    expect(data).toMatchObject({ leaders: [{ votes: [2, 3] }, { votes: null }] });
+    const { stdout } = await runCommand(ClusterHistory, 'cluster:history', [...at, '-o', 'wide']);
+    expect(stdout).toMatch(/ HELD +VOTES\n.* elected .* 2h00m +2,3\n.* transferred .* -\n$/);
+    expect((await runCommand(ClusterHistory, 'cluster:history', at)).stdout).not.toContain('VOTES');
+    const { data } = documentOf(await runCommand(ClusterHistory, 'cluster:history', [...at, '--json']));
+    expect(data).toMatchObject({ events: [{ votes: [2, 3] }, { votes: null }] });
   });
 
   test('events are lines, and with -o ndjson documents, and each may run a command', async () => {

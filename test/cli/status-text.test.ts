@@ -53,7 +53,7 @@ describe('status on a screen', () => {
         '! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection). It is',
         '  behind the compacted log and will need a snapshot.',
         '! one more voter failure (n1 or n2) stops writes.',
-        '  next: raftctl cluster doctor · raftctl cluster what-if --down 1',
+        '  next: raftctl doctor · raftctl what-if --down 1',
         '        raftctl wait node=3:caught-up',
       ].join('\n'),
     );

@@ -17,7 +17,7 @@ const suppose = (
   wishes: WhatIfWishes = { matrix: false, requireTolerance: 0 },
 ) => toWhatIfData(view, { ...nothing, ...what }, wishes);
 
-describe('cluster what-if', () => {
+describe('what-if', () => {
   test('shows what the loss of a voter leaves, and what would then be fatal', async () => {
     const data = suppose({ down: [3] });
     const seenAt = new Date(2026, 8, 15, 10, 22, 31);

@@ -60,7 +60,7 @@ test('a node whose disk fills up refuses writes, loses nothing, and goes on once
     raftctl<Data>([...args, '-e', address, '--json'], folder.path, input);
   await ask(['cluster', 'bootstrap', '--node', `1=${address}`]);
   await ask(['wait', 'leader']);
-  expect((await ask(['alarm', 'list'])).data).toEqual({ alarms: [] });
+  expect((await ask(['status'])).data).toMatchObject({ nodes: [{ space: 'ample' }] });
 
   const value = JSON.stringify('x'.repeat(900_000));
   const acknowledged: string[] = [];
@@ -73,8 +73,8 @@ test('a node whose disk fills up refuses writes, loses nothing, and goes on once
   }
   expect(refusal).toMatchObject({ exitCode: 1, json: { errors: [{ code: 'E_NO_SPACE', changed: 'no' }] } });
   expect(acknowledged.length).toBeGreaterThan(0);
-  const { data } = await ask(['alarm', 'list']);
-  expect(data).toMatchObject({ alarms: [{ alarm: 'no-space', node: 1, level: 'low' }] });
+  const { data } = await ask(['status']);
+  expect(data).toMatchObject({ nodes: [{ id: 1, space: 'low' }] });
   const health = await ask(['cluster', 'health']);
   expect(health.exitCode).not.toBe(0);
   expect(health.json.data).toMatchObject({
@@ -83,7 +83,7 @@ test('a node whose disk fills up refuses writes, loses nothing, and goes on once
 
   expect(spawnSync('mount', ['-o', 'remount,size=128m', disk]).status).toBe(0);
   expect((await ask(['kv', 'put', 'after', '-'], '1')).exitCode).toBe(0);
-  expect((await ask(['alarm', 'list'])).data).toEqual({ alarms: [] });
+  expect((await ask(['status'])).data).toMatchObject({ nodes: [{ space: 'ample' }] });
   for (const key of acknowledged) expect((await ask(['kv', 'get', key])).exitCode).toBe(0);
   expect(node.exitCode).toBeNull();
 }, 180_000);

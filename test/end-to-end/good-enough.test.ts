@@ -28,7 +28,6 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
     for (const command of [
       ['check', 'disk', '--dir', dir, '--duration', '300ms'],
       ['check', 'net', '--duration', '300ms'],
-      ['check', 'clock'],
       ['check', 'perf', '--duration', '300ms'],
     ]) {
       const args = command[1] === 'disk' ? command : [...command, '--endpoints', cluster.endpoints([1])];
@@ -49,7 +48,7 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
     for (const args of [
       ['check', 'disk', '--dir', dir, '--duration', '100ms'],
       ['check', 'net', '--duration', '0', ...at],
-      ['check', 'clock', ...at],
+      ['doctor', ...at],
       ['bench', 'run', '--duration', '100ms', ...at],
     ]) {
       const shown = await onTerminal(args, cluster.folder);
@@ -99,8 +98,8 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
       async () => (await cluster.run<CheckNetData>(['check', 'net', '--duration', '0'], [1])).json,
       ({ data, exitCode }) => exitCode === 5 && data?.links.filter(({ connected }) => connected === false).length === 3,
     );
-    const clock = await cluster.runText(['check', 'clock'], [1]);
-    expect([clock.exitCode, clock.stdout]).toEqual([5, expect.stringContaining('find out why n3 does not answer')]);
+    const doctor = await cluster.runText(['doctor'], [1]);
+    expect([doctor.exitCode, doctor.stdout]).toEqual([5, expect.stringContaining('start n3')]);
     const perf = await cluster.run(['check', 'perf'], [1]);
     expect([perf.exitCode, perf.json.errors[0]?.message]).toEqual([9, expect.stringContaining('n3 is unreachable')]);
   });

@@ -73,12 +73,12 @@ describe('a spare', () => {
   });
 
   test('and the election of that leader has its votes written down, for all had told what they understand', async () => {
-    const { leaders } = await cluster.succeed<{ leaders: { leader: number; votes: number[] | null }[] }>(
-      ['leader', 'history'],
+    const { events } = await cluster.succeed<{ events: { node: number; votes: number[] | null }[] }>(
+      ['cluster', 'history', '--type', 'leader'],
       via,
     );
-    const last = leaders.at(-1);
-    expect(last?.votes).toContain(last?.leader);
+    const last = events.at(-1);
+    expect(last?.votes).toContain(last?.node);
     expect(last?.votes?.length).toBeGreaterThanOrEqual(2);
   });
 });

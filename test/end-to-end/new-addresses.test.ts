@@ -29,7 +29,7 @@ test('every node gets another address at once: they find each other, with all th
   const refused = await after.run(['kv', 'put', 'a', '1', '--timeout', '2s']);
   const hint = `start the other nodes again, each with --join ${after.address(1)}`;
   expect(refused.json.errors[0]?.hint).toContain(hint);
-  const doctor = await after.run<{ findings: { id: string; next: string[] }[] }>(['cluster', 'doctor']);
+  const doctor = await after.run<{ findings: { id: string; next: string[] }[] }>(['doctor']);
   expect(doctor.json.data?.findings).toMatchObject([{ id: 'moved-node', next: [hint, expect.anything()] }]);
 
   await after.kill(...ids.slice(1));
@@ -46,6 +46,6 @@ test('every node gets another address at once: they find each other, with all th
   await after.kill(...ids);
   await Promise.all(ids.map((id) => after.startNode(id)));
   await after.succeed(['wait', 'leader', '--timeout', '30s'], [1]);
-  const examine = () => after.runText(['cluster', 'doctor'], [1]);
+  const examine = () => after.runText(['doctor'], [1]);
   await after.until('well', examine, ({ exitCode }) => exitCode === 0);
 }, 120_000);

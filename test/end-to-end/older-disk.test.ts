@@ -46,7 +46,7 @@ describe('a voter that comes back with an older copy of its disk', () => {
     expect(health.exitCode).toBe(5);
     const command = 'raftctl member replace 3 --with HOST:PORT';
     expect(health.json.errors[0]?.hint).toBe(command);
-    const doctor = await cluster.run<Doctor>(['cluster', 'doctor']);
+    const doctor = await cluster.run<Doctor>(['doctor']);
     expect(doctor.exitCode).toBe(5);
     expect(doctor.json.data?.findings).toMatchObject([
       { id: 'lost-entries', what: expect.stringMatching(lossOf3), next: [command] },

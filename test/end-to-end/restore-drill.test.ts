@@ -75,7 +75,7 @@ test('even a copy that says that it is the same cluster takes nothing down, and 
   await production.succeed(['wait', 'leader', '--timeout', '30s']);
   await restore(3, 'same.json', clusterId);
 
-  const doctor = () => production.runText(['cluster', 'doctor']);
+  const doctor = () => production.runText(['doctor']);
   const told = `a node that says it is n3, at ${drill.address(3)}, is of a restored or recovered copy of this cluster`;
   await production.until('named', doctor, ({ stdout }) => stdout.replace(/\s+/g, ' ').includes(told));
   // Without a leader for a moment, and then all at once from their disks.

@@ -73,7 +73,7 @@ describe('status', () => {
     expect(pipe).toMatch(/^! n3 is unreachable/m);
     expect(pipe).toMatch(/^! one more voter failure \(n1 or n2\) stops writes\.$/m);
     expect(pipe).not.toContain('next:');
-    expect(terminal).toMatch(/^ {2}next: raftctl cluster doctor · /m);
+    expect(terminal).toMatch(/^ {2}next: raftctl doctor · /m);
   });
 
   test('of one without a leader still shows every node, and ends with exit 6', async () => {
@@ -87,7 +87,7 @@ describe('status', () => {
     expect(pipe).toMatch(/HEALTH {2}unavailable {3}LEADER {2}none/);
     expect(pipe).toMatch(/live 1 -> no majority: writes have stopped/);
     expect(pipe).toMatch(/^! there is no leader/m);
-    const doctor = await cluster.runText(['cluster', 'doctor'], [1]);
+    const doctor = await cluster.runText(['doctor'], [1]);
     expect(doctor.exitCode).toBe(5);
     expect(doctor.stdout).toMatch(/^1 {2}ACTS NOW {2}nothing is written: 1 of 3 voters is in reach, 2 are needed$/m);
   });
@@ -123,8 +123,8 @@ describe('status', () => {
       /incoming needs 2 of 3, live 1 and outgoing needs 2 of 3, live 3 -> no majority: writes have stopped/,
     );
     expect(words).toMatch(/It can go neither on nor back: no majority of incoming/);
-    const doctor = await cluster.runText(['cluster', 'doctor'], [1]);
+    const doctor = await cluster.runText(['doctor'], [1]);
     expect(doctor.stdout).toContain('1 of 3 voters of {1,4,5} is in reach, 2 are needed');
-    keepPicture('stuck, what the doctor says', 'raftctl cluster doctor', doctor.stdout);
+    keepPicture('stuck, what the doctor says', 'raftctl doctor', doctor.stdout);
   });
 });

@@ -169,7 +169,7 @@ describe('a new voter that never arrives', () => {
     const helps = `bring back one of n${absent} at ${cluster.address(absent)}, n${frozen} at ${cluster.address(frozen)}`;
     expect(json.data?.advice.join('\n')).toContain(helps);
 
-    const doctor = await run<Doctor>('cluster', 'doctor');
+    const doctor = await run<Doctor>('doctor');
     expect(doctor.exitCode).toBe(5);
     const findings = new Map(doctor.json.data?.findings.map((finding) => [finding.id, finding]));
     expect(findings.get('joint-without-majorities')).toMatchObject({

@@ -59,7 +59,6 @@ export function permissionsText({ verbs }: CanIData, options: TableOptions): Pro
  * have none. A test holds the names against the commands that there are, and the methods against those of the nodes.
  */
 export const verbMethods: Readonly<Record<string, string | undefined>> = {
-  'alarm list': 'ClusterService/GetStatus',
   'audit list': 'HistoryService/ListEvents',
   'audit tail': 'HistoryService/WatchEvents',
   'auth can-i': 'AuthService/CanI',
@@ -68,29 +67,24 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'bench compare': undefined,
   'bench run': 'KvService/Put',
   'certs create': undefined,
-  'check clock': 'ClusterService/GetStatus',
   'check disk': undefined,
   'check net': 'ClusterService/GetStatus',
   'check perf': 'KvService/Put',
   'cluster bootstrap': 'ClusterService/Bootstrap',
-  'cluster doctor': 'ClusterService/GetStatus',
   'cluster health': 'ClusterService/GetStatus',
   'cluster history': 'HistoryService/ListEvents',
-  'cluster info': 'ClusterService/GetStatus',
   'cluster verify': 'ClusterService/BeginStateHash',
-  'cluster what-if': 'ClusterService/GetStatus',
   completion: undefined,
+  doctor: 'ClusterService/GetStatus',
   help: undefined,
   'kv cas': 'KvService/CompareAndSet',
   'kv delete': 'KvService/Delete',
   'kv get': 'KvService/Get',
   'kv list': 'KvService/List',
   'kv put': 'KvService/Put',
-  'leader history': 'HistoryService/ListEvents',
   'leader show': 'ClusterService/GetStatus',
   'leader step-down': 'LeaderService/StepDown',
   'leader transfer': 'LeaderService/TransferLeader',
-  'log info': 'LogService/GetLogInfo',
   'log list': 'LogService/ListEntries',
   'member add': 'MemberService/ChangeMembers',
   'member apply': 'MemberService/ChangeMembers',
@@ -154,6 +148,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   version: undefined,
   wait: 'ClusterService/WatchStatus',
   watch: 'HistoryService/WatchEvents',
+  'what-if': 'ClusterService/GetStatus',
 };
 
 /** A command, and the method by which a node decides on it. */

@@ -2,6 +2,7 @@ import type { Command, Config } from '@oclif/core';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
 import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf, toEnvelope } from './documents.js';
+import { renamedCommandError } from './renamed-commands.js';
 
 /** What the parser of the command line adds to an error that a flag's own parser threw. */
 const parsingPattern = /^Parsing (--\S+) \n\t([\s\S]*)\nSee more help with --help$/;
@@ -174,7 +175,10 @@ export function unknownCommand(
   words: string,
   config: Pick<Config, 'commands'>,
   others: readonly string[] = [],
+  argv: readonly string[] = ['--help'],
 ): RaftctlError {
+  const renamed = renamedCommandError([...words.split(' '), ...argv]);
+  if (renamed !== undefined) return renamed;
   const names = config.commands.filter(({ hidden }) => !hidden).map(({ id }) => id.replaceAll(':', ' '));
   const near = closest(words, [...names, ...others]);
   const command = others.length > 0 ? 'raftctl help' : 'raftctl';

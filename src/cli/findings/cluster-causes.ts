@@ -231,7 +231,7 @@ function manyElections({ events = [], now, data }: Examination): Finding[] {
       evidence: recent
         .slice(-electionsMax)
         .map(({ atMs, text }) => `${formatDuration(now.getTime() - atMs)} ago: ${text}`),
-      next: ['raftctl leader history', 'raftctl cluster history --type health,leader'],
+      next: ['raftctl cluster history --type health,leader'],
       nodes: data.leader === null ? [] : [data.leader.id],
     },
   ];

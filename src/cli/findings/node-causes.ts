@@ -122,7 +122,7 @@ function fullDisks({ view, data }: Examination): Finding[] {
     const evidence = [`${dataDir}: ${formatBytes(diskFreeBytes)} free, database ${formatBytes(dbBytes)}`];
     const alarm = spaceAlarm(node);
     if (alarm !== undefined) {
-      const next = [`make room in ${dataDir} of ${node.name}: it goes on by itself`, 'raftctl alarm list'];
+      const next = [`make room in ${dataDir} of ${node.name}: it goes on by itself`, 'raftctl status'];
       return [{ nodes: [node.id], next, id: 'disk', severity: 'acts-now', what: alarm, evidence }];
     }
     if (diskFreeBytes >= diskFreeBytesMin) return [];

@@ -46,9 +46,9 @@ export function nextCommands(data: ClusterStatusData, warnings: readonly Warning
     has('W_CLOCK') ||
     has('W_DISK') ||
     has('W_NO_SPACE')
-      ? 'raftctl cluster doctor'
+      ? 'raftctl doctor'
       : undefined,
-    has('W_NO_MARGIN') && cut !== undefined ? `raftctl cluster what-if --down ${cut}` : undefined,
+    has('W_NO_MARGIN') && cut !== undefined ? `raftctl what-if --down ${cut}` : undefined,
     missing === undefined ? undefined : `raftctl wait node=${missing.id}:caught-up`,
     resting === undefined ? undefined : `raftctl node undrain ${resting.id}`,
     paused === undefined ? undefined : `raftctl node election resume ${paused.id}`,
@@ -74,7 +74,7 @@ function marginWarnings(data: ClusterStatusData): Warning[] {
 function reachWarnings(node: NodeData): Warning[] {
   const nodes = [node.id];
   if (node.role === 'fenced') {
-    return [{ code: 'W_FENCED', message: `${node.name} is fenced off: raftctl cluster doctor says why.`, nodes }];
+    return [{ code: 'W_FENCED', message: `${node.name} is fenced off: raftctl doctor says why.`, nodes }];
   }
   const lost = lossAlarm(node);
   if (lost !== undefined) return [{ code: 'W_LOST_ENTRIES', message: `${lost}.`, nodes }];

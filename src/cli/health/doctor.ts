@@ -9,7 +9,7 @@ import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence } from '../terminal/table.js';
 import { counted } from '../terminal/units.js';
 
-/** `data` of `cluster doctor`. */
+/** `data` of `doctor`. */
 export interface DoctorData {
   /** What was looked at. */
   readonly looked: { readonly nodes: number; readonly reachable: number; readonly leader: number | null };

@@ -32,7 +32,7 @@ export interface LossGroup {
   readonly losses: readonly (readonly number[])[];
 }
 
-/** `data` of `cluster what-if`. */
+/** `data` of `what-if`. */
 export interface WhatIfData {
   readonly assume: readonly string[];
   readonly phases: readonly WhatIfPhase[];

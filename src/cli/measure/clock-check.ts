@@ -81,9 +81,7 @@ function judgeClock({ node, name, aheadMs, uncertainMs }: ClockData): CheckResul
   const offMs = aheadMs === null ? undefined : Math.max(0, Math.abs(aheadMs) - (uncertainMs ?? 0));
   const whose = node === null ? 'this machine' : name;
   const advice =
-    aheadMs === null
-      ? `find out why ${name} does not answer: raftctl cluster doctor`
-      : `let NTP set the clock of ${whose}`;
+    aheadMs === null ? `find out why ${name} does not answer: raftctl doctor` : `let NTP set the clock of ${whose}`;
   return judge({ name: `clock-${name}`, value: offMs, unit: 'ms', most: clockSpreadMsMax, advice });
 }
 

@@ -74,7 +74,7 @@ function judgeLinks(
   const nodes = [
     judge({
       ...{ name: 'nodes-reached', value: up(fromHere), unit, least: fromHere.length },
-      advice: 'start the nodes that are missing, or open the way to them from here: raftctl cluster doctor',
+      advice: 'start the nodes that are missing, or open the way to them from here: raftctl doctor',
     }),
     judge({ name: 'rtt-from-here', value: longest(fromHere), unit: 'ms' }),
   ];

@@ -49,7 +49,7 @@ export function judgeLoad(
   const least = perfLoads[load].perSecond * throughputShareMin;
   const codes = Object.keys(errors).join(', ');
   return [
-    judgeWord('cluster', stopped === null ? 'well' : 'not well', stopped && 'raftctl cluster doctor'),
+    judgeWord('cluster', stopped === null ? 'well' : 'not well', stopped && 'raftctl doctor'),
     judge({ name: 'throughput', value: perSecond, unit: 'per-second', least, advice }),
     judge({ name: 'p50', value: p50, unit: 'ms' }),
     judge({ name: 'p99', value: p99, unit: 'ms', most: p99MsMax, advice }),
@@ -59,7 +59,7 @@ export function judgeLoad(
       value: failed,
       unit: 'count',
       most: 0,
-      advice: `calls ended with ${codes}: raftctl cluster doctor`,
+      advice: `calls ended with ${codes}: raftctl doctor`,
     }),
   ];
 }
@@ -94,7 +94,7 @@ export async function whileWell<Result>(
   const trouble = troubleOf(start, start);
   if (trouble !== undefined) {
     throw new RaftctlError('E_REFUSED', `no load is put on a cluster that is not well: ${trouble}`, {
-      hint: 'raftctl cluster doctor',
+      hint: 'raftctl doctor',
     });
   }
   const [stop, over] = [new AbortController(), new AbortController()];

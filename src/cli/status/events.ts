@@ -103,74 +103,45 @@ function timeText(ts: string | null): string {
 const columns: readonly Column[] = ['TIME', 'TERM', 'TYPE', 'NODE', 'EVENT'].map((head) => ({ head }));
 const wideColumns: readonly Column[] = [
   ...columns,
-  ...['SEQ', 'CAUSE', 'CHANGE', 'BY', 'REASON'].map((head) => ({ head })),
+  ...['SEQ', 'CAUSE', 'CHANGE', 'BY', 'REASON', 'HELD', 'VOTES'].map((head) => ({ head })),
 ];
 
 /** Events as a table, oldest first. */
-export function eventsText(events: readonly EventData[], wide: boolean, options: TableOptions): Promise<string> {
+export function eventsText(
+  events: ReturnType<typeof withLeaderships>,
+  wide: boolean,
+  options: TableOptions,
+): Promise<string> {
   const rows = events.map((event) => {
     const { ts, term, type, node, detail, seq, cause, changeId, who, reason } = event;
     const row = [timeText(ts).trimEnd(), String(term), type, node === null ? '-' : String(node), detail];
-    return wide ? [...row, String(seq), cause, changeId ?? '-', who ?? '-', reason ?? '-'] : row;
+    return wide
+      ? [
+          ...row,
+          String(seq),
+          cause,
+          changeId ?? '-',
+          who ?? '-',
+          reason ?? '-',
+          event.heldMs === null ? '-' : formatDuration(event.heldMs),
+          event.votes?.join(',') ?? '-',
+        ]
+      : row;
   });
   return renderTable(wide ? wideColumns : columns, rows, options);
 }
 
-/** `data` of `leader history`. */
-export interface LeaderHistoryData {
-  readonly leaders: readonly LeadershipData[];
-}
-
-/** A stretch of time under one leader. */
-export interface LeadershipData {
-  readonly since: string | null;
-  readonly term: number;
-  readonly leader: number;
-  /** Until the next one began, or until now. */
-  readonly heldMs: number | null;
-  readonly cause: string;
-  /** Whose votes had come when it was won, its own among them; null where that was not written down. */
-  readonly votes: readonly number[] | null;
-}
-
-/** Leaderships out of the events of leaders, oldest first; of two events of one term the first counts. */
-export function toLeaderHistory(events: readonly HistoryEvent[], now: Date): LeaderHistoryData {
-  const begun = events.filter(
-    ({ node, term }, at) => node !== 0 && events.findIndex((other) => other.term === term) === at,
-  );
-  const leaders = begun.map((event, at) => {
-    const { atMs, term, node, cause } = event;
-    const endMs = begun[at + 1]?.atMs ?? now.getTime();
-    const known = atMs !== 0 && endMs !== 0;
-    return {
-      since: atMs === 0 ? null : new Date(atMs).toISOString(),
-      term,
-      leader: node,
-      heldMs: known ? Math.max(0, endMs - atMs) : null,
-      cause,
-      votes: votesOf(event),
-    };
+/** Adds to each event that starts a leadership how long it lasted: until the next one started, or until now. */
+export function withLeaderships(events: readonly HistoryEvent[], now: Date) {
+  const starts = events
+    .filter(({ type, node }) => eventTypeNames[type] === 'leader' && node !== 0)
+    .filter(({ term }, at, all) => term !== all[at - 1]?.term);
+  return events.map((event) => {
+    const at = starts.indexOf(event);
+    const endMs = starts[at + 1]?.atMs ?? now.getTime();
+    const isKnown = at >= 0 && event.atMs !== 0 && endMs !== 0;
+    return { ...toEventData(event), heldMs: isKnown ? Math.max(0, endMs - event.atMs) : null };
   });
-  return { leaders };
-}
-
-/** Leaderships as a table. */
-export function leaderHistoryText(
-  { leaders }: LeaderHistoryData,
-  wide: boolean,
-  options: TableOptions,
-): Promise<string> {
-  const names = ['SINCE', 'TERM', 'LEADER', 'HELD', 'CAUSE', ...(wide ? ['VOTES'] : [])];
-  const heads = names.map((head) => ({ head }));
-  const rows = leaders.map(({ since, term, leader, heldMs, cause, votes }) => [
-    timeText(since).trimEnd(),
-    String(term),
-    String(leader),
-    heldMs === null ? '?' : formatDuration(heldMs),
-    cause,
-    ...(wide ? [votes === null ? '?' : votes.join(',')] : []),
-  ]);
-  return renderTable(heads, rows, options);
 }
 
 /** What becomes of each event. */

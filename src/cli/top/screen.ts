@@ -242,14 +242,14 @@ function standing({ version, uptimeMs, drained, electionsPaused }: NodeData): st
   return `version ${orUnknown(version)}   up ${orUnknown(uptimeMs, formatDuration)}${rests}`;
 }
 
-/** What would be if a node were down, a line each: as `raftctl cluster what-if --down` says it. */
+/** What would be if a node were down, a line each: as `raftctl what-if --down` says it. */
 export function whatIfPanel(view: ClusterView, { id, name, reachable }: NodeData): string[] {
   const nothing = { zones: [], leaderLost: false, partition: [], addDead: 0, during: undefined };
   const data = toWhatIfData(view, { ...nothing, down: [id] }, { matrix: false, requireTolerance: 0 });
   return [
     `what if ${name} ${reachable ? 'were down' : 'stays down'}: ${verdictWords(data)}`,
     ...data.phases.map(phaseLine),
-    `as raftctl cluster what-if --down ${id} says, of what is seen now`,
+    `as raftctl what-if --down ${id} says, of what is seen now`,
   ];
 }
 

@@ -152,7 +152,7 @@ export class Proposing {
       `no majority has room for writes: the disks of nodes ${quorum.lackingRoom.join(', ')} are full`,
       {
         retryable: true,
-        hint: 'make room on these disks: the nodes go on by themselves; meanwhile: raftctl alarm list',
+        hint: 'make room on these disks: the nodes go on by themselves; meanwhile: raftctl status',
       },
     );
   }

@@ -6,7 +6,7 @@ import type { NodeConfig, NodeOptions } from '../options.js';
 /** A level is left for a better one when there is this share of its bound more: a disk at the bound would make the node dither. */
 const leavingShare = 1 / 8;
 
-const makeRoom = 'make room on the disk: the node goes on by itself; meanwhile: raftctl alarm list';
+const makeRoom = 'make room on the disk: the node goes on by itself; meanwhile: raftctl status';
 
 type Reserves = Pick<NodeConfig, 'spaceReserveBytes' | 'appendReserveBytes'>;
 

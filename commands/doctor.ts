@@ -1,8 +1,8 @@
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { type DoctorData, diagnose, doctorError, doctorText, examine } from '../../src/cli/health/doctor.js';
+import { ClusterCommand } from '../src/cli/command/cluster-command.js';
+import { wholeClusterFlags } from '../src/cli/command/flags.js';
+import { type DoctorData, diagnose, doctorError, doctorText, examine } from '../src/cli/health/doctor.js';
 
-export default class ClusterDoctor extends ClusterCommand<typeof ClusterDoctor> {
+export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, causes first, each with what to do next';
   static override description =
     'Only looks; needs no leader. Ends with exit 0 where nothing was found or nothing acts now, 5 where something does. data of --json: looked {nodes, reachable, leader} and findings[] {rank, id, severity, what, evidence[], next[], nodes[]}, severity being acts-now or warning.';

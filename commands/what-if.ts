@@ -1,11 +1,11 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { parsePartition } from '../../src/cli/command/flag-values.js';
-import { idSetFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { readPlannedPhases } from '../../src/cli/health/assumption.js';
-import { toWhatIfData, type WhatIfData, whatIfError, whatIfText } from '../../src/cli/health/what-if.js';
+import { ClusterCommand } from '../src/cli/command/cluster-command.js';
+import { parsePartition } from '../src/cli/command/flag-values.js';
+import { idSetFlag, numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { readPlannedPhases } from '../src/cli/health/assumption.js';
+import { toWhatIfData, type WhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
 
-export default class ClusterWhatIf extends ClusterCommand<typeof ClusterWhatIf> {
+export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   static override summary = 'see what failures would come to, without any';
   static override description =
     'Takes the cluster as it is seen now, supposes what the flags say, and tells whether writes go on, who could lead, and what may fail then. Changes nothing. Ends with exit 0 where writes go on, 5 where they stop or less is tolerated than required. Of a partition the side that goes on counts.';
