@@ -20,12 +20,7 @@ import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, Metrics, StateMachine } from '../node/ports.js';
 import { RaftNode } from '../node/raft-node.js';
 import { openStore } from '../storage/index.js';
-import {
-  channelCredentials,
-  FLOW_CONTROL_WINDOW_BYTES,
-  GrpcTransport,
-  widenSnapshotWindow,
-} from '../transport/index.js';
+import { channelCredentials, FLOW_CONTROL_WINDOW_BYTES, GrpcTransport } from '../transport/index.js';
 import { Admission, messageBytesMax, serverOptions, streamsPerConnectionMax } from './connections/admission.js';
 import { defaultListenerLimits, Listener } from './connections/listener.js';
 import { ReadPacer } from './connections/read-pacer.js';
@@ -38,12 +33,12 @@ import {
   type DaemonOptions,
   programVersion,
 } from './daemon-options.js';
-import { renewStreamTables, StreamLimits, splitStreams, widenWindows } from './http2-servers.js';
+import { renewStreamTables, StreamLimits, splitStreams, widenSnapshotWindow, widenWindows } from './http2-servers.js';
 import { IntervalTicker } from './interval-ticker.js';
 import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
 import { MetricsServer, PrometheusMetrics } from './metrics.js';
-import { Announcer, forwardAudit, peerMethod, peerTls } from './peers.js';
+import { Announcer, forwardAudit, peerTls } from './peers.js';
 import type { TlsMaterial } from './tls-files.js';
 
 /** Time for calls that run to be answered when the node stops, before it hands over, in milliseconds. */
@@ -239,7 +234,7 @@ class RunningDaemon implements Daemon {
         forwardAudit(leader, event, channelCredentials(peerTls(this.foundation.credentials.tls))),
     });
     const direct = new DirectCalls({
-      methods: [...this.#control.directMethods, peerMethod(this.#server, this.#transport)],
+      methods: this.#control.directMethods,
       gate: this.#admission,
       authorization: this.#authorization,
       messageBytesMax,

@@ -1,6 +1,8 @@
 import { EventEmitter } from 'node:events';
-import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { Http2Session, IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { Server } from '@grpc/grpc-js';
+import { TransportServiceService } from '../gen/raftctl/v1/transport.js';
+import { SNAPSHOT_WINDOW_BYTES } from '../transport/index.js';
 import { nameOf } from './connections/read-pacer.js';
 
 /** Takes a new stream of HTTP/2, or leaves it with false. */
@@ -27,12 +29,6 @@ export function splitStreams(server: Server, take: StreamTaker): void {
       for (const listener of listeners) Reflect.apply(listener, http2Server, told);
     });
   }
-}
-
-/** Tells grpc-js of a stream that lasts and that it does not see: it closes a connection as idle on which it sees none, and with the next ping cuts it off. */
-export function countStream(server: Server, stream: ServerHttp2Stream): void {
-  const count: unknown = Reflect.get(server, 'onStreamOpened');
-  if (typeof count === 'function') Reflect.apply(count, server, [stream]);
 }
 
 /**
@@ -132,4 +128,19 @@ function streamStateOf(session: ServerHttp2Session): StreamState | undefined {
 
 function isStreamState(value: unknown): value is StreamState {
   return typeof value === 'object' && value !== null && 'streams' in value && 'pendingStreams' in value;
+}
+
+/** Connections that know it: one that is told again and again, and does not answer, would end in an error. */
+const widened = new WeakSet<Http2Session>();
+
+/**
+ * Lets more of a snapshot be under way than HTTP/2 does by itself. grpc-js has no option for what its servers take, which stays at 64 KiB: where both nodes
+ * are busy, that is what arrives in a turn of their event loops. A snapshot has a connection of its own, so that nothing waits behind it.
+ */
+export function widenSnapshotWindow({ session }: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+  if (headers[':path'] !== TransportServiceService.sendSnapshot.path || session === undefined) return;
+  if (session.destroyed || widened.has(session)) return;
+  widened.add(session);
+  session.setLocalWindowSize(SNAPSHOT_WINDOW_BYTES);
+  session.settings({ initialWindowSize: SNAPSHOT_WINDOW_BYTES });
 }

@@ -1,16 +1,8 @@
-import type { ServerHttp2Stream } from 'node:http2';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { type ChannelCredentials, Metadata, type Server, type ServiceError } from '@grpc/grpc-js';
+import { type ChannelCredentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { identityIn } from '../base/certificate-identity.js';
 import type { Logger } from '../base/logger.js';
-import {
-  answerWithStatus,
-  type CallHead,
-  type DirectCall,
-  type DirectMethod,
-  errorDetailKey,
-  type Refusal,
-} from '../control/index.js';
+import { errorDetailKey } from '../control/index.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import { type HistoryEvent, HistoryServiceClient } from '../gen/raftctl/v1/history.js';
 import {
@@ -19,8 +11,7 @@ import {
   MemberServiceClient,
   type PeerMembers,
 } from '../gen/raftctl/v1/member.js';
-import { connectPath, type GrpcTransport, nodeChannelOptions, type PeerTls } from '../transport/index.js';
-import { countStream } from './http2-servers.js';
+import { nodeChannelOptions, type PeerTls } from '../transport/index.js';
 import type { TlsMaterial } from './tls-files.js';
 
 /** What an announcer is made of. */
@@ -122,49 +113,6 @@ function leaderAddress(error: ServiceError): string {
     return ErrorDetail.decode(bytes).leaderHint?.address ?? '';
   } catch {
     return '';
-  }
-}
-
-/** The call by which a peer connects to a server: judged as any other, and then the transport's. */
-export function peerMethod(server: Server, transport: GrpcTransport): DirectMethod {
-  const accept = (call: PeerCall, stream: ServerHttp2Stream) => {
-    if (stream.closed || stream.destroyed) return;
-    countStream(server, stream);
-    transport.accept(stream, call);
-  };
-  return { path: connectPath, hasFallback: false, begin: (stream, head) => new PeerCall(stream, head, accept) };
-}
-
-class PeerCall implements DirectCall {
-  caller: DirectCall['caller'];
-
-  constructor(
-    private readonly stream: ServerHttp2Stream,
-    private readonly head: CallHead,
-    private readonly accept: (call: PeerCall, stream: ServerHttp2Stream) => void,
-  ) {
-    // `close` follows.
-    stream.on('error', () => {});
-  }
-
-  get metadata(): CallHead['metadata'] {
-    return this.head.metadata;
-  }
-
-  getPeer(): string {
-    return this.head.from;
-  }
-
-  getAuthContext(): CallHead['authContext'] {
-    return this.head.authContext;
-  }
-
-  proceed(): void {
-    this.accept(this, this.stream);
-  }
-
-  sendStatus(refusal: Refusal): void {
-    answerWithStatus(this.stream, refusal);
   }
 }
 

@@ -1,41 +1,32 @@
-import type { ServerHttp2Stream } from 'node:http2';
-import { status } from '@grpc/grpc-js';
-import { answerHeaders, statusTrailers } from '../wire/index.js';
+import { Metadata, type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { incarnationKey, PeerStream } from './peer-stream.js';
 import type { ShownCertificate } from './shown-certificate.js';
+
+/** The server side of a `Connect` call. Its messages are encoded frames. */
+export type ConnectCall = ServerDuplexStream<Buffer, Buffer>;
 
 /** A stream that a peer dialled. */
 export class AcceptedStream extends PeerStream {
   readonly dialled = false;
-  private trailers = statusTrailers(status.OK, '');
 
+  /** @param certificate of the peer; undefined without TLS */
   constructor(
-    protected override readonly stream: ServerHttp2Stream,
+    call: ConnectCall,
     unsentBytesMax: number,
-    /** What the peer has shown; undefined where it has not to. */
     readonly certificate: ShownCertificate | undefined,
   ) {
-    super(stream, unsentBytesMax);
-    stream.respond(answerHeaders, { waitForTrailers: true });
-    stream.on('wantTrailers', () => {
-      if (!stream.closed && !stream.destroyed) stream.sendTrailers(this.trailers);
-    });
-    // `close` follows, and says all that there is to do.
-    stream.on('error', () => {});
-    stream.on('end', () => {
+    super(call, unsentBytesMax);
+    call.on('data', (message: Buffer) => this.take(message));
+    call.on('end', () => {
       this.closed(status.OK, '');
-      this.finish();
+      call.end();
     });
-    stream.on('close', () => this.closed(status.CANCELLED, ''));
-  }
-
-  protected finish(): void {
-    this.stream.end();
+    call.on('close', () => this.closed(status.CANCELLED, ''));
   }
 
   protected breakOff(code: status, details: string, incarnation?: number): void {
-    this.trailers = statusTrailers(code, details);
-    if (incarnation !== undefined) this.trailers[incarnationKey] = incarnation;
-    this.finish();
+    const metadata = new Metadata();
+    if (incarnation !== undefined) metadata.set(incarnationKey, String(incarnation));
+    this.stream.emit('error', { code, details: details.toWellFormed(), metadata });
   }
 }

@@ -81,6 +81,13 @@ export function snapshotChunkHead(bytes: number): Buffer {
 /** Path of the peer stream. */
 export const connectPath = TransportServiceService.connect.path;
 
+/** The peer stream as the server sees it. grpc-js adds its own prefix to an encoded frame. */
+export const connectMethod = {
+  ...TransportServiceService.connect,
+  requestDeserialize: (message: Buffer) => message,
+  responseSerialize: (frame: Buffer) => frame.subarray(messagePrefixBytes),
+};
+
 /** The snapshot stream: header and chunks one way, one empty answer. */
 export const sendSnapshotMethod = {
   ...TransportServiceService.sendSnapshot,

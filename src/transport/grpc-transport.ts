@@ -1,4 +1,3 @@
-import type { ServerHttp2Stream } from 'node:http2';
 import { type Server, status } from '@grpc/grpc-js';
 import { assert } from '../base/assert.js';
 import { RaftctlError } from '../base/errors.js';
@@ -16,7 +15,7 @@ import type {
   Transport,
   TransportEvents,
 } from '../node/ports.js';
-import { AcceptedStream } from './accepted-stream.js';
+import { AcceptedStream, type ConnectCall } from './accepted-stream.js';
 import { DialledCall } from './dialled-call.js';
 import { DialledStream } from './dialled-stream.js';
 import { sendSnapshotMethod } from './frame-codec.js';
@@ -26,7 +25,7 @@ import type { Whereabouts } from './live-stream.js';
 import { isPeerType } from './message-filter.js';
 import { type LinkContext, PeerLink } from './peer-link.js';
 import type { PeerTls } from './peer-tls.js';
-import { type IncomingConnection, shownCertificate } from './shown-certificate.js';
+import { shownCertificate } from './shown-certificate.js';
 import { SnapshotPace } from './snapshot-pace.js';
 import { type IncomingSnapshot, SnapshotReceiver } from './snapshot-receiver.js';
 import { streamSnapshot } from './snapshot-sender.js';
@@ -63,7 +62,7 @@ interface SnapshotUnderWay {
   readonly abort: AbortController;
 }
 
-/** The network between nodes over gRPC: `addTo` the node's server, whose new streams at `connectPath` go to `accept`; then `start`, and at the end `close`. */
+/** The network between nodes over gRPC: `addTo` the node's server, then `start`, and at the end `close`. */
 export class GrpcTransport implements Transport {
   private readonly config: TransportConfig;
   private readonly quietLog: QuietLog;
@@ -84,8 +83,12 @@ export class GrpcTransport implements Transport {
   }
 
   /** Registers the peers' service; before the server is started. Calls that come before `start` are refused. */
-  addTo(server: Server): void {
-    registerService(server, (call) => this.receive(call));
+  addTo(server: Pick<Server, 'addService'>): void {
+    registerService(
+      server,
+      (call) => this.accept(call),
+      (call) => this.receive(call),
+    );
   }
 
   start(identity: PeerIdentity, events: TransportEvents): void {
@@ -189,15 +192,15 @@ export class GrpcTransport implements Transport {
   }
 
   /** A peer has dialled. */
-  accept(http2Stream: ServerHttp2Stream, connection: IncomingConnection): void {
-    const certificate = shownCertificate(connection, this.options.secured);
-    const stream = new AcceptedStream(http2Stream, this.config.unsentBytesMax, certificate);
+  private accept(call: ConnectCall): void {
+    const certificate = shownCertificate(call, this.options.secured);
+    const stream = new AcceptedStream(call, this.config.unsentBytesMax, certificate);
     const { running } = this;
     if (running === undefined || this.closed) {
       stream.abort(status.UNAVAILABLE, 'the node is starting or stopping');
       return;
     }
-    const from = connection.getPeer();
+    const from = call.getPeer();
     receiveStream(stream, running.context, (hello) => {
       this.options.onPeerConnection?.(from);
       return this.linkOf(hello);

@@ -17,14 +17,13 @@
  * Read next: `peer-link.ts` (the state machine, and how two nodes that dial at once agree), `hello.ts`, `peer-queue.ts`,
  * `transport-config.ts` (limits and times).
  */
-export { connectPath } from './frame-codec.js';
 export { GrpcTransport, type GrpcTransportOptions } from './grpc-transport.js';
 export { channelCredentials, nodeChannelOptions, type PeerTls } from './peer-tls.js';
-export { widenSnapshotWindow } from './snapshot-window.js';
 export {
   defaultTransportConfig,
   FLOW_CONTROL_WINDOW_BYTES,
   FRAME_BYTES_MAX,
+  SNAPSHOT_WINDOW_BYTES,
   type TransportConfig,
   transportServerOptions,
 } from './transport-config.js';

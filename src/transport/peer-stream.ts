@@ -1,11 +1,8 @@
-import type { ClientHttp2Stream, ServerHttp2Stream } from 'node:http2';
+import type { Readable, Writable } from 'node:stream';
 import { status } from '@grpc/grpc-js';
 import { deferred } from '../base/deferred.js';
-import { MessageReader } from '../wire/index.js';
 import { decodeFrame, encodeFrame, type Frame } from './frame-codec.js';
 import { describeStatus } from './link-error.js';
-import { StatusError } from './status-error.js';
-import { FRAME_BYTES_MAX } from './transport-config.js';
 
 /** What a stream tells whoever holds it. */
 export interface StreamListener {
@@ -22,17 +19,9 @@ export interface StreamListener {
 /** Key of the trailing metadata by which a node tells whom it refuses which incarnation of the cluster it is of. */
 export const incarnationKey = 'raftctl-incarnation';
 
-/** @throws StatusError for a frame that is not taken */
-function checkPrefix(length: number, isCompressed: boolean): void {
-  if (isCompressed) throw new StatusError(status.UNIMPLEMENTED, 'messages of peers are not compressed');
-  if (length <= FRAME_BYTES_MAX) return;
-  const details = `a frame of ${length} bytes is larger than the ${FRAME_BYTES_MAX} that are taken`;
-  throw new StatusError(status.RESOURCE_EXHAUSTED, details);
-}
-
 /**
- * One gRPC stream between two nodes, the same for both sides but for how it begins and ends. It is spoken straight on HTTP/2: what grpc-js does for a
- * message costs as much as HTTP/2 itself, and each write to the cluster needs several. Holds the caller to what fits: HTTP/2 would buffer without end.
+ * One gRPC stream between two nodes, the same for both sides but for how it begins and ends.
+ * Holds the caller to what fits: HTTP/2 would buffer without end.
  * A frame that cannot be decoded ends the stream with INVALID_ARGUMENT.
  */
 export abstract class PeerStream {
@@ -40,28 +29,18 @@ export abstract class PeerStream {
   abstract readonly dialled: boolean;
   private listener: StreamListener | undefined;
   private open = true;
-  private paused = false;
   private unsentBytes = 0;
   /** Somebody was told that there is no room. */
   private awaited = false;
-  private readonly reader = new MessageReader(checkPrefix);
   /** Resolves when nothing more happens on the stream, whoever ended it. */
   private readonly over = deferred<void>();
 
   protected constructor(
-    protected readonly stream: ClientHttp2Stream | ServerHttp2Stream,
+    protected readonly stream: Readable & Writable,
     private readonly unsentBytesMax: number,
   ) {
-    stream.on('data', (chunk: Buffer) => {
-      if (!this.open) return;
-      this.reader.push(chunk);
-      this.read();
-    });
     stream.on('close', () => this.over.resolve());
   }
-
-  /** Ends this side once all that was written is sent. */
-  protected abstract finish(): void;
 
   /** Ends it at once; the other side is told why where it dialled. */
   protected abstract breakOff(code: status, details: string, incarnation?: number): void;
@@ -95,22 +74,18 @@ export abstract class PeerStream {
 
   /** Stops reading: no `onFrame` until `resume`. */
   pause(): void {
-    this.paused = true;
     this.stream.pause();
   }
 
   resume(): void {
-    this.paused = false;
     this.stream.resume();
-    // What came with the frame before the pause; whoever resumes may have more to do first.
-    queueMicrotask(() => this.read());
   }
 
   /** Ends it once all that was written is sent, at the latest after `graceMs`. Resolves when it is over. */
   async end(graceMs: number): Promise<void> {
     if (!this.open) return;
     this.open = false;
-    this.finish();
+    this.stream.end();
     const patience = deferred<void>();
     const timer = setTimeout(() => {
       this.breakOff(status.ABORTED, 'ended');
@@ -128,7 +103,6 @@ export abstract class PeerStream {
     if (!this.open) return;
     this.open = false;
     this.breakOff(code, details, incarnation);
-    this.reader.clear();
     // What still comes is thrown away, so that the end of it is seen.
     this.stream.resume();
   }
@@ -147,20 +121,8 @@ export abstract class PeerStream {
     this.listener?.onClosed(describeStatus(code, details).text, code, incarnation);
   }
 
-  private read(): void {
-    try {
-      while (this.open && !this.paused) {
-        const message = this.reader.next();
-        if (message === undefined) return;
-        this.take(message);
-      }
-    } catch (thrown) {
-      if (!(thrown instanceof StatusError)) throw thrown;
-      this.fail(thrown.code, thrown.details);
-    }
-  }
-
-  private take(message: Buffer): void {
+  protected take(message: Buffer): void {
+    if (!this.open) return;
     const frame = decodeFrame(message);
     if (frame.ok) this.listener?.onFrame(frame.value);
     else this.fail(status.INVALID_ARGUMENT, `a frame cannot be read: ${frame.reason}`);

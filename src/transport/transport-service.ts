@@ -1,18 +1,24 @@
 import { type Server, type ServerErrorResponse, type ServiceDefinition, status } from '@grpc/grpc-js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { SendSnapshotResponse } from '../gen/raftctl/v1/transport.js';
-import { sendSnapshotMethod } from './frame-codec.js';
+import type { ConnectCall } from './accepted-stream.js';
+import { connectMethod, sendSnapshotMethod } from './frame-codec.js';
 import type { IncomingSnapshot } from './snapshot-receiver.js';
 import { StatusError } from './status-error.js';
 
 /** Takes a snapshot: resolves when it is staged, rejects with `StatusError` for a reason that the sender may know. */
 export type SnapshotHandler = (call: IncomingSnapshot) => Promise<void>;
 
-const definition: ServiceDefinition = { sendSnapshot: sendSnapshotMethod };
+const definition: ServiceDefinition = { connect: connectMethod, sendSnapshot: sendSnapshotMethod };
 
-/** Registers what of `TransportService` comes by way of grpc-js. Whatever the handler throws becomes the status of its call. */
-export function registerService(server: Server, onSnapshot: SnapshotHandler): void {
+/** Registers `TransportService`. Whatever the handler throws becomes the status of its call. */
+export function registerService(
+  server: Pick<Server, 'addService'>,
+  connect: (call: ConnectCall) => void,
+  onSnapshot: SnapshotHandler,
+): void {
   server.addService(definition, {
+    connect,
     sendSnapshot: (
       call: IncomingSnapshot,
       answer: (error: ServerErrorResponse | null, response?: SendSnapshotResponse) => void,

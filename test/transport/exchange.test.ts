@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-import { connect } from 'node:http2';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
@@ -97,19 +95,6 @@ describe('nodes that know each other', () => {
     await two.stop();
     await one.until(() => !one.link(2).connected);
     expect(one.link(2).declinesLeadership).toBeUndefined();
-  });
-
-  it('go on when grpc-js, which does not see their stream, closes connections that are idle', async () => {
-    const server = { 'grpc.max_connection_idle_ms': 100, 'grpc.keepalive_time_ms': 5 };
-    const [one, two] = [nodes.make(1, slow), nodes.make(2, { ...slow, server })];
-    await cluster(one, two);
-    await two.until(() => one.link(2).connected && two.link(1).connected);
-    const session = two.sessions.at(-1);
-    const idle = connect(`http://127.0.0.1:${two.port}`);
-    await once(idle, 'close');
-    expect(session).toMatchObject({ closed: false });
-    one.transport.send([message(1, 2)]);
-    await two.until(() => two.received.length === 1);
   });
 
   it('settle on the stream that the lower id dialled where both dial at once, and lose no message', async () => {

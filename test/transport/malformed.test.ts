@@ -3,7 +3,6 @@ import {
   Client,
   type ClientDuplexStream,
   type ClientOptions,
-  compressionAlgorithms,
   credentials,
   Server,
   ServerCredentials,
@@ -142,13 +141,6 @@ describe('a peer that does not keep to the protocol', () => {
     expect(ended.details).toContain(text);
     expect(node.received.length).toBe(1);
     await undisturbed();
-  });
-
-  it('and compresses what it says is told that nobody reads it', async () => {
-    const node = await nodes.make(1).start();
-    const gzip = { 'grpc.default_compression_algorithm': compressionAlgorithms.gzip };
-    const ended = await new RawPeer(node, gzip).hello().ended;
-    expect(ended).toMatchObject({ code: status.UNIMPLEMENTED, details: 'messages of peers are not compressed' });
   });
 
   it('and never says hello at all is not waited for', async () => {

@@ -1,14 +1,12 @@
 import { EventEmitter, once } from 'node:events';
-import type { Http2Session } from 'node:http2';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { type LogFields, type Logger, silentLogger } from '../../src/base/logger.js';
 import type { LostEntries } from '../../src/base/lost-entries.js';
 import { seededRandom } from '../../src/base/random.js';
-import { countStream, splitStreams } from '../../src/daemon/http2-servers.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { type Member, type PeerMembers, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import type { LinkStatus, PeerIdentity, PeerSighting, SnapshotSink, TransportEvents } from '../../src/node/ports.js';
-import { connectPath, GrpcTransport, type TransportConfig, transportServerOptions } from '../../src/transport/index.js';
+import { GrpcTransport, type TransportConfig, transportServerOptions } from '../../src/transport/index.js';
 
 /** A message with what a test cares about. */
 export function message(from: number, to: number, fields: Partial<Message> = {}): Message {
@@ -64,8 +62,6 @@ export class TestNode {
   transport: GrpcTransport;
   private server: Server;
   port = 0;
-  /** Connections on which peers have dialled. */
-  readonly sessions: Http2Session[] = [];
 
   constructor(
     readonly id: number,
@@ -106,13 +102,6 @@ export class TestNode {
       this.server.bindAsync(`127.0.0.1:${this.port}`, ServerCredentials.createInsecure(), (error, port) =>
         error === null ? resolve(port) : reject(error),
       );
-    });
-    splitStreams(this.server, (stream, headers) => {
-      if (headers[':path'] !== connectPath) return false;
-      if (stream.session !== undefined) this.sessions.push(stream.session);
-      countStream(this.server, stream);
-      this.transport.accept(stream, { getPeer: () => 'somewhere', getAuthContext: () => ({}) });
-      return true;
     });
     return this;
   }
