@@ -1,5 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import { describeLoss } from '../base/lost-entries.js';
+import { majority } from '../base/majority.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import { ClusterServiceService as Cluster, type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { Connections, Settings } from './connection.js';
@@ -323,7 +324,7 @@ function withoutLeader(
   for (const set of sets) {
     const missing = set.filter((id) => out.includes(id) || !isRunning(id, addressOf(id), probes));
     const up = set.length - missing.length;
-    const needed = Math.floor(set.length / 2) + 1;
+    const needed = majority(set.length);
     if (up >= needed || !everyVoterAsked) continue;
     const down = missing.map((id) => nameOf(id, known));
     const which = sets.length === 1 ? '' : ` of {${set.join(',')}}`;

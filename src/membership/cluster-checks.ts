@@ -1,7 +1,8 @@
+import { majority } from '../base/majority.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { successor } from './steps.js';
-import { quorumNeeded, quorumSets, STOPPED, voterSets } from './tolerance.js';
+import { quorumSets, STOPPED, voterSets } from './tolerance.js';
 import { amount, braces, counted, describeCuts, listIds, nodeName } from './words.js';
 
 /** Checks of what the change does to the quorums, and of whether the nodes that it needs are there. */
@@ -24,7 +25,7 @@ export function evenVoters({ now, target }: CheckInput): Verdict {
   const count = target.voters.length;
   if (count % 2 === 1) return ok(`${amount(count, 'voter')}, an odd number`);
   if (target.voters.join() === now.voters.join()) return ok(`${count} voters, an even number, as now`);
-  const lost = count - quorumNeeded(count);
+  const lost = count - majority(count);
   return warn(`${count} voters, an even number, tolerate ${amount(lost, 'failure')}, no more than ${count - 1} do`);
 }
 
@@ -38,7 +39,7 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   const isNew = (id: number) => !now.voters.includes(id) && !now.learners.includes(id);
   const behind = (id: number) => (lagOf(facts, id) ?? 0) > maxLag;
   const ready = target.voters.filter((id) => isNew(id) || (facts.live.has(id) && !behind(id)));
-  const needed = quorumNeeded(target.voters.length);
+  const needed = majority(target.voters.length);
   const missing = target.voters
     .filter((id) => !ready.includes(id))
     .map(

@@ -20,16 +20,9 @@
  * Where to read next: `planChange` in plan-change.ts, then tolerance.ts for the arithmetic.
  */
 export type { CheckId } from './checks.js';
-export {
-  type ChangeSituation,
-  isBeyondAbort,
-  isTarget,
-  type NextStep,
-  nextStep,
-  wayOf,
-} from './next-step.js';
+export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PeerFacts, PlanningFacts, SaidFacts } from './planning-facts.js';
 export { sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
 export { MEMBERS_MAX, sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
-export { minimalCuts, quorumNeeded, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from './tolerance.js';
+export { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from './tolerance.js';

@@ -1,9 +1,9 @@
 import type { Feature } from '../base/features.js';
+import { majority } from '../base/majority.js';
 import type { ChangeMembersRequest, Member } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';
 import type { TargetSets } from './target.js';
-import { quorumNeeded } from './tolerance.js';
 import { amount, braces, byteSize, listIds, nodeName } from './words.js';
 
 /** Checks of the nodes themselves: whether they are who they must be, and have what they need. What is not known does not fail. */
@@ -75,7 +75,7 @@ export function zoneSpof(input: CheckInput): Verdict {
       const zone = members.get(id)?.zone;
       if (zone !== undefined) byZone.set(zone, [...(byZone.get(zone) ?? []), id]);
     }
-    const fatal = [...byZone].find(([, ids]) => voters.length - ids.length < quorumNeeded(voters.length));
+    const fatal = [...byZone].find(([, ids]) => voters.length - ids.length < majority(voters.length));
     return fatal === undefined ? undefined : { zone: fatal[0], ids: fatal[1] };
   };
   const placed = target.voters.filter((id) => members.get(id)?.zone !== undefined);

@@ -1,9 +1,9 @@
+import { majority } from '../base/majority.js';
 import { type ConfChangeSingle, ConfChangeType } from '../gen/raft/v1/raft.js';
 import { type ChangeMembersRequest, ChangePhase, type PlanStep } from '../gen/raftctl/v1/member.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { promotionText } from './promotion.js';
 import type { TargetSets, Transition } from './target.js';
-import { quorumNeeded } from './tolerance.js';
 import { amount, braces, counted, listIds, nodeName } from './words.js';
 
 /** What the steps of a plan follow from. */
@@ -111,7 +111,7 @@ function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets):
 
 /** `2 of {1,2,3}` */
 function quorum(voters: readonly number[]): string {
-  return `${quorumNeeded(voters.length)} of ${braces(voters)}`;
+  return `${majority(voters.length)} of ${braces(voters)}`;
 }
 
 function step(phase: ChangePhase, text: string): PlanStep {

@@ -1,3 +1,4 @@
+import { majority } from '../base/majority.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import type { PlanSafety, QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { PlanningFacts } from './planning-facts.js';
@@ -18,16 +19,11 @@ export function voterSets(confState: Pick<ConfState, 'voters' | 'votersOutgoing'
   return [confState.voters, confState.votersOutgoing].filter((voters) => voters.length > 0);
 }
 
-/** Voters that are more than half of `count`. */
-export function quorumNeeded(count: number): number {
-  return Math.floor(count / 2) + 1;
-}
-
 /** Each half with what it needs and what it has. */
 export function quorumSets(sets: VoterSets, live: ReadonlySet<number>): QuorumSet[] {
   return nonEmpty(sets).map((voters) => ({
     voters: [...voters],
-    needed: quorumNeeded(voters.length),
+    needed: majority(voters.length),
     live: liveOf(voters, live).length,
   }));
 }
@@ -50,7 +46,7 @@ export function minimalCuts(sets: VoterSets, live: ReadonlySet<number>): number[
   if (tolerance(sets, live) === STOPPED) return [];
   const halves = nonEmpty(sets).map((voters) => {
     const alive = liveOf(voters, live);
-    return { alive: new Set(alive), cutSize: alive.length - quorumNeeded(voters.length) + 1 };
+    return { alive: new Set(alive), cutSize: alive.length - majority(voters.length) + 1 };
   });
   const cuts = new Map<string, number[]>();
   for (const { alive, cutSize } of halves) {

@@ -1,5 +1,6 @@
+import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
-import { minimalCuts, quorumNeeded, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
+import { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
 /** Where a log ends. */
 export interface LogEnd {
@@ -65,7 +66,7 @@ function wins(candidate: number, { sets, live, logs }: Situation): boolean {
       const theirs = live.has(id) ? logs.get(id) : undefined;
       return theirs !== undefined && isUpToDate(own, theirs);
     });
-    return votes.length >= quorumNeeded(voters.length);
+    return votes.length >= majority(voters.length);
   });
 }
 

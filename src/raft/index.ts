@@ -38,6 +38,7 @@
  * camelCase; the flow of messages is that of etcd/raft: a node's own vote and acknowledgement count once they are durable.
  */
 export { type LogFields, type Logger, silentLogger } from '../base/logger.js';
+export { majority } from '../base/majority.js';
 export { type Random, seededRandom } from '../base/random.js';
 export {
   ConfChange,
@@ -108,7 +109,6 @@ export {
   type AckedIndexer,
   type GroupAckedIndexer,
   type GroupCommittedIndex,
-  majority,
   type VoteResult,
   type Votes,
 } from './quorum/quorum.js';

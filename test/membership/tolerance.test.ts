@@ -1,14 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  minimalCuts,
-  quorumNeeded,
-  quorumSets,
-  STOPPED,
-  tolerance,
-  type VoterSets,
-  voterSets,
-} from '../../src/membership/index.js';
+import { majority } from '../../src/base/majority.js';
+import { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from '../../src/membership/index.js';
 
 /** `12` stands for nodes 1 and 2. */
 const ids = (digits: string) => Array.from(digits, Number);
@@ -47,7 +40,7 @@ describe('what configurations stand', () => {
   });
 
   it('a quorum is the least number that is more than half', () => {
-    expect([1, 2, 3, 4, 5, 6, 7].map(quorumNeeded)).toEqual([1, 2, 2, 3, 3, 4, 4]);
+    expect([1, 2, 3, 4, 5, 6, 7].map(majority)).toEqual([1, 2, 2, 3, 3, 4, 4]);
   });
 
   it('a very large configuration is answered, if not with every cut', () => {

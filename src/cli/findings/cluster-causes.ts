@@ -1,5 +1,6 @@
+import { majority } from '../../base/majority.js';
 import { joinHint, type MovedNode, movedNodes, movedText } from '../../client/survey.js';
-import { quorumNeeded, voterSets } from '../../membership/tolerance.js';
+import { voterSets } from '../../membership/tolerance.js';
 import { judgeSituation } from '../../membership/what-if.js';
 import { situationOf } from '../health/assumption.js';
 import { formatDuration, formatIds } from '../terminal/units.js';
@@ -44,7 +45,7 @@ function tooFewVoters({ view, data }: Examination): Finding {
   const short = voterSets(view.confState).flatMap((voters) => {
     const missing = voters.filter((id) => !data.nodes.some((node) => node.id === id && isThere(node, data)));
     const live = voters.length - missing.length;
-    return live >= quorumNeeded(voters.length) ? [] : [{ voters, missing, live, needed: quorumNeeded(voters.length) }];
+    return live >= majority(voters.length) ? [] : [{ voters, missing, live, needed: majority(voters.length) }];
   });
   const missing = [...new Set(short.flatMap((set) => set.missing))].sort((a, b) => a - b);
   const counts = short.map(({ voters, live, needed }) => {

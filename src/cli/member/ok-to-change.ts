@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { majority } from '../../base/majority.js';
 import type { Client, ClusterView } from '../../client/index.js';
 import { tolerance, voterSets } from '../../membership/tolerance.js';
 import { toStatusData } from '../cluster/cluster-data.js';
@@ -78,7 +79,7 @@ export function okToAdd(view: ClusterView, count: number): AnswerData {
   const full = tolerance(sets, new Set([...live, ...added]));
   const tolerates = without < 0 ? null : without;
   const voters = config.voters.length + count;
-  const needs = `${voters} voters need ${Math.floor(voters / 2) + 1}`;
+  const needs = `${voters} voters need ${majority(voters)}`;
   const alive = config.voters.filter((id) => live.has(id)).length;
   if (leader === null) return { ok: false, why: 'there is no leader', tolerates };
   if (change !== null) return { ok: false, why: `change ${change} is running`, tolerates };

@@ -1,5 +1,6 @@
+import { majority } from '../../base/majority.js';
 import { type CatchUp, type ChangeRecord, PromoteWhen } from '../../gen/raftctl/v1/member.js';
-import { quorumNeeded, watchedVoters } from '../../membership/index.js';
+import { watchedVoters } from '../../membership/index.js';
 import type { NodeContext } from '../context.js';
 import type { SnapshotTransfers } from '../health/peer-progress.js';
 
@@ -80,7 +81,7 @@ export class CatchUpWatch {
       return report;
     });
     const { required, voters, others, stallMs } = this.goal;
-    const isShort = voters.length > 0 && voters.filter((id) => ready.has(id)).length < quorumNeeded(voters.length);
+    const isShort = voters.length > 0 && voters.filter((id) => ready.has(id)).length < majority(voters.length);
     const behind = this.ids.filter(
       (id) => !ready.has(id) && (required.includes(id) || (isShort && voters.includes(id))),
     );

@@ -1,3 +1,4 @@
+import { majority } from '../../base/majority.js';
 import {
   type CatchUp,
   ChangePhase,
@@ -5,7 +6,7 @@ import {
   GetChangeResponse,
   type QuorumAcks,
 } from '../../gen/raftctl/v1/member.js';
-import { isBeyondAbort, quorumNeeded } from '../../membership/index.js';
+import { isBeyondAbort } from '../../membership/index.js';
 import type { NodeContext } from '../context.js';
 import { isRunning } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
@@ -121,7 +122,7 @@ export function quorumAcks(context: NodeContext, index: number): QuorumAcks[] {
   const acks = (set: string, ids: readonly number[]): QuorumAcks => {
     const acked = ids.filter((id) => context.isLeader && context.matchOf(id) >= index);
     const missing = ids.filter((id) => !acked.includes(id) && !connected.has(id));
-    return { set, voters: [...ids], needed: quorumNeeded(ids.length), acked, missing };
+    return { set, voters: [...ids], needed: majority(ids.length), acked, missing };
   };
   if (votersOutgoing.length === 0) return [acks('voters', voters)];
   return [acks('incoming', voters), acks('outgoing', votersOutgoing)];

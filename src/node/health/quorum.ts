@@ -1,6 +1,7 @@
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { Feature } from '../../base/features.js';
+import { majority } from '../../base/majority.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { LinkStatus } from '../ports.js';
@@ -28,7 +29,7 @@ function halves(view: QuorumView): Half[] {
     .map((voters) => ({
       voters,
       reachable: voters.filter((id) => connected.has(id)).length,
-      needed: Math.floor(voters.length / 2) + 1,
+      needed: majority(voters.length),
     }));
 }
 

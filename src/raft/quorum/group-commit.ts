@@ -1,5 +1,6 @@
+import { majority } from '../../base/majority.js';
 import { NO_LIMIT } from '../counts.js';
-import { type GroupAckedIndexer, type GroupCommittedIndex, majority } from './quorum.js';
+import { type GroupAckedIndexer, type GroupCommittedIndex } from './quorum.js';
 
 /**
  * The committed index of voters that stand in commit groups, say data centres: an entry is committed only when a majority has it and

@@ -1,10 +1,10 @@
+import { majority } from '../../base/majority.js';
 import { NO_LIMIT } from '../counts.js';
 import { groupCommittedIndex } from './group-commit.js';
 import {
   type AckedIndexer,
   type GroupAckedIndexer,
   type GroupCommittedIndex,
-  majority,
   type VoteResult,
   type Votes,
 } from './quorum.js';

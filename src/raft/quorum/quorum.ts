@@ -22,8 +22,3 @@ export interface GroupCommittedIndex {
   /** Whether the index stands on two groups, rather than falling back because voters have no group or all have the same. */
   readonly usedGroupCommit: boolean;
 }
-
-/** The least number of voters that is more than half of `count`. */
-export function majority(count: number): number {
-  return Math.floor(count / 2) + 1;
-}
