@@ -1,24 +1,40 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { errorCodes } from '../src/base/error-codes.js';
 import {
   forbiddenGlobals,
-  frontPages,
   functionLinesMax,
+  indexFiles,
   longFunctions,
+  privateInterfaces,
   typeEscapes,
   unfinishedWork,
   wallClockReads,
 } from './tidy/code-rules.js';
-import { deadLinks, errorDocumentation, manPages, unknownCommands, unknownFlags } from './tidy/document-rules.js';
-import { type Room, rooms } from './tidy/import-table.js';
+import {
+  deadLinks,
+  deadPaths,
+  errorDocumentation,
+  manPages,
+  unknownCommands,
+  unknownFlags,
+} from './tidy/document-rules.js';
+import { type Area, areas } from './tidy/import-table.js';
 import { importViolations, loadedPackages } from './tidy/imports.js';
-import { badNames, fileLinesHabit, fileLinesMax, filesOver } from './tidy/name-rules.js';
-import { checkout, isHandWritten, readSourceTree, type SourceTree } from './tidy/source-tree.js';
+import {
+  crowdedFolders,
+  fileLinesMin,
+  folderFilesMax,
+  importCycles,
+  layerViolations,
+  tooShortFiles,
+} from './tidy/layout-rules.js';
+import { badNames, fileLinesMax, filesOver } from './tidy/name-rules.js';
+import { checkout, filesBelow, isHandWritten, readSourceTree, type SourceTree } from './tidy/source-tree.js';
 
-/** The house rules, held against the checkout. `planted` below shows that each rule finds what it is for. */
+/** Checks the project's rules on this checkout. The second suite shows that each rule finds a violation. */
 const tree = readSourceTree();
 const documentOf = (path: string) => readFileSync(join(checkout, path), 'utf8');
 const commands = [...tree.keys()].filter((file) => file.startsWith('commands/'));
@@ -26,29 +42,14 @@ const pages = readdirSync(join(checkout, 'man'))
   .filter((file) => file.endsWith('.1'))
   .sort();
 const documents = [
-  'README.md',
-  'CHANGELOG.md',
-  'CONTRIBUTING.md',
-  'docs/security.md',
-  'SECURITY.md',
-  'docs/errors.md',
-  'docs/architecture.md',
-  'docs/internals/divergences.md',
-  'docs/internals/maelstrom.md',
-  'docs/internals/mutation-testing.md',
-  'docs/internals/names.md',
-  'docs/internals/properties.md',
-  'docs/tutorial.md',
-  'docs/status.md',
-  'docs/recovery.md',
-  'docs/backup.md',
-  'docs/internals/reliability.md',
+  ...readdirSync(checkout),
+  ...filesBelow(join(checkout, 'docs')).map((file) => relative(checkout, file)),
   'bench/README.md',
-];
+].filter((file) => file.endsWith('.md'));
 
 describe('the checkout', () => {
-  test('is really read: there are files in every place that the import table names', () => {
-    const empty = rooms.filter(
+  test('has files in every area of the import table', () => {
+    const empty = areas.filter(
       ({ path }) => ![...tree.keys()].some((file) => file === path || file.startsWith(`${path}/`)),
     );
     expect(empty.map(({ path }) => path)).toEqual([]);
@@ -61,37 +62,47 @@ describe('the checkout', () => {
     expect([...loadedPackages(tree, 'src/raft/index.ts')]).toEqual(['@bufbuild/protobuf']);
   });
 
-  test('time, chance and the process come in through doors', () => expect(forbiddenGlobals(tree)).toEqual([]));
+  test('uses no global clock, randomness or process where the import table forbids them', () =>
+    expect(forbiddenGlobals(tree)).toEqual([]));
 
   test('measures time with a clock that cannot be set back', () => expect(wallClockReads(tree)).toEqual([]));
 
-  test('has no way around the type system', () => expect(typeEscapes(tree)).toEqual([]));
+  test('never bypasses the type system', () => expect(typeEscapes(tree)).toEqual([]));
 
-  test('has nothing that somebody meant to finish later', () => expect(unfinishedWork(tree)).toEqual([]));
+  test('has no marks of unfinished work', () => expect(unfinishedWork(tree)).toEqual([]));
 
   test(`has no function of more than ${functionLinesMax} lines`, () => expect(longFunctions(tree)).toEqual([]));
 
   test(`has no file of more than ${fileLinesMax} lines`, () => {
-    const long = filesOver(tree, fileLinesHabit);
-    process.stderr.write(`${long.length} files have more than ${fileLinesHabit} lines: ${long.join(', ')}\n`);
     expect(filesOver(tree, fileLinesMax)).toEqual([]);
   });
 
-  test('names its files in kebab-case, by what is inside', () => expect(badNames(tree)).toEqual([]));
+  test(`has no file of fewer than ${fileLinesMin} lines without a reason`, () =>
+    expect(tooShortFiles(tree)).toEqual([]));
 
-  test('has a front page in every room', () => expect(frontPages(tree, rooms)).toEqual([]));
+  test(`has no folder of more than ${folderFilesMax} files`, () => expect(crowdedFolders(tree)).toEqual([]));
+
+  test('has no import cycle', () => expect(importCycles(tree)).toEqual([]));
+
+  test('imports only from lower layers', () => expect(layerViolations(tree)).toEqual([]));
+
+  test('uses only public interfaces of Node and of libraries', () => expect(privateInterfaces(tree)).toEqual([]));
+
+  test('has descriptive file names in kebab-case', () => expect(badNames(tree)).toEqual([]));
+
+  test('has an index.ts with an overview in every area', () => expect(indexFiles(tree, areas)).toEqual([]));
 
   test('documents every error code once, with its exit code, and no code that does not exist', () => {
     expect(errorDocumentation(documentOf('docs/errors.md'), errorCodes)).toEqual([]);
   });
 
-  test('tells nobody to type a command that does not exist', () => {
+  test('names only commands that exist', () => {
     const sources = [...tree].filter(([file]) => /^(src|commands)\//.test(file)).map(([, text]) => text);
     const texts = [...sources, ...documents.map(documentOf)];
     expect(texts.flatMap((text) => unknownCommands(text, commands))).toEqual([]);
   });
 
-  test('tells nobody to give a flag that does not exist', () => {
+  test('names only flags that exist', () => {
     const sources = [...tree].filter(([file]) => /^(src|commands)\//.test(file)).map(([, text]) => text);
     const manual = pages.map((page) => documentOf(join('man', page))).join('\n');
     expect(unknownFlags(sources.join('\n'), manual)).toEqual([]);
@@ -102,26 +113,27 @@ describe('the checkout', () => {
     expect(manPages(commands, pages)).toEqual([]);
   });
 
-  test('has man pages that say what the commands say', () => {
+  test('has up-to-date man pages', () => {
     const check = spawnSync(process.execPath, ['man/generate.js', '--check'], { cwd: checkout, encoding: 'utf8' });
     expect([check.status, check.stderr]).toEqual([0, '']);
   });
 
-  test.each(documents)('%s is there, and its links lead somewhere', (path) => {
+  test.each(documents)('%s refers only to files that exist', (path) => {
     const text = documentOf(path);
     expect(text.length).toBeGreaterThan(200);
+    expect(deadPaths(text, (named) => existsSync(join(checkout, named)))).toEqual([]);
     expect(deadLinks(text, (link) => existsSync(join(checkout, dirname(path), link)))).toEqual([]);
   });
 });
 
-describe('planted', () => {
-  const doors = {
+describe('planted violations', () => {
+  const stubs = {
     'src/raft/raw-node.ts': '',
     'src/node/ports.ts': '',
     'src/daemon/index.ts': '',
     'src/client/index.ts': '',
   };
-  const plant = (files: Record<string, string>): SourceTree => new Map(Object.entries({ ...doors, ...files }));
+  const plant = (files: Record<string, string>): SourceTree => new Map(Object.entries({ ...stubs, ...files }));
 
   test.each([
     ['a static import', 'src/base/a.ts', "import { x } from '../raft/raw-node.js';"],
@@ -142,14 +154,14 @@ describe('planted', () => {
     ['a built-in module without its prefix', 'src/raft/a.ts', "import { readFile } from 'fs';"],
     ['a file that is not there', 'src/raft/a.ts', "import { x } from './b.js';"],
     ['what is named at run time', 'src/node/a.ts', 'const x = await import(path);'],
-    ['a file outside of every room', 'src/attic/a.ts', "import { x } from '../raft/raw-node.js';"],
+    ['a file outside of every area', 'src/attic/a.ts', "import { x } from '../raft/raw-node.js';"],
   ])('an import violation is found: %s', (_, file, text) => {
     const found = importViolations(plant({ [file]: text }));
     expect(found).toHaveLength(1);
     expect(found[0]).toContain(`${file}:1 `);
   });
 
-  test('what the table allows is not found', () => {
+  test('allowed imports are not reported', () => {
     const allowed = {
       'src/storage/a.ts':
         "import type { X } from '../node/ports.js';\nimport { open } from 'lmdb';\nimport { join } from 'node:path';",
@@ -160,7 +172,7 @@ describe('planted', () => {
     expect(importViolations(plant(allowed))).toEqual([]);
   });
 
-  test('a package that comes in by a detour is found', () => {
+  test('a package that is imported indirectly is found', () => {
     const detour = plant({ 'src/raft/index.ts': "export { x } from './b.js';", 'src/raft/b.ts': "import 'lmdb';" });
     expect([...loadedPackages(detour, 'src/raft/index.ts')]).toEqual(['lmdb']);
   });
@@ -181,7 +193,7 @@ describe('planted', () => {
     expect(forbiddenGlobals(plant({ 'src/raft/a.ts': text }))).not.toEqual([]);
   });
 
-  test('a name that the file gives a meaning itself, or a member of that name, is not a global', () => {
+  test('a local name or a member is not taken for a global', () => {
     const text = 'export function f(process: () => void, x: { Date: number }) { process(); return x.Date; }';
     expect(forbiddenGlobals(plant({ 'src/raft/a.ts': text }))).toEqual([]);
   });
@@ -231,9 +243,9 @@ describe('planted', () => {
     ['is missing', {}],
     ['says nothing', { 'src/raft/index.ts': "export { x } from './a.js';" }],
     ['exports whatever there is', { 'src/raft/index.ts': "/** The core. */\nexport * from './a.js';" }],
-  ])('a front page that %s is found', (_, files) => {
-    const core = rooms.filter(({ path }: Room) => path === 'src/raft');
-    expect(frontPages(plant(files), core)).toHaveLength(1);
+  ])('an index.ts that %s is found', (_, files) => {
+    const core = areas.filter(({ path }: Area) => path === 'src/raft');
+    expect(indexFiles(plant(files), core)).toHaveLength(1);
   });
 
   test('an error code that is documented never, twice, wrongly, or that does not exist is found', () => {
@@ -270,6 +282,43 @@ describe('planted', () => {
     expect(unknownFlags(text, '\\fB\\-\\-confirm\\fR and \\-\\-log\\-size\\-max')).toEqual([
       'there is no flag --log-bytes-max',
     ]);
+  });
+
+  test('a short file and a needless exception are found', () => {
+    const files = new Map(['src/cli/a.ts', 'src/cli/b.ts', 'src/cli/index.ts'].map((file) => [file, 'x();']));
+    expect(tooShortFiles(files, { 'src/cli/b.ts': 'shared', 'src/cli/c.ts': 'deleted' })).toEqual([
+      'src/cli/a.ts is too short: merge it into its importer',
+      'src/cli/c.ts needs no exception',
+    ]);
+  });
+
+  test('a crowded folder is found', () => {
+    const files = new Map(Array.from({ length: folderFilesMax + 1 }, (_, at) => [`src/cli/kv/${at}.ts`, '']));
+    expect(crowdedFolders(files)).toEqual(['src/cli/kv']);
+  });
+
+  test('a type import that closes a cycle and points to a higher layer is found', () => {
+    const files = plant({ 'src/cli/a.ts': "import type { B } from './b.js';", 'src/cli/b.ts': "import './a.js';" });
+    expect(importCycles(files)).toEqual(['src/cli/a.ts -> src/cli/b.ts -> src/cli/a.ts']);
+    expect(layerViolations(files, { 'src/cli': 'a < b' })).toEqual(['src/cli/a.ts must not import src/cli/b.ts']);
+  });
+
+  test.each([
+    "Reflect.get(server, 'http2Servers');",
+    'Object.getOwnPropertySymbols(session);',
+    'Object.setPrototypeOf(a, b);',
+    'socket._handle.readStop();',
+    "socket['_handle'];",
+    'Server.prototype.start = start;',
+    "setFlagsFromString('--no-opt');",
+    "import { x } from '@grpc/grpc-js/build/src/server-call.js';",
+  ])('the use of a private interface is found: %s', (text) => {
+    expect(privateInterfaces(plant({ 'src/daemon/a.ts': text }), {})).toHaveLength(1);
+    expect(privateInterfaces(plant({ 'src/daemon/a.ts': text }), { 'src/daemon/a.ts': 'a reason' })).toEqual([]);
+  });
+
+  test('a source file that a document names and that does not exist is found', () => {
+    expect(deadPaths('`src/a.ts` and `src/b.ts`', (path) => path === 'src/a.ts')).toEqual(['src/b.ts does not exist']);
   });
 
   test('a dead link is found', () => {

@@ -1,20 +1,20 @@
 import ts from 'typescript';
-import { type Room, roomOf } from './import-table.js';
+import { type Area, areaOf } from './import-table.js';
 import { isHandWritten, parse, type SourceTree } from './source-tree.js';
 
-/** What the code of a file must not say. Each rule returns one line a violation, `file:line what`. */
+/** Rules for code. Each rule returns one line per violation: `file:line message`. */
 
-/** Names of the global scope that the file's room must do without, and `async` where the room is synchronous. */
+/** Uses of globals that the file's area forbids, and of `async` in a synchronous area. */
 export function forbiddenGlobals(tree: SourceTree): string[] {
   return eachFile(tree, (source, report) => {
-    const room = roomOf(source.fileName);
-    if (room === undefined) return;
+    const area = areaOf(source.fileName);
+    if (area === undefined) return;
     const declared = declaredNames(source);
     walk(source, (node) => {
       const name = globalName(node);
-      if (name !== undefined && !declared.has(name) && room.forbiddenGlobals.includes(name))
-        report(node, `${room.path} must do without ${name}`);
-      if (room.synchronous && isAsynchronous(node)) report(node, `${room.path} must do without async and await`);
+      if (name !== undefined && !declared.has(name) && area.forbiddenGlobals.includes(name))
+        report(node, `${area.path} must not use ${name}`);
+      if (area.synchronous && isAsynchronous(node)) report(node, `${area.path} must not use async and await`);
     });
   });
 }
@@ -23,7 +23,7 @@ function isAsynchronous(node: ts.Node): boolean {
   return node.kind === ts.SyntaxKind.AsyncKeyword || ts.isAwaitExpression(node);
 }
 
-/** The name that a node takes from the outside: an identifier that is read, or `Math.random`. */
+/** The name that a syntax node may read from the global scope: an identifier, or `Math.random`. */
 function globalName(node: ts.Node): string | undefined {
   if (ts.isPropertyAccessExpression(node) && node.name.text === 'random' && node.getText() === 'Math.random')
     return 'Math.random';
@@ -41,7 +41,7 @@ function globalName(node: ts.Node): string | undefined {
   return isMember ? undefined : node.text;
 }
 
-/** Names that the file itself gives a meaning: these are not the global ones. */
+/** Names that the file declares. They shadow globals. */
 function declaredNames(source: ts.SourceFile): Set<string> {
   const names = new Set<string>();
   walk(source, (node) => {
@@ -57,7 +57,7 @@ function declaredNames(source: ts.SourceFile): Set<string> {
   return names;
 }
 
-/** Ways around the type system. */
+/** Code that bypasses the type system. */
 export function typeEscapes(tree: SourceTree): string[] {
   return eachFile(tree, (source, report) => {
     walk(source, (node) => {
@@ -74,16 +74,41 @@ export function typeEscapes(tree: SourceTree): string[] {
   });
 }
 
+/** The files that may use a private interface, each with its reason. */
+const privateInterfaceFiles: Readonly<Record<string, string>> = {
+  'src/daemon/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
+  'src/wire/light-reader.ts': 'extends the protobuf reader',
+};
+
+const privateAccess = [
+  /\bReflect\.(get|set|ownKeys|defineProperty|deleteProperty)\b/,
+  /\bObject\.(getOwnProperty\w+|setPrototypeOf|definePropert(y|ies))\b/,
+  /[\w)?](\.|\[')_[a-zA-Z]\w*/,
+  /\.prototype\.\w+ = /,
+  /\b(setFlagsFromString|process\.binding|cachedData)\b/,
+  /from '[^.'][^']*\/(build|dist|lib|src)\/[^']*'/,
+];
+
+/** Access to private parts of Node or of a library, and exceptions that no file needs. */
+export function privateInterfaces(tree: SourceTree, allowed = privateInterfaceFiles): string[] {
+  const files = [...tree.keys()].filter((file) => /^(src|commands|bin)\//.test(file) && isHandWritten(file));
+  return [...new Set([...files, ...Object.keys(allowed)])].flatMap((file) => {
+    const uses = privateAccess.flatMap((pattern) => pattern.exec(tree.get(file) ?? '')?.[0] ?? []);
+    if (file in allowed) return uses.length > 0 ? [] : [`${file} needs no exception`];
+    return uses.map((use) => `${file} uses a private interface: ${use}`);
+  });
+}
+
 const unfinished = new RegExp(`\\b(${['TO', 'FIX'].map((start, at) => start + ['DO', 'ME'][at]).join('|')})\\b`, 'g');
 
-/** Marks of work that somebody meant to come back to. */
+/** Marks of unfinished work. */
 export function unfinishedWork(tree: SourceTree): string[] {
   return eachFile(tree, (source, report) => {
     for (const match of source.text.matchAll(unfinished)) report(match.index, `unfinished: ${match[0]}`);
   });
 }
 
-/** Files that call `Date.now()`, and what for. Everything else measures time with `performance.now()`, which cannot be set back. */
+/** Files that may call `Date.now()`, each with its reason. Others use `performance.now()`, which is monotonic. */
 export const wallClockFiles: Readonly<Record<string, string>> = {
   'commands/audit/list.ts': 'events since a time of day',
   'commands/cluster/history.ts': 'events since a time of day',
@@ -110,10 +135,9 @@ export function wallClockReads(tree: SourceTree, allowed: Readonly<Record<string
   ];
 }
 
-/** Lines that a function may have. */
 export const functionLinesMax = 70;
 
-/** Functions that are too long. What is given to `describe` is a heading over tests, not a function to read. */
+/** Functions that are too long. Callbacks of `describe` only group tests, so they do not count. */
 export function longFunctions(tree: SourceTree): string[] {
   return eachFile(tree, (source, report) => {
     walk(source, (node) => {
@@ -128,15 +152,15 @@ function isSuite(node: ts.Node): boolean {
   return ts.isCallExpression(node.parent) && /^describe\b/.test(node.parent.expression.getText());
 }
 
-/** Every room's front page: `index.ts` opens with what the room is, and lists its exports by hand. */
-export function frontPages(tree: SourceTree, rooms: readonly Room[]): string[] {
+/** Checks that every area has an `index.ts` that begins with an overview and lists its exports by name. */
+export function indexFiles(tree: SourceTree, areas: readonly Area[]): string[] {
   const violations: string[] = [];
-  for (const { path } of rooms) {
+  for (const { path } of areas) {
     if (!path.startsWith('src/') || !isHandWritten(`${path}/`)) continue;
     const text = tree.get(`${path}/index.ts`);
     if (text === undefined) violations.push(`${path} has no index.ts`);
     else if (!text.trimStart().startsWith('/**'))
-      violations.push(`${path}/index.ts does not open with what the room is`);
+      violations.push(`${path}/index.ts does not open with what the area is`);
     else if (/^export \*/m.test(text)) violations.push(`${path}/index.ts does not list its exports by hand`);
   }
   return violations;

@@ -1,6 +1,6 @@
-/** What the documents must say. Each rule takes the texts, so that a violation can be planted in them. */
+/** Rules for documents. Each rule takes texts, so that a test can plant a violation. */
 
-/** What a section of `docs/errors.md` says of its code. */
+/** One section of `docs/errors.md`. */
 interface DocumentedCode {
   readonly code: string;
   /** From the line `Exit code: N`. */
@@ -15,7 +15,7 @@ function documentedCodes(text: string): DocumentedCode[] {
     .map(({ code, exit }) => ({ code, exit: exit === undefined ? undefined : Number(exit) }));
 }
 
-/** Holds `docs/errors.md` against the table of codes: each has one section, with its exit code, and no other has one. */
+/** Checks that `docs/errors.md` has exactly one section for each code, with the right exit code. */
 export function errorDocumentation(text: string, table: Readonly<Record<string, { readonly exit: number }>>): string[] {
   const documented = documentedCodes(text);
   const violations: string[] = [];
@@ -35,14 +35,14 @@ export function manPageOf(commandFile: string): string {
   return `raftctl-${path.replaceAll('/', '-')}.1`;
 }
 
-/** Holds the man pages against the command files: one for each, one for the program, and no other. */
+/** Checks that there is exactly one man page for each command, and one for the program. */
 export function manPages(commandFiles: readonly string[], pages: readonly string[]): string[] {
   const wanted = new Set(['raftctl.1', ...commandFiles.map(manPageOf)]);
   const missing = [...wanted].filter((page) => !pages.includes(page)).map((page) => `${page} is missing`);
   return [...missing, ...pages.filter((page) => !wanted.has(page)).map((page) => `${page} belongs to no command`)];
 }
 
-/** What follows the program's name where a sentence speaks of it. */
+/** Words that follow "raftctl" in ordinary sentences. */
 const prose = new Set(['help', 'is', 'of', 'read', 'runs']);
 
 /** Commands that a text tells people to type and that do not exist. */
@@ -59,15 +59,21 @@ export function unknownCommands(text: string, commandFiles: readonly string[]): 
     .map(([mention]) => `there is no command ${mention}`);
 }
 
-/** Flags that a text names and no man page does: what a hint tells somebody to type must be there. `pages` is the text of all man pages. */
+/** Flags that a text names and that are in no man page. `pages` is the text of all man pages. */
 export function unknownFlags(text: string, pages: string): string[] {
   const flag = /(?<![\w(-])--[a-z][a-z-]*[a-z]/g;
   const known = new Set(['--help', ...(pages.replaceAll(/\\(?:f[A-Z])?/g, '').match(flag) ?? [])]);
   return [...new Set(text.match(flag))].filter((name) => !known.has(name)).map((name) => `there is no flag ${name}`);
 }
 
-/** Links to files of the checkout that are not there. `from` is the folder of the document. */
+/** Links to files that do not exist. */
 export function deadLinks(text: string, exists: (path: string) => boolean): string[] {
   const links = [...text.matchAll(/\]\(([^)#\s]+)(#[^)]*)?\)/g)].map((match) => match[1] ?? '');
   return links.filter((link) => !/^[a-z]+:/.test(link) && !exists(link)).map((link) => `link to ${link} leads nowhere`);
+}
+
+/** Source files that a text names in backticks and that do not exist. */
+export function deadPaths(text: string, exists: (path: string) => boolean): string[] {
+  const paths = text.match(/(?<=`)(src|commands|bin|test|bench)\/[\w./-]+\.[jt]s(?=`)/g) ?? [];
+  return [...new Set(paths)].filter((path) => !exists(path)).map((path) => `${path} does not exist`);
 }

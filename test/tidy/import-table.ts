@@ -1,22 +1,19 @@
-/**
- * Which room may import what: the one place where this is written down. `CONTRIBUTING.md` draws the picture; the tidy test reads every
- * import and holds it against this table.
- */
+/** The import table: which area may import what. The tidy test checks every import against it. */
 
-/** How a room may use another one. `types`: `import type` only, so that nothing of it is loaded. `dynamic`: `await import()` only. */
+/** How an area may import another. `types`: only by `import type`. `dynamic`: only by `await import()`. */
 export type ImportForm = 'any' | 'types' | 'dynamic';
 
-/** What stands at one place of the tree, and what it may reach from there. */
-export interface Room {
-  /** Folder, or a single file, from the root of the checkout. The longest that fits a file is its room. */
+/** A part of the source tree, and what it may use. */
+export interface Area {
+  /** A folder or a file, relative to the checkout. */
   readonly path: string;
-  /** Other rooms by their path. A room may always import itself. */
-  readonly rooms: Readonly<Record<string, ImportForm>>;
+  /** Other areas by their path. An area may always import itself. */
+  readonly areas: Readonly<Record<string, ImportForm>>;
   /** Packages of package.json and built-in modules; `node:*` stands for all built-in ones, `*` for everything. */
   readonly packages: readonly string[];
-  /** Names of the global scope that the room must do without: what they give comes in through a door. */
+  /** Globals that the area must not use. It gets clocks, timers and randomness as parameters. */
   readonly forbiddenGlobals: readonly string[];
-  /** Whether the room must do without `async` and `await`. */
+  /** Whether the area must not use `async` and `await`. */
   readonly synchronous?: true;
 }
 
@@ -27,80 +24,80 @@ const timers = ['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask'];
 const outside = ['process', 'console', 'fetch', 'globalThis'];
 const timeAndChance = ['Date', 'performance', 'Math.random', 'crypto', ...timers];
 
-export const rooms: readonly Room[] = [
-  { path: 'src/base', rooms: {}, packages: [], forbiddenGlobals: [...timeAndChance, ...outside] },
+export const areas: readonly Area[] = [
+  { path: 'src/base', areas: {}, packages: [], forbiddenGlobals: [...timeAndChance, ...outside] },
   {
     path: 'src/gen',
-    rooms: {},
+    areas: {},
     packages: ['@bufbuild/protobuf', '@grpc/grpc-js'],
     forbiddenGlobals: [],
   },
   {
     path: 'src/raft',
-    rooms: { 'src/base': any, 'src/gen': any },
+    areas: { 'src/base': any, 'src/gen': any },
     packages: ['@bufbuild/protobuf'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
     synchronous: true,
   },
   {
     path: 'src/membership',
-    rooms: { 'src/base': any, 'src/gen': any, 'src/raft': types },
+    areas: { 'src/base': any, 'src/gen': any, 'src/raft': types },
     packages: [],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
     synchronous: true,
   },
   {
     path: 'src/node',
-    rooms: { 'src/base': any, 'src/gen': any, 'src/raft': any, 'src/membership': any, 'src/wire': any },
-    // Of the built-in ones, checksums alone.
+    areas: { 'src/base': any, 'src/gen': any, 'src/raft': any, 'src/membership': any, 'src/wire': any },
+    // Built-in modules only for checksums.
     packages: ['@bufbuild/protobuf', 'node:crypto', 'node:zlib'],
     forbiddenGlobals: ['Date', 'performance', 'Math.random', 'crypto', 'setTimeout', 'setInterval', ...outside],
   },
   {
     path: 'src/recovery',
-    rooms: { 'src/base': any, 'src/gen': any, 'src/raft': any },
-    // For checksums alone: no input, no output, no chance.
+    areas: { 'src/base': any, 'src/gen': any, 'src/raft': any },
+    // Only for checksums.
     packages: ['node:crypto'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
     synchronous: true,
   },
-  // Makes certificates and tokens, and writes no file: that is for the commands.
+  // Makes certificates and tokens. The commands write them to files.
   {
     path: 'src/credentials',
-    rooms: { 'src/base': any },
+    areas: { 'src/base': any },
     packages: ['node:crypto', 'node:net'],
     forbiddenGlobals: ['performance', 'Math.random', ...timers, ...outside, 'Promise'],
     synchronous: true,
   },
   {
     path: 'src/wire',
-    rooms: { 'src/gen': any },
+    areas: { 'src/gen': any },
     packages: ['@bufbuild/protobuf'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
     synchronous: true,
   },
   {
     path: 'src/storage',
-    rooms: { 'src/base': any, 'src/gen': any, 'src/raft': any, 'src/node': types, 'src/wire': any },
+    areas: { 'src/base': any, 'src/gen': any, 'src/raft': any, 'src/node': types, 'src/wire': any },
     packages: ['lmdb', '@bufbuild/protobuf', 'node:*'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'src/transport',
-    rooms: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
+    areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
     packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'src/state-machine',
-    rooms: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
+    areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
     packages: ['@bufbuild/protobuf'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
     synchronous: true,
   },
   {
     path: 'src/control',
-    rooms: {
+    areas: {
       'src/base': any,
       'src/credentials': any,
       'src/gen': any,
@@ -113,7 +110,7 @@ export const rooms: readonly Room[] = [
   },
   {
     path: 'src/daemon',
-    rooms: {
+    areas: {
       'src/base': any,
       'src/gen': any,
       'src/raft': any,
@@ -131,14 +128,14 @@ export const rooms: readonly Room[] = [
   },
   {
     path: 'src/client',
-    rooms: { 'src/base': any, 'src/gen': any },
+    areas: { 'src/base': any, 'src/gen': any },
     packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
     forbiddenGlobals: ['console'],
   },
-  { path: 'src/load', rooms: { 'src/base': any }, packages: [], forbiddenGlobals: ['console'] },
+  { path: 'src/load', areas: { 'src/base': any }, packages: [], forbiddenGlobals: ['console'] },
   {
     path: 'src/cli',
-    rooms: {
+    areas: {
       'src/base': any,
       'src/client': any,
       'src/load': any,
@@ -151,73 +148,73 @@ export const rooms: readonly Room[] = [
   },
   {
     path: 'commands',
-    rooms: { 'src/cli': any, 'src/client': any },
+    areas: { 'src/cli': any, 'src/client': any },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/node/start.ts',
-    rooms: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
-  // On the files of nodes that do not run: LMDB comes with them, and only when they are run.
+  // Commands that work on stopped nodes load LMDB only when they run.
   {
     path: 'commands/recover',
-    rooms: { 'src/cli': any, 'src/client': any, 'src/recovery': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/client': any, 'src/recovery': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/offline',
-    rooms: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/node/reset.ts',
-    rooms: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/playground.ts',
-    rooms: { 'src/cli': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/node/unfence.ts',
-    rooms: { 'src/cli': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/snapshot',
-    rooms: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/client': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/snapshot/restore',
-    rooms: { 'src/cli': any, 'src/client': any, 'src/recovery': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/client': any, 'src/recovery': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
   {
     path: 'commands/check',
-    rooms: { 'src/cli': any, 'src/client': any, 'src/load': any, 'src/daemon': 'dynamic' },
+    areas: { 'src/cli': any, 'src/client': any, 'src/load': any, 'src/daemon': 'dynamic' },
     packages: ['@oclif/core'],
     forbiddenGlobals: ['console'],
   },
-  { path: 'bin', rooms: { 'src/cli': any }, packages: ['node:*'], forbiddenGlobals: ['console'] },
-  { path: 'bench', rooms: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
-  { path: 'test', rooms: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
-  // What a user of the library would write: it comes in by the package's own name.
-  { path: 'docs/examples', rooms: {}, packages: ['raftctl'], forbiddenGlobals: [...timeAndChance, ...outside] },
+  { path: 'bin', areas: { 'src/cli': any }, packages: ['node:*'], forbiddenGlobals: ['console'] },
+  { path: 'bench', areas: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
+  { path: 'test', areas: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
+  // Examples import the package by its name, as users do.
+  { path: 'docs/examples', areas: {}, packages: ['raftctl'], forbiddenGlobals: [...timeAndChance, ...outside] },
 ];
 
-/** Tests and measurements stand outside the house and may look into every room. */
+/** Tests and benchmarks may import every area. */
 function everything(): Record<string, ImportForm> {
   const names = [
     'base',
@@ -254,9 +251,9 @@ function everything(): Record<string, ImportForm> {
   );
 }
 
-/** The room in which a file stands: the one with the longest path that fits. */
-export function roomOf(file: string): Room | undefined {
-  return rooms
-    .filter((room) => file === room.path || file.startsWith(`${room.path}/`))
-    .reduce<Room | undefined>((best, room) => (best && best.path.length > room.path.length ? best : room), undefined);
+/** The area with the longest path that contains the file. */
+export function areaOf(file: string): Area | undefined {
+  return areas
+    .filter((area) => file === area.path || file.startsWith(`${area.path}/`))
+    .reduce<Area | undefined>((best, area) => (best && best.path.length > area.path.length ? best : area), undefined);
 }

@@ -1,12 +1,11 @@
 import { posix } from 'node:path';
 import ts from 'typescript';
-import { type ImportForm, roomOf } from './import-table.js';
+import { areaOf, type ImportForm } from './import-table.js';
 import { isHandWritten, parse, type SourceTree } from './source-tree.js';
 
-/** How an import stands in the text: loaded with the file, erased by the compiler, or loaded when it is reached. */
+/** When an import is loaded: with the file, never, or on demand. */
 type ImportKind = 'static' | 'type-only' | 'dynamic';
 
-/** One import of a file. */
 interface FoundImport {
   readonly specifier: string;
   readonly kind: ImportKind;
@@ -48,16 +47,13 @@ function isLoader(callee: ts.Expression): boolean {
   return callee.kind === ts.SyntaxKind.ImportKeyword || (ts.isIdentifier(callee) && callee.text === 'require');
 }
 
-/** What an import leads to: a file of the tree, a package, or nothing that can be found. */
+/** The target of an import. */
 export type Target =
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'package'; readonly name: string }
   | { readonly kind: 'nowhere' };
 
-/**
- * Resolves as Node does with the compiled files: `./x.js`, and `dist/x.js` or `dist/bundle/x.cjs` where a program of `bin` says so, is `x.ts` in
- * the tree.
- */
+/** Resolves an import to its source. `./x.js`, `dist/x.js` and `dist/bundle/x.cjs` all stand for `x.ts`. */
 export function resolveImport(tree: SourceTree, from: string, specifier: string): Target {
   if (specifier === '' || specifier.startsWith('/')) return { kind: 'nowhere' };
   if (!specifier.startsWith('.')) return { kind: 'package', name: packageName(specifier) };
@@ -88,25 +84,25 @@ export function importViolations(tree: SourceTree): string[] {
 }
 
 function whyForbidden(tree: SourceTree, file: string, found: FoundImport): string | undefined {
-  const room = roomOf(file);
-  if (room === undefined) return 'stands in no room of the import table';
+  const area = areaOf(file);
+  if (area === undefined) return 'is in no area of the import table';
   const target = resolveImport(tree, file, found.specifier);
   if (target.kind === 'nowhere') {
-    // A module of the user's own, and what the bundle imports, is loaded by a path that is known at run time only.
-    const isOpen = ['src/daemon', 'bin'].includes(room.path) || room.packages.includes('*');
+    // The path of a user's state machine is known only at run time.
+    const isOpen = ['src/daemon', 'bin'].includes(area.path) || area.packages.includes('*');
     if (found.specifier === '' && isOpen) return undefined;
     return `import of '${found.specifier}' leads nowhere`;
   }
   if (target.kind === 'package') {
-    if (room.packages.some((allowed) => allowsPackage(allowed, target.name))) return undefined;
-    return `${room.path} must not import the package ${target.name}`;
+    if (area.packages.some((allowed) => allowsPackage(allowed, target.name))) return undefined;
+    return `${area.path} must not import the package ${target.name}`;
   }
-  const other = roomOf(target.path);
-  if (other === undefined) return `imports ${target.path}, which stands in no room of the import table`;
-  if (other.path === room.path || room.path.startsWith(`${other.path}/`)) return undefined;
-  const form = room.rooms[other.path];
+  const other = areaOf(target.path);
+  if (other === undefined) return `imports ${target.path}, which is in no area of the import table`;
+  if (other.path === area.path || area.path.startsWith(`${other.path}/`)) return undefined;
+  const form = area.areas[other.path];
   if (form !== undefined && allowsForm(form, found.kind)) return undefined;
-  return `${room.path} must not import ${other.path}${form === undefined ? '' : ` otherwise than by ${spelling[form]}`}`;
+  return `${area.path} must not import ${other.path}${form === undefined ? '' : ` otherwise than by ${spelling[form]}`}`;
 }
 
 const spelling: Record<ImportForm, string> = { any: 'import', types: '`import type`', dynamic: '`await import()`' };
@@ -120,7 +116,7 @@ function allowsPackage(allowed: string, name: string): boolean {
   return allowed === '*' || allowed === name || (allowed === 'node:*' && name.startsWith('node:'));
 }
 
-/** Packages that are loaded with a file and with what it imports, all the way down. */
+/** Packages that a file loads, directly or indirectly. */
 export function loadedPackages(tree: SourceTree, entry: string): Set<string> {
   const packages = new Set<string>();
   const seen = new Set<string>();

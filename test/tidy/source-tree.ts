@@ -18,7 +18,7 @@ export function readSourceTree(root: string = checkout): SourceTree {
   return new Map(sources.map((file) => [relative(root, file).replaceAll('\\', '/'), readFileSync(file, 'utf8')]));
 }
 
-/** Files in a folder and in those within it, ascending. */
+/** All files below a folder, sorted. */
 export function filesBelow(folder: string): string[] {
   if (!existsSync(folder)) return [];
   return readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -34,7 +34,7 @@ export function isHandWritten(file: string): boolean {
 
 const parsed = new WeakMap<SourceTree, Map<string, ts.SourceFile>>();
 
-/** A file as the compiler reads it: once for all rules, because that takes longer than they do. */
+/** Parses a file. The result is cached, because parsing takes longer than the rules. */
 export function parse(tree: SourceTree, file: string): ts.SourceFile {
   const sources = parsed.get(tree) ?? new Map<string, ts.SourceFile>();
   parsed.set(tree, sources);
