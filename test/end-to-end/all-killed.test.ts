@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
+import { ProcessCluster } from './process-cluster.js';
 
 const ids = [1, 2, 3];
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start({ ids, voters: ids });
+  cluster = await ProcessCluster.start({ ids, voters: ids });
 });
 afterAll(() => cluster.close());
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
+import { ProcessCluster } from './process-cluster.js';
 import { raftctl } from './raftctl.js';
 
 interface Verified {
@@ -16,13 +16,13 @@ interface Written {
 
 /** A cluster that is saved, looked into, spoiled, and taken back. */
 describe('a backup, and the way back', () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   let file: string;
   /** The last write to a key that the restore takes back. */
   let lost: Written;
   const ids = [1, 2, 3];
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids, voters: ids });
+    cluster = await ProcessCluster.start({ ids, voters: ids });
     file = join(cluster.folder, 'good.snap');
     for (const key of ['a', 'b', 'c']) await cluster.succeed(['kv', 'put', key, '"good"']);
   });

@@ -2,16 +2,17 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { binary } from './binary.js';
-import { TestCluster } from './cluster.js';
 import type { MemberList } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { freePorts, listen } from './ports.js';
+import { ProcessCluster } from './process-cluster.js';
 import { raftctl } from './raftctl.js';
 
 describe('bad input is refused: a clear error, the right exit code, nothing changed', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let before: Awaited<ReturnType<typeof membersOf>>;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
     before = await membersOf(cluster);
   });
   afterAll(() => cluster.close());
@@ -64,7 +65,7 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
   });
 
   test('a node of another cluster, and another node than the one that was named', async () => {
-    const other = await TestCluster.start({ ids: [4], voters: [4] });
+    const other = await InProcessCluster.start({ ids: [4], voters: [4] });
     const joined = (id: number) =>
       cluster.run(['member', 'change', '--learners', `${id}`, '--peer', `${id}=${other.address(4)}`]);
     const [stranger, namesake] = [await joined(4), await joined(5)];
@@ -76,9 +77,9 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
 });
 
 describe('a node that cannot start says why, and ends', () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2], voters: [1] });
+    cluster = await ProcessCluster.start({ ids: [1, 2], voters: [1] });
   });
   afterAll(() => cluster.close());
 
@@ -105,7 +106,7 @@ describe('a node that cannot start says why, and ends', () => {
 });
 
 /** Who is a member, and as what. Who leads may change meanwhile. */
-async function membersOf(cluster: TestCluster) {
+async function membersOf(cluster: InProcessCluster) {
   const { configIndex, members } = await cluster.succeed<MemberList>(['member', 'list']);
   return { configIndex, members: members.map(({ id, name, address, set }) => ({ id, name, address, set })) };
 }

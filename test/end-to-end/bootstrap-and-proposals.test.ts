@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { Bootstrap, ClusterStatus, KvValue, MemberList, Proposal } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { raftctl } from './raftctl.js';
 
 describe('a cluster is made of fresh nodes', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.prepare({ ids: [1, 2, 3, 4, 5] });
+    cluster = await InProcessCluster.prepare({ ids: [1, 2, 3, 4, 5] });
     await Promise.all([1, 2, 3, 4, 5].map((id) => cluster.startNode(id)));
   });
   afterAll(() => cluster.close());

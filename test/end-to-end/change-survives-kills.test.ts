@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs, PlainClient } from './plain-client.js';
+import { ProcessCluster } from './process-cluster.js';
 import { TellingCommand } from './telling-command.js';
 
 /** Who is killed: the command that asked, the leader that carries the change out, or a voter by what the change makes of it. */
@@ -59,14 +59,14 @@ type Cast = Readonly<Record<Exclude<Victim, 'command'>, number>> & { readonly ta
  */
 describe('kill -9 in the midst of a change', () => {
   const ids = [1, 2, 3, 4];
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   let load: Load;
   let clients: readonly PlainClient[];
   let asked = 0;
   const down = new Set<number>();
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids, voters: [1, 2, 3] });
+    cluster = await ProcessCluster.start({ ids, voters: [1, 2, 3] });
     const addresses = ids.map((id) => cluster.address(id));
     clients = addresses.map((address) => new PlainClient(address));
     load = Load.start(addresses, 2);

@@ -1,18 +1,18 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 
 /** One cluster lives through all of it, with writers that never rest: what they were promised must be there in the end, once each. */
 describe('changes of the members under load', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let load: Load;
   const everyone = [1, 2, 3, 4, 5, 6, 7];
   const peers = (...ids: number[]) => ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: everyone, voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: everyone, voters: [1, 2, 3] });
     load = Load.start(
       everyone.map((id) => cluster.address(id)),
       2,
@@ -56,7 +56,7 @@ describe('changes of the members under load', () => {
 
   test('two dead of five are replaced in one change', async () => {
     await change(['--voters', '1,2,5,6,7', ...peers(1, 2)], [5, 6, 7]);
-    await cluster.kill(1, 2);
+    await cluster.stop(1, 2);
     await load.acknowledges(20);
     await change(['--voters', '3,4,5,6,7', ...peers(3, 4)], [5, 6, 7]);
     await expectSets([3, 4, 5, 6, 7], [], [3, 4, 5, 6, 7]);

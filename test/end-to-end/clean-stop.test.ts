@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { KvValue } from './documents.js';
+import { ProcessCluster } from './process-cluster.js';
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start({ ids: [1], voters: [1] });
+  cluster = await ProcessCluster.start({ ids: [1], voters: [1] });
 });
 afterAll(() => cluster.close());
 

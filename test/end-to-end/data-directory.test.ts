@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { KvValue } from './documents.js';
+import { ProcessCluster } from './process-cluster.js';
 import { runShell } from './shell.js';
 
 /** A command in a PID namespace of its own sees no process of the node, like a command in another container. */
@@ -10,9 +10,9 @@ const isPermitted = spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'tr
 const skipped = isPermitted ? '' : ' (skipped: unshare is not permitted here)';
 
 describe.skipIf(!isPermitted)(`the data directory of a running node, from another container${skipped}`, () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1], voters: [1] });
+    cluster = await ProcessCluster.start({ ids: [1], voters: [1] });
   });
   afterAll(() => cluster.close());
 

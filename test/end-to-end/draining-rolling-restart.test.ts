@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
 import { Load } from './load.js';
+import { ProcessCluster } from './process-cluster.js';
 
 describe('a rolling restart, as the help has it for scripts', () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   let load: Load;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3], flags: ['--tick', '50ms'] });
+    cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     load = Load.start([1, 2, 3].map((id) => cluster.address(id)));
     await load.acknowledges(20);
   });

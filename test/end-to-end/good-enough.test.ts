@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { CheckNetData } from '../../src/cli/measure/net-check.js';
 import { ending, startBinary } from './binary.js';
-import { TestCluster } from './cluster.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { onTerminal } from './terminal.js';
 
 interface Judged {
@@ -11,10 +11,10 @@ interface Judged {
 }
 
 describe('whether disk, network, clocks and cluster are good enough', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let dir: string;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     await cluster.succeed(['wait', 'healthy', '--timeout', '30s']);
     dir = join(cluster.folder, 'disk');
     mkdirSync(dir);
@@ -92,7 +92,7 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
   });
 
   test('a node that is gone is named, with every pair that is missing, and no load is put on what is left', async () => {
-    await cluster.kill(3);
+    await cluster.stop(3);
     await cluster.until(
       'missed by both',
       async () => (await cluster.run<CheckNetData>(['check', 'net', '--duration', '0'], [1])).json,

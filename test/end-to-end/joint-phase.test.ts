@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus, Progress } from './documents.js';
+import { ProcessCluster } from './process-cluster.js';
 
 describe('the joint phase of a change', () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
+    cluster = await ProcessCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
   });
   afterAll(() => cluster.close());
 

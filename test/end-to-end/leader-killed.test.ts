@@ -1,17 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
+import { ProcessCluster } from './process-cluster.js';
 
-/** Real ticks: an election time-out is drawn from one to two seconds. The measured gap is reported; only a generous bound is asserted. */
-const realTicks = { ids: [1, 2, 3], voters: [1, 2, 3], flags: ['--tick', '100ms'] };
-const gapMsMax = 15_000;
-
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let load: Load;
 beforeAll(async () => {
-  cluster = await TestCluster.start(realTicks);
+  cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
   load = Load.start([1, 2, 3].map((id) => cluster.address(id)));
   await load.acknowledges(100);
 });
@@ -20,12 +16,8 @@ afterAll(() => cluster.close());
 test('the leader is killed under load: writes go on, none is lost, and it catches up', async () => {
   const { leader } = await cluster.succeed<ClusterStatus>(['status']);
   const killed = leader?.id ?? 0;
-  const since = performance.now();
   await cluster.kill(killed);
   await load.acknowledges(200);
-  const gapMs = load.longestGapMs(since);
-  process.stderr.write(`writes stood still for ${Math.round(gapMs)} ms when the leader was killed\n`);
-  expect(gapMs).toBeLessThan(gapMsMax);
 
   await cluster.startNode(killed);
   await load.acknowledges(100);

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus, Transfer } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 
 describe('leader transfer', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
   });
   afterAll(() => cluster.close());
 

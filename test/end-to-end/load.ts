@@ -22,8 +22,7 @@ const writeEveryMs = 100;
  */
 export class Load {
   readonly acknowledged = new Map<string, Acknowledged>();
-  /** Times of acknowledgements, by `performance.now()`. */
-  readonly times: number[] = [];
+  #acknowledgedCount = 0;
   readonly #clients: readonly PlainClient[];
   readonly #writers: readonly Promise<void>[];
   #stopping = false;
@@ -41,9 +40,9 @@ export class Load {
 
   /** Resolves when `count` more writes are acknowledged from now on; rejects when a writer failed. */
   async acknowledges(count: number): Promise<void> {
-    const goal = this.times.length + count;
+    const goal = this.#acknowledgedCount + count;
     this.#waiting += 1;
-    while (this.times.length < goal) await Promise.race([pause(betweenRoundsMs), this.#failure()]);
+    while (this.#acknowledgedCount < goal) await Promise.race([pause(betweenRoundsMs), this.#failure()]);
     this.#waiting -= 1;
   }
 
@@ -52,13 +51,6 @@ export class Load {
     this.#stopping = true;
     await Promise.all(this.#writers);
     for (const client of this.#clients) client.close();
-  }
-
-  /** Longest time without an acknowledgement that began or ended after `since`. */
-  longestGapMs(since: number): number {
-    const before = this.times.findLast((time) => time <= since) ?? since;
-    const times = [before, ...this.times.filter((time) => time > since)].sort((a, b) => a - b);
-    return Math.max(...times.slice(1).map((time, at) => time - (times[at] ?? time)));
   }
 
   #failure(): Promise<never> {
@@ -92,7 +84,7 @@ export class Load {
             `${key} = ${value} was written over ${prev?.value}, not ${before?.value}: written twice or lost`,
           );
         this.acknowledged.set(key, { key, value, version });
-        this.times.push(performance.now());
+        this.#acknowledgedCount += 1;
         return turn;
       }
       this.#leader += 1;

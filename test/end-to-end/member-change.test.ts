@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus, KvValue, MemberList } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 
 describe('member change --voters 1,3 --learners 4,5', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let load: Load;
   const peers = (...ids: number[]) => ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
   const wanted = ['member', 'change', '--yes', '--voters', '1,3', '--learners', '4,5'];
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
     load = Load.start([1, 2, 3].map((id) => cluster.address(id)));
     await load.acknowledges(200);
   });
@@ -71,7 +71,8 @@ describe('member change --voters 1,3 --learners 4,5', () => {
   });
 
   test('lets the node that left stop, and the others go on', async () => {
-    expect(await cluster.node(2).stop()).toMatchObject({ exitCode: 0 });
+    await cluster.stop(2);
+    expect(cluster.logger.errors).toEqual([]);
     expect((await cluster.run(['kv', 'put', 'after', '1'], [1, 3])).exitCode).toBe(0);
   });
 });

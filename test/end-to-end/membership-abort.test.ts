@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ending, startBinary } from './binary.js';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
+import { ProcessCluster } from './process-cluster.js';
 
 interface ChangeStatus {
   readonly id: string;
@@ -16,9 +16,9 @@ interface ChangeStatus {
 }
 
 describe('taking a change back', () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    cluster = await ProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
   });
   afterAll(() => cluster.close());
 

@@ -1,23 +1,18 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { quickTicks, TestCluster } from './cluster.js';
 import type { ClusterStatus, MemberList } from './documents.js';
-import { NodeProcess } from './node-process.js';
+import { InProcessCluster } from './in-process-cluster.js';
 
 describe('members, one at a time', () => {
-  let cluster: TestCluster;
-  let moved: NodeProcess | undefined;
+  let cluster: InProcessCluster;
   // The address of 9 is one that a node moves to.
   beforeAll(async () => {
-    cluster = await TestCluster.prepare({ ids: [1, 2, 3, 4, 5, 9] });
+    cluster = await InProcessCluster.prepare({ ids: [1, 2, 3, 4, 5, 9] });
     await Promise.all([1, 2, 3, 4, 5].map((id) => cluster.startNode(id)));
     await cluster.bootstrap([1, 2, 3]);
   });
-  afterAll(async () => {
-    await moved?.kill();
-    await cluster.close();
-  });
+  afterAll(() => cluster.close());
 
   const via = [1, 2, 3];
   const config = async () => (await cluster.succeed<ClusterStatus>(['status'], via)).config;
@@ -43,7 +38,7 @@ describe('members, one at a time', () => {
   });
 
   test('member replace puts a new node in the place of a dead one', async () => {
-    await cluster.kill(4);
+    await cluster.stop(4);
     await cluster.succeed(['member', 'replace', '--yes', '4', '--with', cluster.address(5)], via);
     expect(await config()).toMatchObject({ voters: [1, 2, 3, 5], learners: [] });
     const gone = await cluster.run<{ removed: boolean }>(['member', 'show', '4'], via);
@@ -51,10 +46,8 @@ describe('members, one at a time', () => {
   });
 
   test('member update lets a node move to another address', async () => {
-    await cluster.node(5).stop();
-    const settings = { id: 5, address: cluster.address(9), dataDir: cluster.dataDir(5), home: cluster.folder };
-    moved = new NodeProcess({ ...settings, flags: quickTicks });
-    await moved.listening();
+    await cluster.stop(5);
+    await cluster.startNode(5, { listen: cluster.address(9) });
     await cluster.succeed(['member', 'update', '5', '--address', cluster.address(9), '--name', 'five'], via);
     expect(await members()).toContainEqual(
       expect.objectContaining({ id: 5, name: 'five', address: cluster.address(9) }),

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 
 interface Change {
   readonly id: string;
@@ -11,12 +11,12 @@ interface Change {
 }
 
 describe('a plan that one makes and another carries out', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let file: string;
   const voters = async () => (await cluster.succeed<ClusterStatus>(['status'], [1, 2, 3])).config.voters;
   const peer = (id: number) => ['--peer', `${id}=${cluster.address(id)}`];
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
     file = join(cluster.folder, 'plan.json');
   });
   afterAll(() => cluster.close());
@@ -49,11 +49,11 @@ describe('a plan that one makes and another carries out', () => {
 });
 
 describe('a change that is asked for twice', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   const demote = (id: number, ...flags: string[]) =>
     cluster.run<Change>(['member', 'demote', '--yes', String(id), ...flags]);
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3, 4, 5] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3, 4, 5] });
   });
   afterAll(() => cluster.close());
 

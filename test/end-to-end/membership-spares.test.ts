@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 
 /** What these stories read of a change. */
 interface Change {
@@ -10,9 +10,9 @@ interface Change {
 }
 
 describe('a spare', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
     await cluster.succeed(['leader', 'transfer', '1']);
     await cluster.succeed(['kv', 'put', 'before', '1']);
   });
@@ -63,7 +63,7 @@ describe('a spare', () => {
     ];
     const { id, phase } = await cluster.succeed<Change>(replace, via);
     expect(phase).toBe('ready');
-    await cluster.kill(1);
+    await cluster.stop(1);
     await cluster.succeed(['wait', `change=${id}`, '--timeout', '40s'], via);
     expect(await config()).toMatchObject({ voters: [2, 3, 5], learners: [4] });
     const change = await cluster.succeed<Change>(['member', 'change', 'status', id], via);

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus, KvValue } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 
 describe('a minority that is left alone', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     await cluster.succeed(['kv', 'put', 'before', '"kept"']);
     await cluster.succeed(['leader', 'transfer', '1']);
-    await cluster.kill(2, 3);
+    await cluster.stop(2, 3);
     await cluster.until(
       'without a leader',
       () => cluster.run<ClusterStatus>(['status']),

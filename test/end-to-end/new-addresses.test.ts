@@ -1,15 +1,15 @@
 import { renameSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 
 const ids = [1, 2, 3, 4, 5];
-let before: TestCluster;
-let after: TestCluster;
+let before: InProcessCluster;
+let after: InProcessCluster;
 beforeAll(async () => {
-  before = await TestCluster.start({ ids, voters: ids });
-  after = await TestCluster.prepare({ ids });
+  before = await InProcessCluster.start({ ids, voters: ids });
+  after = await InProcessCluster.prepare({ ids });
 });
 afterAll(() => Promise.all([before.close(), after.close()]));
 
@@ -21,7 +21,7 @@ test('every node gets another address at once: they find each other, with all th
   const load = Load.start(ids.map((id) => before.address(id)));
   await load.acknowledges(100);
   await load.stop();
-  await before.kill(...ids);
+  await before.stop(...ids);
   for (const id of ids) renameSync(before.dataDir(id), after.dataDir(id));
 
   // No node knows where another one is. Errors and the doctor say what to do.
@@ -32,8 +32,8 @@ test('every node gets another address at once: they find each other, with all th
   const doctor = await after.run<{ findings: { id: string; next: string[] }[] }>(['doctor']);
   expect(doctor.json.data?.findings).toMatchObject([{ id: 'moved-node', next: [hint, expect.anything()] }]);
 
-  await after.kill(...ids.slice(1));
-  await Promise.all(ids.slice(1).map((id) => after.startNode(id, ['--join', after.address(1)])));
+  await after.stop(...ids.slice(1));
+  await Promise.all(ids.slice(1).map((id) => after.startNode(id, { join: [after.address(1)] })));
   const listed = () => after.run<Listed>(['member', 'list'], [1]);
   const addresses = ids.map((id) => after.address(id));
   await after.until('in the member list', listed, ({ json }) => {
@@ -43,7 +43,7 @@ test('every node gets another address at once: they find each other, with all th
   expect(missingWrites(load.acknowledged.values(), await localPairs(after.address(5)))).toEqual([]);
 
   // From now on they start without --join.
-  await after.kill(...ids);
+  await after.stop(...ids);
   await Promise.all(ids.map((id) => after.startNode(id)));
   await after.succeed(['wait', 'leader', '--timeout', '30s'], [1]);
   const examine = () => after.runText(['doctor'], [1]);

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { KvValue } from './documents.js';
+import { ProcessCluster } from './process-cluster.js';
 
 interface Health {
   readonly checks: readonly { readonly id: string; readonly message: string; readonly nodes: readonly number[] }[];
@@ -12,7 +12,7 @@ interface Doctor {
 
 /** A volume is restored from a snapshot, or a virtual machine is set back: a node comes back with less than it has acknowledged. */
 describe('a voter that comes back with an older copy of its disk', () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   afterEach(() => cluster.close());
 
   const write = async (...keys: string[]) => {
@@ -22,12 +22,12 @@ describe('a voter that comes back with an older copy of its disk', () => {
   const lossOf3 = /^n3 has lost entries \d+ to \d+/;
 
   async function start(): Promise<void> {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     await cluster.succeed(['leader', 'transfer', '1']);
   }
 
   test('is named by all who are asked, with the command that replaces it, and that command works', async () => {
-    cluster = await TestCluster.prepare({ ids: [1, 2, 3, 4] });
+    cluster = await ProcessCluster.prepare({ ids: [1, 2, 3, 4] });
     for (const id of [1, 2, 3]) await cluster.startNode(id);
     await cluster.bootstrap([1, 2, 3]);
     await cluster.succeed(['leader', 'transfer', '1']);

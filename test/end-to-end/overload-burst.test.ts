@@ -4,8 +4,8 @@ import { OrderProcess } from '../../bench/order-process.js';
 import type { CrowdReport } from '../../bench/overload/crowd.js';
 import type { FloodReport } from '../../bench/overload/flood.js';
 import type { OverloadOrder } from '../../bench/overload/generator.js';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { ProcessCluster } from './process-cluster.js';
 
 const MIB = 1024 ** 2;
 /** What a node may have for the program itself, for what callers send, and for what V8 has not collected yet. */
@@ -17,13 +17,13 @@ const extraMax = 64;
 const generator = fileURLToPath(new URL('../../dist/bench/overload/generator.js', import.meta.url));
 const usual = { connections: 200, callsPerConnection: 10, rounds: 1, valueBytes: 64, reads: 0, deadlineMs: 60_000 };
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let load: OrderProcess<OverloadOrder>;
 let before: ClusterStatus;
 let leaderId: number;
 beforeAll(async () => {
   // An election time-out of two seconds: the machine has other work as well, and without pacing a burst takes a leader several.
-  cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3], flags: ['--election-ticks', '20'] });
+  cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3], flags: ['--election-ticks', '20'] });
   before = await cluster.succeed<ClusterStatus>(['status']);
   leaderId = before.leader?.id ?? 0;
   load = new OrderProcess(generator);

@@ -1,9 +1,9 @@
 import type { Metadata } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
 import { type KvPair, PlainClient } from './plain-client.js';
+import { ProcessCluster } from './process-cluster.js';
 
 const MIB = 1024 ** 2;
 const limits = { proposalBytesMax: 64 * 1024, callsMax: 200, inboxItemsMax: 128 };
@@ -19,7 +19,7 @@ const kv = 'raftctl.v1.KvService';
  */
 const memoryBytesMax = 512 * MIB;
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 const clients: PlainClient[] = [];
 beforeAll(async () => {
   const flags = [
@@ -28,7 +28,7 @@ beforeAll(async () => {
     // Two seconds: the load runs on the machine of the nodes, and takes processors from them.
     ...['--election-ticks', '20'],
   ];
-  cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3], flags });
+  cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3], flags });
 }, 60_000);
 afterAll(async () => {
   for (const client of clients) client.close();

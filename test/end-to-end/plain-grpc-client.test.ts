@@ -1,15 +1,15 @@
 import { status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { type KvPair, PlainClient } from './plain-client.js';
 
 describe('a gRPC client that knows nothing but proto/', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let leader: PlainClient;
   let follower: PlainClient;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     const status = await cluster.succeed<ClusterStatus>(['status']);
     leader = new PlainClient(cluster.address(status.leader?.id ?? 0));
     follower = new PlainClient(cluster.address(status.leader?.id === 1 ? 2 : 1));

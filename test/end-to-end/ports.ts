@@ -4,8 +4,8 @@ import { createServer } from 'node:net';
  * Each worker of the test runner has a range of its own, below the ports that the system takes for outgoing connections: so nobody takes
  * the port of a node that is down for a moment.
  */
-const portsOfWorker = 10_000;
-const first = 10_000 + portsOfWorker * (Number(process.env['VITEST_POOL_ID'] ?? 0) % 2);
+const portsOfWorker = 5000;
+const first = 10_000 + portsOfWorker * (Number(process.env['VITEST_POOL_ID'] ?? 0) % 4);
 /** Where the next look begins. At random, since a story may begin before the sockets of the one before are gone. */
 let next = Math.floor(Math.random() * portsOfWorker);
 

@@ -1,3 +1,4 @@
+import type { CommandRun } from '../cli/run-command.js';
 import { ending, startBinary } from './binary.js';
 import type { Envelope } from './documents.js';
 
@@ -33,27 +34,33 @@ export async function raftctl<Data>(
   const limit = setTimeout(() => child.kill('SIGKILL'), commandMsMax);
   const { exitCode, signal } = await ending(child);
   clearTimeout(limit);
-  const told = `raftctl ${args.join(' ')}\nexit ${exitCode ?? signal}\n${stdout}${stderr}`;
-  if (exitCode === null) throw new Error(`ended by ${signal}, or did not end within ${commandMsMax} ms: ${told}`);
+  if (exitCode === null)
+    throw new Error(`raftctl ${args.join(' ')} hung or was killed (${signal}):\n${stdout}${stderr}`);
+  return toResult(args, { stdout, stderr, exitCode });
+}
+
+/** Adds the parsed JSON document to the output of a command. */
+export function toResult<Data>(args: readonly string[], { stdout, stderr, exitCode }: CommandRun): CommandResult<Data> {
+  const transcript = `raftctl ${args.join(' ')}\nexit ${exitCode}\n${stdout}${stderr}`;
   return {
     stdout,
     stderr,
     exitCode,
     get json() {
-      return parseDocument<Data>(stdout, told);
+      return parseDocument<Data>(stdout, transcript);
     },
     get data() {
-      const document = parseDocument<Data>(stdout, told);
-      if (!document.ok || document.data === null) throw new Error(`not ok: ${told}`);
+      const document = parseDocument<Data>(stdout, transcript);
+      if (!document.ok || document.data === null) throw new Error(`not ok: ${transcript}`);
       return document.data;
     },
   };
 }
 
-function parseDocument<Data>(stdout: string, told: string): Envelope<Data> {
+function parseDocument<Data>(stdout: string, transcript: string): Envelope<Data> {
   try {
     return JSON.parse(stdout) as Envelope<Data>;
   } catch (error) {
-    throw new Error(`not one JSON document: ${told}`, { cause: error });
+    throw new Error(`not one JSON document: ${transcript}`, { cause: error });
   }
 }

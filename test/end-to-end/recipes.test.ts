@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { helpTopics } from '../../src/cli/help.js';
 import { checkout } from '../tidy/source-tree.js';
 import { binary } from './binary.js';
-import { TestCluster } from './cluster.js';
+import { InProcessCluster } from './in-process-cluster.js';
 
 /** What a shell left behind. */
 interface ShellResult {
@@ -23,11 +23,11 @@ const [rollingRestart = ''] = /^ {2}ids=[\s\S]*?^ {2}done$/m.exec(helpTopics['sc
  * that asks this test to restart the node; `jq` is one that knows the one question that is asked of it.
  */
 describe('recipes for scripts', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let remote: Server;
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
     const tools = join(cluster.folder, 'bin');
     mkdirSync(tools);
     const socket = join(cluster.folder, 'remote.sock');
@@ -62,7 +62,7 @@ describe('recipes for scripts', () => {
   let isBroken = false;
   async function restart(id: number): Promise<void> {
     restarted.push(id);
-    await cluster.node(id).stop();
+    await cluster.stop(id);
     if (!isBroken) await cluster.startNode(id);
   }
 
@@ -149,7 +149,7 @@ describe('recipes for scripts', () => {
     const page =
       'raftctl cluster health --require-tolerance 1 -q; case $? in 0) ;; 5) echo page low ;; 3|6) echo page high ;; esac';
     expect((await shell(page)).stdout).toBe('');
-    await cluster.kill(4);
+    await cluster.stop(4);
     expect((await shell(page)).stdout).toBe('page low\n');
     await cluster.startNode(4);
     expect(await shell('raftctl wait healthy --timeout 30s')).toMatchObject({ exitCode: 0 });

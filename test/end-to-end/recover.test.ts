@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RecoveryPlan } from '../../src/recovery/index.js';
-import { TestCluster } from './cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
+import { ProcessCluster } from './process-cluster.js';
 import { raftctl } from './raftctl.js';
 
 const [survivors, lost] = [
@@ -11,9 +11,9 @@ const [survivors, lost] = [
   [3, 4, 5],
 ];
 const ids = [...survivors, ...lost];
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start({ ids, voters: ids });
+  cluster = await ProcessCluster.start({ ids, voters: ids });
 });
 afterAll(() => cluster.close());
 

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
+import { ProcessCluster } from './process-cluster.js';
 import { raftctl } from './raftctl.js';
 
 const ids = [1, 2, 3];
-let production: TestCluster;
-let drill: TestCluster;
+let production: ProcessCluster;
+let drill: ProcessCluster;
 let snapshot: string;
 beforeAll(async () => {
-  production = await TestCluster.start({ ids, voters: ids });
-  drill = await TestCluster.prepare({ ids });
+  production = await ProcessCluster.start({ ids, voters: ids });
+  drill = await ProcessCluster.prepare({ ids });
   snapshot = join(production.folder, 'prod.snap');
   await production.succeed(['kv', 'put', 'colour', '"green"']);
   await production.succeed(['snapshot', 'save', snapshot]);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { raftctl } from './raftctl.js';
 
 interface AuditList {
@@ -14,7 +14,7 @@ interface AuditList {
 }
 
 describe('a cluster in which everybody shows who he is', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let clusterId: string;
   const ids = [1, 2, 3] as const;
 
@@ -22,14 +22,13 @@ describe('a cluster in which everybody shows who he is', () => {
   const asClient = (name: string) => [
     ...['--cacert', certificate('ca'), '--cert', certificate(name), '--key', certificate(`${name}-key`)],
   ];
-  const asNode = (id: number) => [
-    ...['--tls-ca', certificate('ca'), '--tls-cert', certificate(`node-${id}`)],
-    ...['--tls-key', certificate(`node-${id}-key`)],
-  ];
+  const asNode = (id: number, dir?: string) => ({
+    tls: { ca: certificate('ca'), cert: certificate(`node-${id}`, dir), key: certificate(`node-${id}-key`, dir) },
+  });
   const run = <Data>(name: string, ...args: string[]) => cluster.run<Data>([...args, ...asClient(name)], ids);
 
   beforeAll(async () => {
-    cluster = await TestCluster.prepare({ ids: [1, 2, 3, 4] });
+    cluster = await InProcessCluster.prepare({ ids: [1, 2, 3, 4] });
     const nodes = [1, 2, 3, 4].flatMap((id) => ['--node', `${id}=127.0.0.1`]);
     const clients = ['admin:ops', 'operator:ci', 'viewer:grafana'].flatMap((client) => ['--client', client]);
     const certs = ['certs', 'create', '--dir', 'certs', ...nodes, ...clients, '--json'];
@@ -89,17 +88,19 @@ describe('a cluster in which everybody shows who he is', () => {
 
     const strange = ['certs', 'create', '--dir', 'strange', '--node', '4=127.0.0.1', '--cluster-id', clusterId];
     expect((await raftctl(strange, cluster.folder)).exitCode).toBe(0);
-    const joining = ['--join', cluster.address(1)];
+    const joining = { join: [cluster.address(1)] };
     // It trusts the cluster; the cluster does not trust it.
-    const shown = ['--tls-cert', certificate('node-4', 'strange'), '--tls-key', certificate('node-4-key', 'strange')];
-    const stranger = await cluster.startNode(4, ['--tls-ca', certificate('ca'), ...shown, ...joining]);
-    await vi.waitUntil(() => /connection refused.*not one of our authority/.test(cluster.node(1).stderr), 45_000);
-    await stranger.kill();
+    await cluster.startNode(4, { ...asNode(4, 'strange'), ...joining });
+    await vi.waitUntil(
+      () => /connection refused.*not one of our authority/.test(JSON.stringify(cluster.logger.warnings)),
+      45_000,
+    );
+    await cluster.stop(4);
     const announced = async () => (await run<{ announced: unknown[] }>('grafana', 'member', 'list')).stdout;
     expect(await announced()).not.toContain(cluster.address(4));
 
     cluster.wipe(4);
-    await cluster.startNode(4, [...asNode(4), ...joining]);
+    await cluster.startNode(4, { ...asNode(4), ...joining });
     await cluster.until('announced', announced, (text) => text.includes(cluster.address(4)));
   });
 });

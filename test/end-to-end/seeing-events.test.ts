@@ -1,8 +1,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ending, startBinary } from './binary.js';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { ProcessCluster } from './process-cluster.js';
 
 interface Event {
   readonly seq: number;
@@ -12,7 +12,7 @@ interface Event {
 }
 
 describe('what happens is told', () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   let watching: ChildProcess;
   let told = '';
   const events = () =>
@@ -37,7 +37,7 @@ describe('what happens is told', () => {
     });
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     await cluster.succeed(['leader', 'transfer', '1']);
     const args = ['watch', '-o', 'ndjson', '--since', '0', '-e', cluster.endpoints([1, 2, 3])];
     watching = startBinary(args, cluster.folder);

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { onTerminal } from './terminal.js';
 
 /** The page that shows what is seen here; `REWRITE=1` puts what this run saw into it. */
@@ -22,9 +22,9 @@ function keepPicture(name: string, command: string, picture: string): void {
 }
 
 describe('status', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4, 5], voters: [1, 2, 3] });
     await cluster.succeed(['leader', 'transfer', '1']);
     for (const key of ['a', 'b', 'c']) await cluster.succeed(['kv', 'put', key, '1']);
   });
@@ -57,7 +57,7 @@ describe('status', () => {
   });
 
   test('of one that has lost a voter says what one more would cost, and what to do next', async () => {
-    await cluster.kill(3);
+    await cluster.stop(3);
     await cluster.until(
       'degraded',
       () => cluster.succeed<ClusterStatus>(['status'], [1]),
@@ -77,7 +77,7 @@ describe('status', () => {
   });
 
   test('of one without a leader still shows every node, and ends with exit 6', async () => {
-    await cluster.kill(2);
+    await cluster.stop(2);
     await cluster.until(
       'without a leader',
       () => cluster.run<ClusterStatus>(['status'], [1]),
@@ -110,7 +110,7 @@ describe('status', () => {
   });
 
   test('of one that is stuck between two configurations says which half is missing', async () => {
-    await cluster.kill(4, 5);
+    await cluster.stop(4, 5);
     await cluster.until(
       'without a leader',
       () => cluster.run<ClusterStatus>(['status'], [1]),

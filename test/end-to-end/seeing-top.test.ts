@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { onTerminal } from './terminal.js';
 
 describe('top on a real terminal', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     await cluster.succeed(['leader', 'transfer', '1']);
     await cluster.succeed(['kv', 'put', 'a', '1']);
   });

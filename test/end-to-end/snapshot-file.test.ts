@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { raftctl } from './raftctl.js';
 
 interface SnapshotFile {
@@ -14,10 +14,10 @@ interface SnapshotFile {
 }
 
 describe('a snapshot in a file', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let file: string;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
     file = join(cluster.folder, 'prod.snap');
     for (const key of ['a', 'b', 'c']) await cluster.succeed(['kv', 'put', key, '1']);
   });
@@ -57,7 +57,7 @@ describe('a snapshot in a file', () => {
   });
 
   test('comes from one node without a leader, if it may be stale', async () => {
-    await cluster.kill(1, 2);
+    await cluster.stop(1, 2);
     const stale = join(cluster.folder, 'stale.snap');
     const refused = await cluster.run(['snapshot', 'save', stale, '--from', '3', '--timeout', '3s'], [3]);
     expect(refused.exitCode).toBe(6);

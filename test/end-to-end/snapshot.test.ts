@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus, SnapshotList } from './documents.js';
+import { InProcessCluster } from './in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 
 describe('snapshots', () => {
-  let cluster: TestCluster;
+  let cluster: InProcessCluster;
   let load: Load;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    cluster = await InProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
     load = Load.start([1, 2, 3].map((id) => cluster.address(id)));
     await load.acknowledges(500);
     await load.stop();
@@ -45,7 +45,7 @@ describe('snapshots', () => {
 
   test('a learner that lost its disk comes back under a new start, by snapshot', async () => {
     await cluster.succeed(['member', 'change', '--yes', '--learners', 'none']);
-    await cluster.kill(4);
+    await cluster.stop(4);
     cluster.wipe(4);
     await cluster.succeed(['snapshot', 'trigger', '--all', '--keep-entries', '0'], [1, 2, 3]);
     await cluster.startNode(4);
@@ -56,7 +56,7 @@ describe('snapshots', () => {
   });
 
   test('a node that was restarted after a snapshot has everything', async () => {
-    await cluster.kill(2);
+    await cluster.stop(2);
     await cluster.startNode(2);
     await cluster.succeed(['wait', 'node=2:caught-up', '--timeout', '30s'], [1, 3]);
     expect(missingWrites(load.acknowledged.values(), await localPairs(cluster.address(2)))).toEqual([]);

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TestCluster } from './cluster.js';
 import type { ClusterStatus, Configuration, ErrorDocument } from './documents.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
+import { ProcessCluster } from './process-cluster.js';
 
 interface ChangeStatus {
   readonly id: string;
@@ -28,11 +28,11 @@ describe('a new voter that never arrives', () => {
   const old = [1, 2, 3];
   /** Nobody is there; has the disk of another cluster; left and came back with an empty disk; stands still. */
   const [absent, foreign, emptied, frozen] = [4, 5, 6, 7] as const;
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   let load: Load;
 
   beforeAll(async () => {
-    cluster = await TestCluster.prepare({ ids: [...old, absent, foreign, emptied, frozen] });
+    cluster = await ProcessCluster.prepare({ ids: [...old, absent, foreign, emptied, frozen] });
     await Promise.all(old.map((id) => cluster.startNode(id)));
     await cluster.bootstrap(old);
     load = Load.start(

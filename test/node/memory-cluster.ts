@@ -1,7 +1,6 @@
 import { cpSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { performance } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
@@ -15,7 +14,6 @@ import type {
   LogStore,
   PeerIdentity,
   SnapshotSource,
-  Ticker,
   Transport,
   TransportEvents,
 } from '../../src/node/ports.js';
@@ -23,6 +21,7 @@ import { RaftNode } from '../../src/node/raft-node.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { checkHello, makeHello } from '../../src/transport/hello.js';
+import { ClusterClock, tickMs } from './cluster-clock.js';
 
 /** A network in one process: messages arrive in a later turn of the event loop, unless their link is cut. */
 class MemoryNetwork {
@@ -73,7 +72,10 @@ class MemoryTransport implements Transport {
   constructor(
     private readonly id: number,
     private readonly network: MemoryNetwork,
-  ) {}
+    private readonly clock: ClusterClock,
+  ) {
+    clock.duringCalls(this, 'sendSnapshot');
+  }
 
   start(identity: PeerIdentity, events: TransportEvents): void {
     this.identity = identity;
@@ -90,7 +92,7 @@ class MemoryTransport implements Transport {
       const end = this.reach(message.to);
       if (end === undefined) this.events?.onUnreachable(message.to);
       else if (!this.network.silences(this.id, message.to) && !this.network.loses(message))
-        setImmediate(() => end.take(message, this.identity));
+        this.clock.defer(() => end.take(message, this.identity));
     }
   }
 
@@ -178,8 +180,8 @@ export class MemoryCluster {
   /** Free bytes of a node's disk; as many as it likes where nothing is said. */
   readonly freeBytes = new Map<number, number>();
   private readonly dir = mkdtempSync(join(tmpdir(), 'raftctl-node-'));
-  private readonly tickers = new Map<number, () => void>();
-  private timer: NodeJS.Timeout | undefined;
+  readonly clock = new ClusterClock();
+  private readonly startedAtMs = Date.now();
   private starts = 0;
 
   constructor(private readonly config: Partial<NodeConfig> = {}) {}
@@ -220,30 +222,30 @@ export class MemoryCluster {
 
   /** Starts a node from its data directory, or from nothing. */
   async start(id: number, address = MemoryCluster.member(id).address): Promise<TestNode> {
-    const store = await openStore({
+    const { clock } = this;
+    const opening = openStore({
       dataDir: join(this.dir, `n${id}`),
       nodeId: id,
       stateMachine: 'kv',
       logger: silentLogger,
       freeBytes: async () => this.freeBytes.get(id) ?? Number.MAX_SAFE_INTEGER,
     });
-    const ticker: Ticker = {
-      start: (onTick) => this.tickers.set(id, onTick),
-      stop: () => this.tickers.delete(id),
-    };
+    const store = await clock.during(opening);
+    clock.duringCalls(store, 'write', 'bootstrap', 'adopt', 'saveSettings', 'compact', 'settled', 'close');
+    clock.duringCalls(store.snapshots, 'create');
     const node = new RaftNode({
       id,
       name: `n${id}`,
       address,
       version: '0.0.0',
-      config: { ...defaultNodeConfig, tickMs: 15, ...this.config },
+      config: { ...defaultNodeConfig, tickMs, ...this.config },
       store,
-      transport: new MemoryTransport(id, this.network),
+      transport: new MemoryTransport(id, this.network, clock),
       stateMachine: new KvMachine(),
-      ticker,
-      clock: () => performance.now(),
-      wallClock: Date.now,
-      defer: setImmediate,
+      ticker: clock.tickerOf(id),
+      clock: () => clock.nowMs,
+      wallClock: () => this.startedAtMs + clock.nowMs,
+      defer: (run) => clock.defer(run),
       // Another one at each start, as in a process: a node tells its proposals from those of its life before by what it draws.
       random: seededRandom(id + 1000 * ++this.starts),
       logger: silentLogger,
@@ -253,9 +255,6 @@ export class MemoryCluster {
     await node.start();
     const started = { node, store, fatal };
     this.nodes.set(id, started);
-    this.timer ??= setInterval(() => {
-      for (const tick of [...this.tickers.values()]) tick();
-    }, 15);
     return started;
   }
 
@@ -263,7 +262,7 @@ export class MemoryCluster {
   async crash(id: number): Promise<void> {
     const { store } = this.at(id);
     this.nodes.delete(id);
-    this.tickers.delete(id);
+    this.clock.tickerOf(id).stop();
     this.network.ends.delete(id);
     await store.close();
   }
@@ -312,14 +311,7 @@ export class MemoryCluster {
 
   /** Resolves with the first value that is not undefined; asked whenever a node's status may have changed. */
   until<T>(probe: () => T | undefined): Promise<T> {
-    return new Promise((resolve) => {
-      const ask = () => {
-        const value = probe();
-        if (value === undefined) setImmediate(ask);
-        else resolve(value);
-      };
-      ask();
-    });
+    return this.clock.until(probe);
   }
 
   /** Resolves when the leader knows that this node has all of its log. */
@@ -343,8 +335,7 @@ export class MemoryCluster {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.timer);
-    this.tickers.clear();
+    this.clock.stop();
     for (const [id] of this.nodes) await this.crash(id);
     rmSync(this.dir, { recursive: true, force: true });
   }

@@ -130,8 +130,7 @@ it('is given up, and its view of the database released, once the caller asks no 
   const { index } = await node.stateHashes.begin(slowly);
   await cluster.until(() => node.stateHashes.result(index).bytes || undefined);
   const release = vi.spyOn(hold.mock.results[0]?.value, 'release');
-  const clock = performance.now.bind(performance);
-  vi.spyOn(performance, 'now').mockImplementation(() => clock() + 6000);
+  cluster.clock.nowMs += 6000;
   await cluster.until(() => release.mock.calls.length || undefined);
   expect(node.stateHashes.result(index)).toMatchObject({
     phase: StateHashPhase.MISSED,
@@ -146,8 +145,7 @@ it('makes way for another one once the caller asks no more', async () => {
   const { node } = await cluster.leader();
   const first = await node.stateHashes.begin(slowly);
   await cluster.until(() => node.stateHashes.result(first.index).bytes || undefined);
-  const clock = performance.now.bind(performance);
-  vi.spyOn(performance, 'now').mockImplementation(() => clock() + 4000);
+  cluster.clock.nowMs += 4000;
   const second = await node.stateHashes.begin(now);
   expect((await hashOf(1, second.index)).phase).toBe(StateHashPhase.DONE);
   expect((await hashOf(1, first.index)).phase).toBe(StateHashPhase.MISSED);

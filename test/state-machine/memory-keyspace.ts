@@ -26,9 +26,8 @@ export class MemoryKeyspace implements StateTxn {
   }
 
   *range({ start, end, limit, reverse = false }: StateRange): Iterable<StateRecord> {
-    const keys = [...this.#records.keys()]
-      .filter((key) => key >= hex(start) && (end === undefined || key < hex(end)))
-      .sort();
+    const [from, to] = [hex(start), end && hex(end)];
+    const keys = [...this.#records.keys()].filter((key) => key >= from && (to === undefined || key < to)).sort();
     if (reverse) keys.reverse();
     for (const key of keys.slice(0, limit)) {
       const value = this.#records.get(key);

@@ -1,0 +1,88 @@
+import { cpSync, renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { TestCluster } from './cluster.js';
+import { NodeProcess } from './node-process.js';
+import { freePorts } from './ports.js';
+import { type CommandResult, raftctl } from './raftctl.js';
+
+/** What differs from one story to the next. */
+export interface ClusterOptions {
+  /** Ids of the nodes that the story will ever start; each gets an address. */
+  readonly ids: readonly number[];
+  /** More flags of `raftctl node start`. */
+  readonly flags?: readonly string[];
+}
+
+/** A cluster in which every node and every command is a real process. For tests about processes, disks or signals. */
+export class ProcessCluster extends TestCluster {
+  readonly #nodes = new Map<number, NodeProcess>();
+  readonly #flags: readonly string[];
+
+  private constructor(options: ClusterOptions, ports: readonly number[]) {
+    super(options.ids, ports);
+    this.#flags = options.flags ?? [];
+  }
+
+  /** A cluster with no node started. */
+  static async prepare(options: ClusterOptions): Promise<ProcessCluster> {
+    return new ProcessCluster(options, await freePorts(options.ids.length));
+  }
+
+  /** All nodes started, and `voters` of them bootstrapped, with a leader. */
+  static async start(options: ClusterOptions & { readonly voters: readonly number[] }): Promise<ProcessCluster> {
+    const cluster = await ProcessCluster.prepare(options);
+    await Promise.all(options.ids.map((id) => cluster.startNode(id)));
+    await cluster.bootstrap(options.voters);
+    return cluster;
+  }
+
+  /** Starts a node, or starts it again, and waits until it serves. */
+  async startNode(id: number, flags: readonly string[] = []): Promise<NodeProcess> {
+    const node = this.launch(id, this.dataDir(id), flags);
+    this.#nodes.set(id, node);
+    await node.listening();
+    return node;
+  }
+
+  /** Starts a process for a node and does not wait: for those that are meant to fail. */
+  launch(id: number, dataDir: string, flags: readonly string[] = []): NodeProcess {
+    return new NodeProcess({
+      id,
+      address: this.address(id),
+      dataDir,
+      home: this.folder,
+      flags: [...this.#flags, ...flags],
+    });
+  }
+
+  node(id: number): NodeProcess {
+    const node = this.#nodes.get(id);
+    if (node === undefined) throw new Error(`node ${id} was never started`);
+    return node;
+  }
+
+  async kill(...ids: readonly number[]): Promise<void> {
+    await Promise.all(ids.map((id) => this.node(id).kill()));
+  }
+
+  /** Kills a node and remembers its disk. @returns what kills it again and puts that back, as after a restore of its volume */
+  async copyDisk(id: number): Promise<() => Promise<void>> {
+    await this.kill(id);
+    const copy = join(this.folder, `copy-of-node-${id}`);
+    // Its lock is a socket.
+    cpSync(this.dataDir(id), copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
+    return async () => {
+      await this.kill(id);
+      this.wipe(id);
+      renameSync(copy, this.dataDir(id));
+    };
+  }
+
+  protected stopAll(): Promise<void> {
+    return this.kill(...this.#nodes.keys());
+  }
+
+  protected execute<Data>(args: readonly string[]): Promise<CommandResult<Data>> {
+    return raftctl(args, this.folder);
+  }
+}
