@@ -1,8 +1,7 @@
 import { seededRandom } from '../../src/base/random.js';
 import { type Entry, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { EMPTY, MemStorage, newMessage, RawNode } from '../../src/raft/index.js';
-import { JointConfig } from '../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../src/raft/quorum/majority.js';
+import { JointConfig, MajorityConfig } from '../../src/raft/quorum.js';
 import { Inflights } from '../../src/raft/tracker/inflights.js';
 import { Progress } from '../../src/raft/tracker/progress.js';
 import type { Benchmark } from './harness.js';

@@ -1,4 +1,4 @@
-/** The size of a quorum among `voters` voters: the smallest number that is more than half. */
-export function majority(voters: number): number {
-  return Math.floor(voters / 2) + 1;
+/** The size of a quorum among `count` voters: the smallest number that is more than half. */
+export function majority(count: number): number {
+  return Math.floor(count / 2) + 1;
 }

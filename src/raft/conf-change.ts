@@ -24,18 +24,11 @@ export function intoV2(change: ConfChange | ConfChangeV2): ConfChangeV2 {
   };
 }
 
-/** Whether the change enters a joint configuration, and if so whether that is left automatically; undefined: it enters none. */
+/** The `autoLeave` of the joint configuration that the change enters; undefined if it enters none. */
 export function enterJoint(change: ConfChangeV2): boolean | undefined {
-  switch (change.transition) {
-    case ConfChangeTransition.AUTO:
-      return change.changes.length > 1 ? true : undefined;
-    case ConfChangeTransition.IMPLICIT:
-      return true;
-    case ConfChangeTransition.EXPLICIT:
-      return false;
-    default:
-      return undefined;
-  }
+  if (change.transition === ConfChangeTransition.EXPLICIT) return false;
+  if (change.transition === ConfChangeTransition.IMPLICIT) return true;
+  return change.transition === ConfChangeTransition.AUTO && change.changes.length > 1 ? true : undefined;
 }
 
 /** Whether the change leaves the joint configuration to the incoming voters. Its context does not matter. */
@@ -49,8 +42,8 @@ export function isRollback(change: ConfChangeV2): boolean {
 }
 
 /**
- * Type and data of the entry that carries the change.
- * @throws RaftError of kind `conf-change` where it cannot be written: a node id that is none, say
+ * Encodes a change as the type and data of an entry.
+ * @throws RaftError of kind `conf-change` if it cannot be encoded, for example because of an invalid node id
  */
 export function encodeConfChange(change: ConfChange | ConfChangeV2): { entryType: EntryType; data: Uint8Array } {
   try {
@@ -63,8 +56,8 @@ export function encodeConfChange(change: ConfChange | ConfChangeV2): { entryType
 }
 
 /**
- * The change that an entry carries.
- * @throws RaftError of kind `malformed-message` where the data is no change, or the entry no entry of a change
+ * Decodes the change in an entry.
+ * @throws RaftError of kind `malformed-message` if the entry does not contain a valid change
  */
 export function decodeConfChange(entry: { readonly entryType: EntryType; readonly data: Uint8Array }): ConfChangeV2 {
   try {
@@ -109,15 +102,10 @@ export function stringifyConfChange(changes: readonly ConfChangeSingle[]): strin
     .join(' ');
 }
 
-/** Whether two configurations are the same, in whatever order their lists are. */
+/** Whether two configurations are equal, ignoring the order of ids. */
 export function confStateEqual(left: ConfState, right: ConfState): boolean {
-  return (
-    sameIds(left.voters, right.voters) &&
-    sameIds(left.learners, right.learners) &&
-    sameIds(left.votersOutgoing, right.votersOutgoing) &&
-    sameIds(left.learnersNext, right.learnersNext) &&
-    left.autoLeave === right.autoLeave
-  );
+  const sets = ['voters', 'learners', 'votersOutgoing', 'learnersNext'] as const;
+  return left.autoLeave === right.autoLeave && sets.every((set) => sameIds(left[set], right[set]));
 }
 
 function sameIds(left: readonly number[], right: readonly number[]): boolean {

@@ -1,6 +1,6 @@
 import type { ConfState } from '../gen/raft/v1/raft.js';
 
-/** Ids of all sets of a configuration; none where there is no configuration. */
+/** The ids of all members of a configuration. */
 export function configuredIds(confState: ConfState | undefined): Set<number> {
   if (confState === undefined) return new Set();
   const { voters, votersOutgoing, learners, learnersNext } = confState;

@@ -4,67 +4,63 @@ import { INVALID_ID, isCount, NO_LIMIT } from './counts.js';
 import { RaftError } from './errors.js';
 import type { Tracer } from './trace.js';
 
-/** `safe`: a quorum confirms each round of reads. `lease-based`: answered at once within the leader's lease; needs `checkQuorum`. */
+/** `safe`: a quorum confirms each round of reads. `lease-based`: the leader's lease does; needs `checkQuorum`. */
 export type ReadOnlyOption = 'safe' | 'lease-based';
 
-/**
- * How a node behaves. Times are in ticks, sizes in encoded bytes (raft-rs `Config`, and what etcd/raft has beyond it).
- */
+/** The settings of a node (`Config` of raft-rs and etcd/raft). Times are in ticks, sizes in encoded bytes. */
 export interface Config {
   /** Not 0, unique in the group. */
   readonly id: number;
-  /** Ticks without a word from the leader before a node campaigns; also the leader's lease and the period of check-quorum. */
+  /** Ticks without a message from the leader before a node campaigns. Also the lease and check-quorum period. */
   readonly electionTick: number;
   /** Ticks between heartbeats; less than `electionTick`. */
   readonly heartbeatTick: number;
   /** Last applied index at a restart: `Ready` hands out nothing at or below it. */
   readonly applied: number;
-  /** Encoded bytes of the entries of one append; 0 sends one entry a message. */
+  /** Maximum bytes of entries in one append; 0 sends one entry per message. */
   readonly maxSizePerMsg: number;
-  /** Appends under way to one peer before the leader waits for an answer. */
+  /** Appends in flight to one peer before the leader waits for an answer. */
   readonly maxInflightMsgs: number;
-  /** Bytes under way to one peer; NO_LIMIT: only the count matters (etcd `MaxInflightBytes`). */
+  /** Bytes in flight to one peer; NO_LIMIT: only the count matters (etcd `MaxInflightBytes`). */
   readonly maxInflightBytes: number;
   /** A leader that has not heard from a quorum within `electionTick` steps down. */
   readonly checkQuorum: boolean;
   /**
-   * A node that starts again keeps its vote for `electionTick` ticks: it may have answered a leader a moment before, whose lease still counts on
-   * that (Thesis §6.4.1). With `checkQuorum` alone; needed where reads trust a lease.
+   * With `checkQuorum`, a restarted node refuses to vote for `electionTick` ticks, because it may just have granted a
+   * lease (Thesis §6.4.1). Lease-based reads need this.
    */
   readonly leaseOutlivesRestart: boolean;
   /** Asks for votes without raising the term first (Thesis §9.6). */
   readonly preVote: boolean;
   /**
-   * Settles by pre-votes who is to campaign, rather than by another time-out. Of nodes that ask for pre-votes at the same time with equal logs
-   * the one of the highest id goes on: they could share the votes, and nobody win. Who hears from no leader and is asked by a node with an
-   * older log campaigns at its next tick: that node may need this very vote.
+   * Avoids split votes. If nodes with equal logs ask for pre-votes at the same time, only the highest id continues. A
+   * leaderless node that rejects a pre-candidate with an older log campaigns at its next tick.
    */
   readonly settleRivals: boolean;
-  /** Randomised time-outs are drawn from [min, max); 0: `electionTick` and twice that. */
+  /** Randomized timeouts are drawn from [min, max); 0: `electionTick` and twice that. */
   readonly minElectionTick: number;
   readonly maxElectionTick: number;
   readonly readOnlyOption: ReadOnlyOption;
   /** Does not send empty appends only to tell followers of a new commit index. */
   readonly skipBcastCommit: boolean;
-  /** Joins a new append to an unsent one to the same peer. */
+  /** Merges a new append into an unsent one to the same peer. */
   readonly batchAppend: boolean;
   /** A node of higher priority does not vote for one of lower priority with an equal log. */
   readonly priority: number;
-  /** Bytes of uncommitted proposals that a leader takes. */
+  /** Maximum bytes of uncommitted proposals on a leader. */
   readonly maxUncommittedSize: number;
   /** Bytes of committed entries in one Ready; one entry is always handed out. */
   readonly maxCommittedSizePerReady: number;
   /** Entries past the persisted ones that a leader may hand out as committed. */
   readonly maxApplyUnpersistedLogLimit: number;
   /**
-   * A Ready also hands out committed entries that are not persisted yet, such as those it carries itself, on every node: for applications
-   * that persist a Ready before they apply it, which is etcd/raft's synchronous order. Never with `advanceAppendAsync` and an apply that
-   * does not wait.
+   * A Ready also hands out committed entries that are not persisted yet. The application must then persist each Ready
+   * before it applies it, as in etcd/raft's synchronous mode.
    */
   readonly applyUnstableEntries: boolean;
-  /** A follower drops proposals instead of sending them on to the leader. */
+  /** A follower drops proposals instead of forwarding them to the leader. */
   readonly disableProposalForwarding: boolean;
-  /** Takes any configuration change, whatever is pending (etcd `DisableConfChangeValidation`). */
+  /** Accepts any configuration change, even if another is pending (etcd `DisableConfChangeValidation`). */
   readonly disableConfChangeValidation: boolean;
   /** A leader that is removed or made a learner steps down when that is applied (etcd `StepDownOnRemoval`). */
   readonly stepDownOnRemoval: boolean;
@@ -72,11 +68,11 @@ export interface Config {
   readonly piggybackCommit: boolean;
   readonly random: Random;
   readonly logger: Logger;
-  /** Takes the node's events, for a trace that can be validated. Left out, nothing is made of them. */
+  /** Receives the node's events, for trace validation. */
   readonly trace?: Tracer | undefined;
 }
 
-/** A configuration that suits most groups; spread it and change what differs. Safe reads, no pre-vote, no check-quorum (raft-rs `Config::new`). */
+/** Defaults that suit most groups: safe reads, no pre-vote, no check-quorum (raft-rs `Config::new`). */
 export function defaultConfig(id: number, random: Random, logger: Logger): Config {
   return {
     id,
@@ -109,17 +105,17 @@ export function defaultConfig(id: number, random: Random, logger: Logger): Confi
   };
 }
 
-/** Lower end of the randomised election time-out, in ticks. */
+/** Lower end of the randomized election timeout, in ticks. */
 export function minElectionTick(config: Config): number {
   return config.minElectionTick === 0 ? config.electionTick : config.minElectionTick;
 }
 
-/** Upper end, exclusive, of the randomised election time-out, in ticks. */
+/** Upper end, exclusive, of the randomized election timeout, in ticks. */
 export function maxElectionTick(config: Config): number {
   return config.maxElectionTick === 0 ? 2 * config.electionTick : config.maxElectionTick;
 }
 
-/** Settings that are whole numbers, not negative. Whatever arithmetic meets NaN or a half goes wrong without a word. */
+/** Settings that must be non-negative integers. NaN or a fraction would break arithmetic silently. */
 const COUNTS = [
   'id',
   'electionTick',

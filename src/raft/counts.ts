@@ -1,4 +1,4 @@
-/** Whether it can stand for an index, a term or a number of bytes: a whole number that is not negative, and exact. */
+/** Whether the value is a valid index, term or size: a non-negative safe integer. */
 export function isCount(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }

@@ -1,55 +1,49 @@
-import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { INVALID_ID } from './counts.js';
+import { assert } from '../base/assert.js';
+import { EntryType, type Message, MessageType } from '../gen/raft/v1/raft.js';
+import { INVALID_ID, INVALID_INDEX } from './counts.js';
 import { RaftError } from './errors.js';
 import { hasAllCommitted } from './lost-entries.js';
-import { CAMPAIGN_TRANSFER, isConfChangeEntry, isTransferCampaign, newMessage, voteResponseType } from './messages.js';
-import type { Raft } from './raft.js';
+import {
+  CAMPAIGN_TRANSFER,
+  EMPTY,
+  isConfChangeEntry,
+  isTransferCampaign,
+  newEntry,
+  newMessage,
+  voteResponseType,
+} from './messages.js';
+import { appendEntries } from './proposals.js';
+import { type Raft, send } from './raft.js';
 import { bcastAppend } from './replication.js';
-import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.js';
-import { send } from './send.js';
+import { traceState } from './trace.js';
 
-/** `transfer`: the leader asked for it, so that neither pre-vote nor lease nor priority stand in the way. */
-export type CampaignType = 'pre-election' | 'election' | 'transfer';
+/** `transfer`: the leader asked for the campaign, so it bypasses pre-vote, lease and priority. */
+type CampaignType = 'pre-election' | 'election' | 'transfer';
 
-/** Campaigns because the time-out has passed or the application wants it, with a pre-vote where that is on. */
+/** Starts an ordinary campaign, with a pre-vote if that is enabled. */
 export function hup(raft: Raft): void {
   startCampaign(raft, raft.config.preVote ? 'pre-election' : 'election');
 }
 
-/** Campaigns, unless this node leads already, may not lead, or might not know the configuration that counts. */
+/** Campaigns, unless this node is the leader, may not lead, or may have a stale configuration or log. */
 export function startCampaign(raft: Raft, type: CampaignType): void {
-  const { logger } = raft.config;
+  const { id, raftLog, config } = raft;
   if (raft.role === 'leader') return;
   if (!raft.promotable) {
-    logger.warn('is unpromotable and can not campaign', { id: raft.id });
-    return;
-  }
-  if (hasUnappliedConfChange(raft, 'transfer-leader')) {
-    logger.warn('cannot campaign while a committed configuration change is not applied', { id: raft.id });
+    config.logger.warn('is unpromotable and can not campaign', { id });
+  } else if (hasUnappliedConfChange(raft, 'transfer-leader')) {
+    config.logger.warn('cannot campaign while a committed configuration change is not applied', { id });
+    // A leader that leaves sends this request together with the commit of its removal. Dropping the request, as
+    // etcd/raft and raft-rs do, would leave the group without a leader.
     raft.takesOverWhenApplied = type === 'transfer';
-    return;
+  } else if (!hasAllCommitted(raft, { index: raftLog.lastIndex(), term: raftLog.lastTerm() })) {
+    config.logger.warn('cannot campaign without an entry that is committed', { id, ...raft.committedElsewhere });
+  } else {
+    campaign(raft, type);
   }
-  const { raftLog } = raft;
-  if (!hasAllCommitted(raft, { index: raftLog.lastIndex(), term: raftLog.lastTerm() })) {
-    logger.warn('cannot campaign without an entry that is committed', { id: raft.id, ...raft.committedElsewhere });
-    return;
-  }
-  campaign(raft, type);
 }
 
-/**
- * Does what the leader asked for while it could not be done yet. A leader that is about to be removed asks in the same breath in which it
- * tells that its removal is committed: dropping that, as etcd/raft and raft-rs do, would leave the group without a leader.
- */
-export function takeOver(raft: Raft): void {
-  raft.takesOverWhenApplied = false;
-  startCampaign(raft, 'transfer');
-}
-
-/**
- * Whether a committed configuration change is not applied yet. Yes where storage cannot tell: not campaigning is safe.
- * @param kind why it is asked, for storage
- */
+/** Whether a committed configuration change is unapplied. True if storage fails, as not campaigning is safe. */
 function hasUnappliedConfChange(raft: Raft, kind: 'transfer-leader' | 'commit-by-vote'): boolean {
   const { raftLog } = raft;
   const low = Math.max(raftLog.applied + 1, raftLog.firstIndex());
@@ -67,7 +61,7 @@ function hasUnappliedConfChange(raft: Raft, kind: 'transfer-leader' | 'commit-by
   return found;
 }
 
-/** Asks all voters of either half for their vote, its own too: that one comes back once it is durable. */
+/** Requests votes from both halves. The node's own vote counts once it is durable. */
 function campaign(raft: Raft, type: CampaignType): void {
   const preVote = type === 'pre-election';
   if (preVote) becomePreCandidate(raft);
@@ -83,26 +77,25 @@ function campaign(raft: Raft, type: CampaignType): void {
       message.logTerm = raftLog.lastTerm();
       message.priority = raft.priority;
       if (type === 'transfer') message.context = CAMPAIGN_TRANSFER;
-      tellCommit(raft, message);
+      attachCommit(raft, message);
     }
     send(raft, message);
   }
 }
 
 /**
- * Puts the commit index on a vote message, for those who lag and do not hear from a leader (raft-rs). A node that has no vote any more always
- * does so: a leader that has just committed its own removal may be the only one to know, and have the longest log; the others, who still
- * count on its vote, could never win without that word.
+ * Adds the commit index to a vote message, for lagging nodes without a leader (raft-rs). A non-voter always does: a
+ * removed leader may be the only node that knows of its removal, and the others would wait for its vote forever.
  */
-function tellCommit(raft: Raft, message: Message): void {
+function attachCommit(raft: Raft, message: Message): void {
   if (!raft.config.piggybackCommit && raft.tracker.conf.voters.contains(raft.id)) return;
   message.commit = raft.raftLog.committed;
   message.commitTerm = raft.raftLog.term(message.commit) ?? 0;
 }
 
 /**
- * Answers a request for a vote or pre-vote, in any role (Paper §5.2, §5.4.1). Learners vote too: their knowledge of the configuration
- * may be old. The answer to a pre-vote binds nobody.
+ * Answers a vote or pre-vote request in any role (Paper §5.2, §5.4.1). Learners vote too, because they may not know yet
+ * that they were promoted. A pre-vote is not binding.
  */
 export function handleVoteRequest(raft: Raft, message: Message): void {
   const response = newMessage(voteResponseType(message.msgType), message.from);
@@ -113,13 +106,9 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     raft.raftLog.isUpToDate(message.index, message.logTerm) &&
     hasAllCommitted(raft, { index: message.index, term: message.logTerm });
   const isRival = preVote && raft.config.settleRivals && hasJustBegun(raft);
-  if (
-    canVote &&
-    isUpToDate &&
-    (message.index > raft.raftLog.lastIndex() || !outranks(raft, message)) &&
-    !(isRival && goesBefore(raft, message))
-  ) {
-    // For a pre-vote that is the term to be, not this node's.
+  const hasPriority = message.index > raft.raftLog.lastIndex() || !outranks(raft, message);
+  if (canVote && isUpToDate && hasPriority && !(isRival && winsTie(raft, message))) {
+    // For a pre-vote, this is the future term.
     response.term = message.term;
     send(raft, response);
     if (!preVote) {
@@ -132,39 +121,39 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   }
   response.term = raft.term;
   response.reject = true;
-  tellCommit(raft, response);
-  // Before the first election of a group there is no term that a refusal could name.
+  attachCommit(raft, response);
+  // Before the first election there is no term that a rejection could carry.
   if (response.term > 0) send(raft, response);
   commitByVote(raft, message);
   if (preVote && !isUpToDate && raft.config.settleRivals) hastenCampaign(raft);
 }
 
-/** Whether this node has asked for pre-votes a moment ago. One that has waited for answers longer may wait for ever, and holds nobody up. */
+/** Whether this node has just requested pre-votes. An older campaign may be stuck and must not block others. */
 function hasJustBegun({ role, electionElapsed }: Raft): boolean {
   return role === 'pre-candidate' && electionElapsed <= 1;
 }
 
-/** Which of two rivals with equal logs and priorities goes on. */
-function goesBefore({ id, priority, raftLog }: Raft, rival: Message): boolean {
+/** Between pre-candidates with equal logs and priorities, the higher id wins. */
+function winsTie({ id, priority, raftLog }: Raft, rival: Message): boolean {
   const isEqual = rival.index === raftLog.lastIndex() && rival.logTerm === raftLog.lastTerm();
   return isEqual && priorityOf(rival) === priority && id > rival.from;
 }
 
-/** The time-out is over at the next tick, unless there is a leader, or an election of this node's is under way. */
+/** Lets the election timeout expire at the next tick, unless there is a leader or this node is a candidate. */
 function hastenCampaign(raft: Raft): void {
   if (raft.role === 'leader' || raft.role === 'candidate' || heardFromLeader(raft)) return;
   raft.electionElapsed = Math.max(raft.electionElapsed, raft.randomizedElectionTimeout);
 }
 
-/** Whether the leader's lease holds, or that of one before this node was started: within it nobody's vote is to be had (Paper §6, Thesis §4.2.3). */
+/** Whether a leader's lease, possibly from before a restart, forbids voting (Paper §6, Thesis §4.2.3). */
 export function heardFromLeader({ checkQuorum, earlierLease, leaderId, electionElapsed, config }: Raft): boolean {
   if (!checkQuorum) return false;
   return earlierLease > 0 || (leaderId !== INVALID_ID && electionElapsed < config.electionTick);
 }
 
 /**
- * Whether this node would rather lead itself. One that may not campaign would not: a group could be left without a leader otherwise. Nor
- * where the leader wants the candidate to take over: it has stopped taking proposals for that, and priority is only a preference.
+ * Whether this node withholds its vote because of its higher priority. It does not if it may not campaign, or during a
+ * leadership transfer: both could leave the group without a leader.
  */
 function outranks(raft: Raft, message: Message): boolean {
   return raft.campaigns && raft.priority > priorityOf(message) && !isTransferCampaign(message);
@@ -174,30 +163,112 @@ function priorityOf(message: Message): number {
   return message.priority === 0 ? message.deprecatedPriority : message.priority;
 }
 
-/** Counts an answer and draws the consequence. */
+/** Counts a vote, and ends the campaign if it is decided. */
 export function handleVoteResponse(raft: Raft, message: Message): void {
   raft.tracker.recordVote(message.from, !message.reject);
   const { result } = raft.tracker.tallyVotes();
-  if (result === 'lost') {
+  if (result === 'lost' || (result === 'won' && !raft.promotable)) {
     becomeFollower(raft, raft.term, INVALID_ID);
+  } else if (result === 'won' && raft.role === 'pre-candidate') {
+    campaign(raft, 'election');
   } else if (result === 'won') {
-    if (!raft.promotable) becomeFollower(raft, raft.term, INVALID_ID);
-    else if (raft.role === 'pre-candidate') campaign(raft, 'election');
-    else {
-      becomeLeader(raft);
-      bcastAppend(raft);
-    }
+    becomeLeader(raft);
+    bcastAppend(raft);
   }
   if (message.from !== raft.id) commitByVote(raft, message);
 }
 
 /**
- * Takes a commit index from a vote message if the entry there is the same (raft-rs). A candidate that thereby comes to know of a
- * configuration change gives up, as it might not be the right one to ask for votes any more.
+ * Adopts the commit index of a vote message if the entry there matches (raft-rs). If that commits a configuration
+ * change, a candidate gives up, because its set of voters may be stale.
  */
 function commitByVote(raft: Raft, message: Message): void {
   if (message.commit === 0 || message.commitTerm === 0 || raft.role === 'leader') return;
   const { raftLog } = raft;
   if (!raftLog.maybeCommit(message.commit, message.commitTerm) || raft.role === 'follower') return;
   if (hasUnappliedConfChange(raft, 'commit-by-vote')) becomeFollower(raft, raft.term, INVALID_ID);
+}
+
+/** Follows `leaderId` (0: unknown) in `term`. A pending snapshot request is kept. */
+export function becomeFollower(raft: Raft, term: number, leaderId: number): void {
+  const { pendingRequestSnapshot } = raft;
+  reset(raft, term);
+  raft.role = 'follower';
+  raft.leaderId = leaderId;
+  raft.pendingRequestSnapshot = pendingRequestSnapshot;
+  raft.raftLog.maxApplyUnpersistedLogLimit = 0;
+  raft.config.logger.debug('became follower', { id: raft.id, term, leaderId });
+  traceState(raft, 'BecomeFollower');
+}
+
+/** Changes neither term nor vote (Thesis §9.6). */
+export function becomePreCandidate(raft: Raft): void {
+  assert(raft.role !== 'leader', 'a leader does not campaign');
+  raft.tracker.resetVotes();
+  raft.role = 'pre-candidate';
+  raft.leaderId = INVALID_ID;
+  raft.config.logger.debug('became pre-candidate', { id: raft.id, term: raft.term });
+}
+
+/** Enters the next term and votes for itself (Paper §5.2). */
+export function becomeCandidate(raft: Raft): void {
+  assert(raft.role !== 'leader', 'a leader does not campaign');
+  reset(raft, raft.term + 1);
+  raft.role = 'candidate';
+  raft.vote = raft.id;
+  raft.config.logger.debug('became candidate', { id: raft.id, term: raft.term });
+  traceState(raft, 'BecomeCandidate');
+}
+
+/** Starts with an empty entry: older entries commit only with one of the current term (Paper §5.4.2, §8). */
+export function becomeLeader(raft: Raft): void {
+  assert(raft.role !== 'follower', 'a follower must campaign first');
+  const electedBy = raft.tracker.grantedBy();
+  reset(raft, raft.term);
+  raft.electedBy = electedBy;
+  raft.role = 'leader';
+  raft.leaderId = raft.id;
+  const own = raft.tracker.get(raft.id);
+  assert(own !== undefined, 'a leader is a member');
+  own.becomeReplicate();
+  own.recentActive = true;
+  const last = raft.raftLog.lastIndex();
+  // Assume that the last entry is a configuration change, instead of searching the log for one.
+  raft.pendingConfIndex = last;
+  raft.uncommittedTail = last;
+  raft.raftLog.maxApplyUnpersistedLogLimit = raft.config.maxApplyUnpersistedLogLimit;
+  traceState(raft, 'BecomeLeader');
+  appendEntries(raft, [newEntry(EntryType.NORMAL, EMPTY, EMPTY)]);
+  raft.config.logger.info('became leader', { id: raft.id, term: raft.term });
+}
+
+/** Clears all state that belongs to a role or a term. */
+function reset(raft: Raft, term: number): void {
+  if (raft.term !== term) {
+    raft.term = term;
+    raft.vote = INVALID_ID;
+  }
+  raft.leaderId = INVALID_ID;
+  raft.electionElapsed = 0;
+  raft.heartbeatElapsed = 0;
+  raft.leaderTicks = 0;
+  raft.electedBy = [];
+  raft.randomizedElectionTimeout = raft.drawElectionTimeout();
+  raft.leadTransferee = INVALID_ID;
+  raft.takesOverWhenApplied = false;
+  raft.pendingConfIndex = INVALID_INDEX;
+  raft.pendingRequestSnapshot = INVALID_INDEX;
+  raft.uncommittedSize = 0;
+  raft.readOnly.drop();
+  raft.forwardedReads.drop();
+  raft.earlyReads = [];
+  raft.tracker.resetVotes();
+  const { raftLog } = raft;
+  for (const [id, progress] of raft.tracker.progress) {
+    progress.reset(raftLog.lastIndex() + 1);
+    if (id === raft.id) {
+      progress.matched = raftLog.persisted;
+      progress.committedIndex = raftLog.committed;
+    }
+  }
 }

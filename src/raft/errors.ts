@@ -16,7 +16,7 @@ export type RaftErrorKind =
   | 'snapshot-temporarily-unavailable'
   | 'fatal';
 
-/** Base of every error that the core throws on purpose. The node it was thrown from is unchanged, unless it is fatal. */
+/** The base class of the core's errors. The node is unchanged unless the error is fatal. */
 export class RaftError extends Error {
   override readonly name: string = 'RaftError';
   readonly kind: RaftErrorKind;
@@ -27,18 +27,18 @@ export class RaftError extends Error {
   }
 }
 
-/** A proposal that was not taken: no leader, a transfer runs, forwarding is off, or too much is uncommitted. */
+/** A proposal was dropped: no leader, a transfer in progress, forwarding disabled, or too many uncommitted bytes. */
 export class ProposalDroppedError extends RaftError {
   override readonly name = 'ProposalDroppedError';
-  /** @param reason why, for people; the message stays the one that peers know */
+  /** @param reason for humans; `message` is the same as in etcd/raft */
   constructor(readonly reason: string) {
     super('proposal-dropped', 'raft proposal dropped');
   }
 }
 
 /**
- * This node has acknowledged entries that it no longer has: its disk was replaced by an older copy, or has lost writes. It must take part in nothing
- * any more: its votes may be lost too.
+ * This node has lost entries that it acknowledged: its disk lost writes or was replaced by an older copy. It must stop
+ * permanently, because its votes may be lost too.
  */
 export class LostEntriesError extends RaftError {
   override readonly name = 'LostEntriesError';
@@ -52,10 +52,7 @@ export class LostEntriesError extends RaftError {
   }
 }
 
-/**
- * The leader has another entry at an index that this node has committed. Voters have lost entries, and the group has gone on without them.
- * This node must take part in nothing any more.
- */
+/** The leader's log conflicts with an entry committed here, as voters lost data. This node must stop permanently. */
 export class CommitConflictError extends RaftError {
   override readonly name = 'CommitConflictError';
 
@@ -64,7 +61,7 @@ export class CommitConflictError extends RaftError {
   }
 }
 
-/** Entries do not follow on the log. Not written out where it is thrown, as there its numbers become text whether there is a gap or not. */
+/** A separate function, because inline V8 formats the numbers even if nothing is thrown (bench/README.md). */
 export function leavesGap(index: number, last: number): FatalRaftError {
   return new FatalRaftError(`entry ${index} leaves a gap after ${last}`);
 }
@@ -93,7 +90,7 @@ export class LogTemporarilyUnavailableError extends RaftError {
   }
 }
 
-/** A snapshot older than what storage holds. */
+/** The snapshot is older than the one in storage. */
 export class SnapshotOutOfDateError extends RaftError {
   override readonly name = 'SnapshotOutOfDateError';
   constructor() {
@@ -101,7 +98,7 @@ export class SnapshotOutOfDateError extends RaftError {
   }
 }
 
-/** There is no snapshot to give right now. */
+/** No snapshot is available right now. */
 export class SnapshotTemporarilyUnavailableError extends RaftError {
   override readonly name = 'SnapshotTemporarilyUnavailableError';
   constructor() {

@@ -1,5 +1,5 @@
 /**
- * The consensus core: Raft as a value that takes one input and says what is to be done.
+ * The consensus core: Raft as a state machine that takes one input and returns the work to be done.
  *
  * ```
  *        tick, step(message), propose, readIndex, transferLeader, applyConfChange, …
@@ -9,33 +9,19 @@
  *                                 └────┬─────┘            └────▲────┘
  *                                      │ Ready                 │
  *                                      ▼                       │
- *             messages · entries, hard state, snapshot ────────┘ written by whoever holds the node
+ *             messages · entries, hard state, snapshot ────────┘ written by the application
  *             · committed entries · read states
  * ```
  *
- * A whole node, in memory:
+ * `docs/tutorial.md` builds a cluster step by step, and `docs/examples/` has complete programs.
+ * `docs/internals/divergences.md` lists the differences from the paper, raft-rs and etcd/raft.
  *
- * ```ts
- * const storage = MemStorage.withConfState({ voters: [1] });
- * const node = new RawNode(defaultConfig(1, seededRandom(1), silentLogger), storage);
- * node.campaign();
- * while (node.hasReady()) {
- *   const ready = node.ready();
- *   storage.append(ready.entries);
- *   if (ready.hs !== undefined) storage.setHardState(ready.hs);
- *   node.advance(ready); // durable, and its committed entries applied
- * }
- * ```
+ * Start reading at `raw-node.ts`, the public interface. `raft.ts` holds the state. `step.ts` handles terms and ticks,
+ * then calls `election.ts`, `follower.ts` or `leader.ts`. `ready.ts` collects the output. `raft-log.ts` is the log.
  *
- * To start: `docs/tutorial.md` builds a cluster step by step, `docs/examples/` holds whole programs, `docs/internals/divergences.md` says where this
- * core leaves the paper, raft-rs and etcd/raft. To read on: `raw-node.ts` is the door, `step.ts` looks at terms and at time and hands on to
- * the role (`follower.ts`, `candidate.ts`, `leader.ts`); `raft.ts` is the one record of state; `handout.ts` keeps the books of what was
- * handed out and made durable; the log is `raft-log.ts` over `Storage` and `unstable.ts`; `quorum/`, `tracker/` and `confchange/` are
- * arithmetic.
- *
- * This room never does I/O, waits, looks at a clock, draws from a global source of chance, or prints. Peers are walked in ascending id, so
- * that the same inputs give the same outputs, to the byte. A call that fails leaves the node as it was. Names are those of raft-rs, in
- * camelCase; the flow of messages is that of etcd/raft: a node's own vote and acknowledgement count once they are durable.
+ * The core does no I/O and has no clock or global randomness. It visits peers in ascending id, so the same inputs give
+ * the same outputs. Names are those of raft-rs, in camelCase. The message flow is that of etcd/raft: a node's own vote
+ * and acknowledgement count only once they are durable.
  */
 export { type LogFields, type Logger, silentLogger } from '../base/logger.js';
 export { majority } from '../base/majority.js';
@@ -55,7 +41,7 @@ export {
   Snapshot,
   SnapshotMetadata,
 } from '../gen/raft/v1/raft.js';
-export type { Peer } from './bootstrap.js';
+export { type ChangedConfiguration, Changer } from './changer.js';
 export {
   confStateEqual,
   decodeConfChange,
@@ -68,7 +54,6 @@ export {
   parseConfChange,
   stringifyConfChange,
 } from './conf-change.js';
-export { type ChangedConfiguration, Changer } from './confchange/changer.js';
 export { type Config, defaultConfig, type ReadOnlyOption, validateConfig } from './config.js';
 export { INVALID_ID, INVALID_INDEX, NO_LIMIT } from './counts.js';
 export {
@@ -86,7 +71,7 @@ export {
 } from './errors.js';
 export type { Knobs } from './knobs.js';
 export { MemStorage } from './mem-storage.js';
-export type { MembershipTarget } from './membership.js';
+export type { MembershipTarget, Peer } from './membership.js';
 export {
   CAMPAIGN_TRANSFER,
   EMPTY,
@@ -103,15 +88,8 @@ export {
   snapshotTerm,
   voteResponseType,
 } from './messages.js';
-export { JointConfig } from './quorum/joint.js';
-export { MajorityConfig } from './quorum/majority.js';
-export {
-  type AckedIndexer,
-  type GroupAckedIndexer,
-  type GroupCommittedIndex,
-  type VoteResult,
-  type Votes,
-} from './quorum/quorum.js';
+export type { AckedIndexer, GroupAckedIndexer, GroupCommittedIndex, VoteResult, Votes } from './quorum.js';
+export { JointConfig, MajorityConfig } from './quorum.js';
 export type { HandedOut, Raft, SoftState, StateRole } from './raft.js';
 export type { ConflictPoint, EntryId, RaftLog } from './raft-log.js';
 export { type ProposedEntry, RawNode } from './raw-node.js';

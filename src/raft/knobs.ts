@@ -1,29 +1,24 @@
 import { maxElectionTick, minElectionTick } from './config.js';
 import { INVALID_ID, isCount } from './counts.js';
+import { becomeFollower } from './election.js';
 import { RaftError } from './errors.js';
 import type { Raft } from './raft.js';
 import { releaseEarlyReads } from './reads.js';
 import { bcastAppend, maybeCommit } from './replication.js';
-import { becomeFollower } from './roles.js';
 
-/** Settings of a node that can be changed while it runs, and group commit (raft-rs). */
+/** Settings that can change at run time (raft-rs). An invalid number throws a `RaftError` of kind `config-invalid`. */
 export class Knobs {
   constructor(private readonly raft: Raft) {}
 
-  /**
-   * See `Config.priority`.
-   * @throws RaftError of kind `config-invalid` where it is no whole number
-   */
+  /** See `Config.priority`. */
   setPriority(priority: number): void {
-    if (!Number.isSafeInteger(priority))
-      throw new RaftError('config-invalid', `priority ${priority} is no whole number`);
+    if (!Number.isSafeInteger(priority)) throw invalid(`priority ${priority} is not a whole number`);
     this.raft.priority = priority;
   }
 
   /**
-   * Whether this node may campaign; it may at first. A node that may not becomes leader neither by time-out nor because its leader asks it to
-   * take over, gives up a campaign that is under way, and votes and follows as before; but its priority holds nobody back. One that leads
-   * goes on leading until it hands over or is deposed. Kept in memory only.
+   * Allows (the default) or forbids campaigns, including one in progress and those that a leader asks for. The node
+   * still votes and follows, but ignores its priority. A leader keeps leading. Not persisted.
    */
   setCampaigns(on: boolean): void {
     const { raft } = this;
@@ -48,85 +43,65 @@ export class Knobs {
     this.raft.batchAppend = on;
   }
 
-  /**
-   * See `Config.maxCommittedSizePerReady`.
-   * @param bytes of committed entries in one Ready
-   * @throws RaftError of kind `config-invalid` where it is no count
-   */
+  /** See `Config.maxCommittedSizePerReady`. */
   setMaxCommittedSizePerReady(bytes: number): void {
     checkCount('bytes of committed entries', bytes);
     this.raft.maxCommittedSizePerReady = bytes;
   }
 
-  /**
-   * How far past the persisted entries this leader may hand out committed ones; ignored on others.
-   * @throws RaftError of kind `config-invalid` where it is no count
-   */
+  /** See `Config.maxApplyUnpersistedLogLimit`. Ignored unless this node is the leader. */
   setMaxApplyUnpersistedLogLimit(entries: number): void {
     checkCount('entries past the persisted ones', entries);
     if (this.raft.role === 'leader') this.raft.raftLog.maxApplyUnpersistedLogLimit = entries;
   }
 
-  /**
-   * Replaces the time-out that was drawn, until the next one is.
-   * @throws RaftError of kind `config-invalid` outside the range of the configuration
-   */
+  /** Overrides the election timeout until the next one is drawn. It must be within the configured range. */
   setRandomizedElectionTimeout(ticks: number): void {
     const min = minElectionTick(this.raft.config);
     const max = maxElectionTick(this.raft.config);
     if (!isCount(ticks) || ticks < min || ticks >= max) {
-      throw new RaftError('config-invalid', `election time-out ${ticks} is out of [${min}, ${max})`);
+      throw invalid(`election timeout ${ticks} is out of [${min}, ${max})`);
     }
     this.raft.randomizedElectionTimeout = ticks;
   }
 
-  /** Draws the time-out anew. */
+  /** Draws a new election timeout. */
   resetRandomizedElectionTimeout(): void {
     this.raft.randomizedElectionTimeout = this.raft.drawElectionTimeout();
   }
 
-  /**
-   * Appends that may be under way to one peer; 0 disables it once it is in `replicate`. Unknown peers are skipped.
-   * @throws RaftError of kind `config-invalid` where the limit is no count
-   */
+  /** Limits the appends in flight to one peer; 0 stops them in state `replicate`. Ignores an unknown peer. */
   adjustMaxInflightMsgs(peer: number, limit: number): void {
-    checkCount('appends under way', limit);
+    checkCount('appends in flight', limit);
     const progress = this.raft.tracker.get(peer);
     if (progress === undefined) return;
     progress.ins.setCap(limit);
-    if (progress.state !== 'replicate') return;
-    if (progress.ins.full()) progress.pause();
-    else progress.resume();
+    if (progress.state === 'replicate') progress.msgAppFlowPaused = progress.ins.full();
   }
 
-  /** Gives the memory of idle windows back. */
+  /** Frees the buffers of empty in-flight windows. */
   maybeFreeInflightBuffers(): void {
     for (const progress of this.raft.tracker.progress.values()) progress.ins.maybeFreeBuffer();
   }
 
-  /** Bytes that the buffers of all windows hold, idle ones among them. */
+  /** Bytes allocated for all in-flight windows. */
   inflightBuffersSize(): number {
     let slots = 0;
     for (const progress of this.raft.tracker.progress.values()) slots += progress.ins.bufferCapacity;
-    // An index and a size a slot, 8 bytes each.
+    // A slot holds an index and a size, 8 bytes each.
     return slots * 16;
   }
 
-  /** Commits only what two commit groups have, as soon as there are two among the voters. */
+  /** Commits an entry only when two commit groups have it, if the voters have at least two groups. */
   enableGroupCommit(on: boolean): void {
     this.raft.tracker.enableGroupCommit(on);
     if (!on) this.#commitAgain();
   }
 
-  /**
-   * Says which commit groups peers belong to; kept in memory only. Unknown peers are skipped.
-   * @param groups peer and group, above 0
-   * @throws RaftError of kind `config-invalid`
-   */
+  /** Assigns peers to commit groups, numbered from 1. Ignores unknown peers. Not persisted. */
   assignCommitGroups(groups: readonly (readonly [peer: number, group: number])[]): void {
     for (const [peer, group] of groups) {
-      if (!isCount(group) || group === 0)
-        throw new RaftError('config-invalid', `commit group ${group} of node ${peer}`);
+      if (!isCount(group) || group === 0) throw invalid(`commit group ${group} of node ${peer}`);
     }
     for (const [peer, group] of groups) {
       const progress = this.raft.tracker.get(peer);
@@ -135,14 +110,14 @@ export class Knobs {
     if (this.raft.tracker.groupCommit()) this.#commitAgain();
   }
 
-  /** No peer belongs to a commit group any more. */
+  /** Removes all peers from their commit groups. */
   clearCommitGroup(): void {
     for (const progress of this.raft.tracker.progress.values()) progress.commitGroupId = 0;
   }
 
   /**
-   * Whether what is committed now is on two commit groups.
-   * @returns undefined where this node cannot know: it does not lead, or has applied no entry of its term
+   * Whether two commit groups have all committed entries.
+   * @returns undefined unless this node is the leader and has applied an entry of its term
    */
   checkGroupCommitConsistent(): boolean | undefined {
     const { raft } = this;
@@ -159,5 +134,9 @@ export class Knobs {
 }
 
 function checkCount(what: string, value: number): void {
-  if (!isCount(value)) throw new RaftError('config-invalid', `${what}: ${value} is no whole number from 0 on`);
+  if (!isCount(value)) throw invalid(`${what}: ${value} is not a whole number from 0 on`);
+}
+
+function invalid(message: string): RaftError {
+  return new RaftError('config-invalid', message);
 }

@@ -1,54 +1,35 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import { INVALID_ID, INVALID_INDEX } from './counts.js';
-import { newEntry } from './messages.js';
+import { becomeFollower } from './election.js';
+import { maybeAutoLeave } from './membership.js';
+import { EMPTY, newEntry } from './messages.js';
 import { propose } from './proposals.js';
 import type { Raft } from './raft.js';
 import { confirmReads, releaseEarlyReads, takeRead } from './reads.js';
-import {
-  bcastAppend,
-  maybeCommit,
-  maybeSendAppend,
-  sendAppend,
-  sendAppendAggressively,
-  sendTimeoutNow,
-} from './replication.js';
-import { becomeFollower } from './roles.js';
+import { bcastAppend, maybeCommit, maybeSendAppend, sendAppendAggressively, sendTimeoutNow } from './replication.js';
 import type { Progress } from './tracker/progress.js';
-import { handOver } from './transfer.js';
 
-/** One message to a leader. Peers that are in no configuration are not listened to. */
+/** Handles a message on a leader. Responses from non-members are ignored. */
 export function stepLeader(raft: Raft, message: Message): void {
-  switch (message.msgType) {
-    case MessageType.PROPOSE:
-      // The sender may still hold these entries, and the log must not share them.
-      propose(
-        raft,
-        message.entries.map(({ entryType, data, context }) => newEntry(entryType, data, context)),
-      );
-      return;
-    case MessageType.READ_INDEX:
-      // One of its own, from when it was a follower, was dropped when it became leader.
-      if (message.from !== raft.id) takeRead(raft, message.from, message.entries[0]?.data ?? new Uint8Array(0));
-      return;
-    case MessageType.TRANSFER_LEADER:
-      handOver(raft, message.from);
-      return;
-    default:
-  }
-  const progress = raft.tracker.get(message.from);
-  if (progress === undefined) return;
-  switch (message.msgType) {
-    case MessageType.APPEND_RESPONSE:
-      handleAppendResponse(raft, message, progress);
-      return;
-    case MessageType.HEARTBEAT_RESPONSE:
-      handleHeartbeatResponse(raft, message, progress);
-      return;
-    default:
+  const { msgType, from, entries } = message;
+  const progress = raft.tracker.get(from);
+  if (msgType === MessageType.APPEND_RESPONSE && progress !== undefined) {
+    handleAppendResponse(raft, message, progress);
+  } else if (msgType === MessageType.HEARTBEAT_RESPONSE && progress !== undefined) {
+    handleHeartbeatResponse(raft, message, progress);
+  } else if (msgType === MessageType.PROPOSE) {
+    // The sender may still hold these entries, and the log must not share them.
+    const copies = entries.map(({ entryType, data, context }) => newEntry(entryType, data, context));
+    propose(raft, copies);
+  } else if (msgType === MessageType.READ_INDEX) {
+    // The reads that this node forwarded as a follower were dropped when it became leader.
+    if (from !== raft.id) takeRead(raft, from, entries[0]?.data ?? EMPTY);
+  } else if (msgType === MessageType.TRANSFER_LEADER) {
+    startTransfer(raft, from);
   }
 }
 
-/** Also the leader's own acknowledgement to itself, which comes once its entries are durable. */
+/** Also handles the leader's own acknowledgement, which arrives once its entries are durable. */
 function handleAppendResponse(raft: Raft, message: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.updateCommitted(message.commit);
@@ -56,38 +37,38 @@ function handleAppendResponse(raft: Raft, message: Message, progress: Progress):
   else handleAcknowledgement(raft, message, progress);
 }
 
-/** The peer's log differs before what was sent, or it wants a snapshot: goes back to where they may meet (Paper §5.3). */
+/** Backs up to the last index that may match (Paper §5.3), or handles a snapshot request. */
 function handleRejection(raft: Raft, message: Message, progress: Progress): void {
   let hint = message.rejectHint;
   if (message.logTerm > 0) hint = raft.raftLog.findConflictByTerm(hint, message.logTerm).index;
   if (!progress.maybeDecrTo(message.index, hint, message.requestSnapshot)) return;
   if (progress.state === 'replicate') progress.becomeProbe();
-  // A request for a snapshot says, durably, how far the peer's log goes, and is all that it will say: where that is this log, it counts as
-  // an acknowledgement, without which the group might not commit what the snapshot must hold.
+  // A peer that wants a snapshot sends nothing else, but its request names its last durable entry. Count that as an
+  // acknowledgement, or the group might never commit the entries that the snapshot must contain.
   const acknowledges =
     message.requestSnapshot !== INVALID_INDEX && raft.raftLog.matchTerm(message.rejectHint, message.logTerm);
   if (acknowledges && progress.maybeUpdate(message.rejectHint)) {
     progress.progressedAt = raft.leaderTicks;
-    commitAndTell(raft);
+    commitAndBroadcast(raft);
   }
-  sendAppend(raft, message.from);
+  maybeSendAppend(raft, message.from, progress, true);
 }
 
 function handleAcknowledgement(raft: Raft, message: Message, progress: Progress): void {
   const { from, index } = message;
   if (progress.maybeUpdate(index)) progress.progressedAt = raft.leaderTicks;
-  else if (progress.matched !== index || !waitsForWord(progress)) return;
+  else if (progress.matched !== index || !awaitsAcknowledgement(progress)) return;
   if (progress.state === 'probe') {
     progress.becomeReplicate();
   } else if (progress.state === 'replicate') {
     progress.ins.freeTo(index);
   } else if (progress.matched + 1 >= raft.raftLog.firstIndex()) {
-    // Whichever snapshot has brought it here, the log can carry it on.
+    // Replication can continue from the log, whichever snapshot the peer has installed.
     progress.becomeProbe();
     progress.becomeReplicate();
     progress.pendingRequestSnapshot = INVALID_INDEX;
   }
-  const committed = commitAndTell(raft);
+  const committed = commitAndBroadcast(raft);
   if (from === raft.id) return;
   if (!committed && raft.shouldBcastCommit && progress.canBumpCommit(raft.raftLog.committed)) {
     maybeSendAppend(raft, from, progress, true);
@@ -96,42 +77,30 @@ function handleAcknowledgement(raft: Raft, message: Message, progress: Progress)
   if (from === raft.leadTransferee && progress.matched === raft.raftLog.lastIndex()) sendTimeoutNow(raft, from);
 }
 
-/**
- * Whether an acknowledgement that is no news moves the peer on all the same: it has all already, but is being probed as it was unreachable,
- * or has installed a snapshot that it asked for without needing it.
- */
-function waitsForWord({ state, matched, pendingSnapshot }: Progress): boolean {
+/** Whether even a repeated acknowledgement resumes replication: after a probe, or a snapshot with nothing new. */
+function awaitsAcknowledgement({ state, matched, pendingSnapshot }: Progress): boolean {
   return state === 'probe' || (state === 'snapshot' && matched >= pendingSnapshot);
 }
 
-/** Commits what a quorum has, and tells all peers. @returns whether there was anything to commit */
-function commitAndTell(raft: Raft): boolean {
+/** Advances the commit index and broadcasts it. @returns whether it advanced */
+function commitAndBroadcast(raft: Raft): boolean {
   if (!maybeCommit(raft)) return false;
   releaseEarlyReads(raft);
   if (raft.shouldBcastCommit) bcastAppend(raft);
   return true;
 }
 
-/**
- * The peer lives. Where its window is full an empty append goes out, lest all that filled it was lost; where it is only being probed one
- * goes out too, so that its answer ends that.
- */
+/** Sends an append if the peer lags or is probed. With a full window the append is empty, and detects losses. */
 function handleHeartbeatResponse(raft: Raft, message: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.updateCommitted(message.commit);
   progress.resume();
   const wants = progress.matched < raft.raftLog.lastIndex() || progress.pendingRequestSnapshot !== INVALID_INDEX;
-  if (wants || progress.state === 'probe') sendAppend(raft, message.from);
+  if (wants || progress.state === 'probe') maybeSendAppend(raft, message.from, progress, true);
   confirmReads(raft, message.from, message.context);
 }
 
-/** What was sent to the peer may be lost: one append at a time until it answers. Only a leader streams to anybody. */
-export function reportUnreachable(raft: Raft, id: number): void {
-  const progress = raft.tracker.get(id);
-  if (progress?.state === 'replicate') progress.becomeProbe();
-}
-
-/** How the snapshot that was sent fared. Either way appends wait for the peer's next word. Only a leader sends any. */
+/** Ends a snapshot transfer. Whatever the result, appends wait for the peer's next response. */
 export function reportSnapshot(raft: Raft, id: number, status: 'finish' | 'failure'): void {
   const progress = raft.tracker.get(id);
   if (progress?.state !== 'snapshot') return;
@@ -141,9 +110,38 @@ export function reportSnapshot(raft: Raft, id: number, status: 'finish' | 'failu
   progress.pendingRequestSnapshot = INVALID_INDEX;
 }
 
-/** Steps down where no quorum was heard from in the last period (Thesis §6.2), and begins the next one. */
+/** Steps down if no quorum was active in the last period (Thesis §6.2), and starts the next period. */
 export function checkQuorum(raft: Raft): void {
   if (raft.tracker.quorumRecentlyActive(raft.id)) return;
   raft.config.logger.warn('stepped down since quorum is not active', { id: raft.id, term: raft.term });
   becomeFollower(raft, raft.term, INVALID_ID);
+}
+
+/**
+ * Starts a leadership transfer to a voter (Thesis §3.10). Proposals stop, and the transferee is asked to campaign once
+ * it has the whole log. It replaces a transfer to another node. A transfer to the leader itself only aborts.
+ */
+export function startTransfer(raft: Raft, transferee: number): void {
+  const progress = raft.tracker.get(transferee);
+  if (progress === undefined || !raft.tracker.conf.voters.contains(transferee)) {
+    raft.config.logger.info('ignores a transfer of leadership to a node that is not a voter', { transferee });
+    return;
+  }
+  if (transferee === raft.id) {
+    abortTransfer(raft);
+    return;
+  }
+  if (raft.leadTransferee === transferee) return;
+  raft.electionElapsed = 0;
+  raft.leadTransferee = transferee;
+  if (progress.matched === raft.raftLog.lastIndex()) sendTimeoutNow(raft, transferee);
+  else maybeSendAppend(raft, transferee, progress, true);
+}
+
+/** Aborts the leadership transfer. @returns whether one was in progress */
+export function abortTransfer(raft: Raft): boolean {
+  if (raft.leadTransferee === INVALID_ID) return false;
+  raft.leadTransferee = INVALID_ID;
+  maybeAutoLeave(raft);
+  return true;
 }

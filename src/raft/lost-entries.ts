@@ -5,10 +5,9 @@ import type { EntryId, RaftLog } from './raft-log.js';
 import { isTermNear } from './terms.js';
 
 /**
- * Checks that this log still has an entry that the node has acknowledged, and so all before it. A healthy node always has it: it acknowledges what is
- * durable, and nothing that the leader of the same term has counted, or that is committed, is ever replaced. So the message that names the
- * entry may be late, repeated or out of order.
- * @param acknowledged with term 0, the index alone is compared
+ * Checks that the log still has an entry that this node has acknowledged. On a healthy node, an entry that is committed
+ * or counted by the current leader is never replaced. So the check is safe for late or repeated messages.
+ * @param acknowledged if its term is 0, only the index is compared
  * @throws LostEntriesError, CommitConflictError
  */
 export function checkAcknowledged(raftLog: RaftLog, acknowledged: EntryId): void {
@@ -21,8 +20,7 @@ export function checkAcknowledged(raftLog: RaftLog, acknowledged: EntryId): void
 }
 
 /**
- * Checks that a leader has the same committed entries as this node. Every leader has them (Paper §5.4.3), unless a
- * majority lacked them because voters have lost entries.
+ * Checks that the leader has this node's committed entries. That fails only after data loss (Paper §5.4.3).
  * @throws CommitConflictError
  */
 export function checkCommitted(raftLog: RaftLog, { index, logTerm, entries }: Message): void {
@@ -35,23 +33,19 @@ export function checkCommitted(raftLog: RaftLog, { index, logTerm, entries }: Me
   }
 }
 
-/** Whether this log has another entry there. It cannot tell for what is compacted. */
+/** Whether the log has a different entry at that index. False if it is compacted. */
 function differs(raftLog: RaftLog, { index, term }: EntryId): boolean {
   const own = raftLog.term(index);
   return own !== undefined && own !== term;
 }
 
-/**
- * Remembers that an entry is committed, as a peer says. From then on this node neither campaigns without it nor votes for a candidate without
- * it. In a healthy group that changes nothing, as such a candidate cannot win. It matters after a voter has lost entries: then a
- * majority may exist that lacks what was committed. An entry of a term that elections cannot have led to is ignored.
- */
+/** See `RawNode.hearCommitted`. An entry with an implausible term is ignored. */
 export function hearCommitted(raft: Raft, committed: EntryId): void {
   if (isTermNear(committed.term, raft.term) && reaches(committed, raft.committedElsewhere))
     raft.committedElsewhere = committed;
 }
 
-/** Whether a log that ends with `last` can hold all that this node has heard to be committed. */
+/** Whether a log that ends with `last` can contain every entry that peers have reported committed. */
 export function hasAllCommitted(raft: Raft, last: EntryId): boolean {
   return reaches(last, raft.committedElsewhere);
 }

@@ -1,6 +1,6 @@
 import { type Entry, EntryType, type Message, MessageType } from '../gen/raft/v1/raft.js';
+import { isReachable } from './changer.js';
 import { decodeConfChange } from './conf-change.js';
-import { isReachable } from './confchange/restore.js';
 import { isCount, isNodeId } from './counts.js';
 import { RaftError } from './errors.js';
 import { checkAcknowledged, checkCommitted } from './lost-entries.js';
@@ -12,42 +12,37 @@ function refuse(what: string): never {
 }
 
 /**
- * Looks at a message from the network before anything is changed by it: whatever a broken or hostile peer sends, the node throws this and
- * stays what it was.
- * @throws RaftError of kind `malformed-message`; LostEntriesError and CommitConflictError for a message that shows what this node has lost
+ * Validates a message from the network before it takes effect, so that a broken or hostile peer cannot corrupt the
+ * node.
+ * @throws RaftError of kind `malformed-message`
+ * @throws LostEntriesError, CommitConflictError if the message reveals data loss
  */
 export function checkMessage(raft: Readonly<Raft>, message: Message): void {
   checkFields(message);
-  if (message.from === 0 || (message.from === raft.id && !isPassedOn(message))) refuse(`sender ${message.from}`);
+  if (message.from === 0 || (message.from === raft.id && !isForwarded(message))) refuse(`sender ${message.from}`);
   if (message.to !== 0 && message.to !== raft.id) refuse(`it is for node ${message.to}`);
-  switch (message.msgType) {
-    case MessageType.PROPOSE:
-      if (message.term !== 0) refuse('a proposal has no term');
-      if (message.entries.length === 0) refuse('a proposal has entries');
-      for (const entry of message.entries) checkEntry(entry);
-      return;
-    case MessageType.READ_INDEX:
-      if (message.term !== 0) refuse('a read has no term');
-      checkReadContext(message);
-      return;
-    default:
+  if (message.msgType === MessageType.PROPOSE) {
+    if (message.term !== 0) refuse('a proposal must not have a term');
+    if (message.entries.length === 0) refuse('a proposal must have entries');
+    for (const entry of message.entries) checkEntry(entry);
+  } else if (message.msgType === MessageType.READ_INDEX) {
+    if (message.term !== 0) refuse('a read must not have a term');
+    checkReadContext(message);
+  } else {
+    if (message.term === 0) refuse('it has no term');
+    if (!isTermNear(message.term, raft.term)) refuse(`term ${message.term}, this node is in term ${raft.term}`);
+    if (message.term >= raft.term) checkContent(raft, message);
   }
-  if (message.term === 0) refuse('it has no term');
-  if (!isTermNear(message.term, raft.term)) refuse(`term ${message.term}, this node is in term ${raft.term}`);
-  if (message.term < raft.term) return;
-  checkContent(raft, message);
 }
 
-/** Requests keep their sender when they are passed on, and may come back to it. */
-function isPassedOn({ msgType }: Message): boolean {
-  return (
-    msgType === MessageType.PROPOSE || msgType === MessageType.READ_INDEX || msgType === MessageType.TRANSFER_LEADER
-  );
+/** Forwarded requests keep their sender, and may come back to it. */
+function isForwarded({ msgType }: Message): boolean {
+  return [MessageType.PROPOSE, MessageType.READ_INDEX, MessageType.TRANSFER_LEADER].includes(msgType);
 }
 
 function checkContent(raft: Readonly<Raft>, message: Message): void {
   const last = raft.raftLog.lastIndex();
-  // A second leader of the term of this one is no leader, whatever it says.
+  // If this node leads the term, the sender cannot.
   const isFromLeader = raft.role !== 'leader' || message.term > raft.term;
   switch (message.msgType) {
     case MessageType.APPEND:
@@ -62,7 +57,7 @@ function checkContent(raft: Readonly<Raft>, message: Message): void {
       return;
     case MessageType.HEARTBEAT:
       if (isFromLeader) checkAcknowledged(raft.raftLog, { index: message.matched, term: message.matchedTerm });
-      if (message.commit > last) refuse(`commit ${message.commit} is behind the last entry, ${last}`);
+      if (message.commit > last) refuse(`commit ${message.commit} is after the last entry, ${last}`);
       return;
     case MessageType.APPEND_RESPONSE:
       if (raft.role !== 'leader' || message.term !== raft.term) return;
@@ -72,7 +67,7 @@ function checkContent(raft: Readonly<Raft>, message: Message): void {
       return;
     case MessageType.REQUEST_VOTE:
     case MessageType.REQUEST_PRE_VOTE:
-      // Equal where the candidate began from a snapshot of a term that it has not taken part in.
+      // They are equal if the candidate started from a snapshot of a term in which it took no part.
       if (message.logTerm > message.term) refuse(`last term ${message.logTerm} in a campaign for ${message.term}`);
       return;
     case MessageType.READ_INDEX_RESP:
@@ -102,9 +97,9 @@ function checkFields(message: Message): void {
   ) {
     refuse('a number is out of range');
   }
-  if (!Array.isArray(message.entries)) refuse('entries are no list');
-  if (!(message.context instanceof Uint8Array)) refuse('the context is no bytes');
-  if (typeof message.reject !== 'boolean') refuse('reject is no boolean');
+  if (!Array.isArray(message.entries)) refuse('entries is not a list');
+  if (!(message.context instanceof Uint8Array)) refuse('the context is not bytes');
+  if (typeof message.reject !== 'boolean') refuse('reject is not a boolean');
 }
 
 function isRecord(value: unknown): boolean {
@@ -112,12 +107,8 @@ function isRecord(value: unknown): boolean {
 }
 
 function checkEntry(entry: Entry): void {
-  if (
-    !isRecord(entry) ||
-    !(entry.data instanceof Uint8Array) ||
-    !(entry.context instanceof Uint8Array) ||
-    !(entry.entryType === 0 || entry.entryType === 1 || entry.entryType === 2)
-  ) {
+  const hasBytes = isRecord(entry) && entry.data instanceof Uint8Array && entry.context instanceof Uint8Array;
+  if (!hasBytes || !isCount(entry.entryType) || entry.entryType > EntryType.CONF_CHANGE_V2) {
     refuse('an entry has a wrong shape');
   }
 }
@@ -128,17 +119,17 @@ function checkReadContext(message: Message): void {
   checkEntry(only);
 }
 
-/** Entries follow on the previous one without a gap, and terms never fall on the way, nor rise above the sender's. */
+/** Indexes must be contiguous. Terms must neither decrease nor exceed the sender's term. */
 function checkAppend(message: Message): void {
   if ((message.logTerm === 0) !== (message.index === 0)) refuse(`term ${message.logTerm} at index ${message.index}`);
   let index = message.index;
   let term = message.logTerm;
   for (const entry of message.entries) {
     checkEntry(entry);
-    // Committed, it would have to be applied, and no node could.
+    // No node could apply an undecodable change once it is committed.
     if (entry.entryType !== EntryType.NORMAL) decodeConfChange(entry);
     if (entry.index !== ++index) refuse(`entry ${entry.index} where ${index} should be`);
-    if (!(entry.term >= term && entry.term > 0)) refuse(`term ${entry.term} behind term ${term}`);
+    if (!(entry.term >= term && entry.term > 0)) refuse(`term ${entry.term} after term ${term}`);
     term = entry.term;
   }
   if (!Number.isSafeInteger(index)) refuse('an index is out of range');
@@ -148,10 +139,8 @@ function checkAppend(message: Message): void {
 
 function checkSnapshot(message: Message): void {
   const metadata = message.snapshot?.metadata;
-  if (message.snapshot === undefined || metadata === undefined || !isRecord(metadata)) {
-    refuse('a snapshot without metadata');
-  }
-  if (!(message.snapshot.data instanceof Uint8Array)) refuse('the data of the snapshot are no bytes');
+  if (metadata === undefined || !isRecord(metadata)) refuse('a snapshot without metadata');
+  if (!(message.snapshot?.data instanceof Uint8Array)) refuse('the data of the snapshot is not bytes');
   if (!isCount(metadata.index) || metadata.index === 0) refuse(`a snapshot of index ${metadata.index}`);
   if (!isCount(metadata.term) || metadata.term === 0 || metadata.term > message.term) {
     refuse(`a snapshot of term ${metadata.term} in a message of ${message.term}`);

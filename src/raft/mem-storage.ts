@@ -1,5 +1,4 @@
 import type { ConfState, Entry, HardState, Snapshot } from '../gen/raft/v1/raft.js';
-import { NO_LIMIT } from './counts.js';
 import {
   CompactedError,
   FatalRaftError,
@@ -10,14 +9,12 @@ import {
   SnapshotTemporarilyUnavailableError,
   UnavailableError,
 } from './errors.js';
-import { EMPTY, emptyConfState, entrySize, newEntry, snapshotIndex, snapshotTerm } from './messages.js';
+import { EMPTY, emptyConfState, newEntry, pageEnd, snapshotIndex, snapshotTerm } from './messages.js';
 import { canAsync, type GetEntriesContext, type RaftState, type Storage } from './storage.js';
 
 /**
- * `Storage` in memory, and the writes that an application makes to it: for tests, simulations and the first hour with the library.
- *
- * The entry before the first one stays as a dummy with its index and term, so that the term of `firstIndex() - 1` is always there:
- * without it every follower that lags just to that point would need a snapshot.
+ * `Storage` in memory, for tests, simulations and examples. A dummy entry keeps the term of `firstIndex() - 1`, so that
+ * a follower at exactly that index needs no snapshot.
  */
 export class MemStorage implements Storage {
   #hardState: HardState = { term: 0, vote: 0, commit: 0 };
@@ -32,8 +29,8 @@ export class MemStorage implements Storage {
   #fetchContext: GetEntriesContext | undefined;
 
   /**
-   * Storage of a group that begins with these voters and learners, and an empty log. No entry says who they are, so a group that others are
-   * to join begins otherwise: with `RawNode.bootstrap`, or with a snapshot (`applySnapshot`) of index 1, say, which a new member is sent.
+   * Storage with these members and an empty log. Nodes that join later cannot learn the members from it. For a group
+   * that will grow, use `RawNode.bootstrap`, or `applySnapshot` with a snapshot at index 1.
    */
   static withConfState(confState: Partial<ConfState>): MemStorage {
     const storage = new MemStorage();
@@ -41,15 +38,13 @@ export class MemStorage implements Storage {
     return storage;
   }
 
-  /** Gives an empty storage its first configuration; once. */
+  /** Sets the initial configuration. Throws if there already is one. */
   initializeWithConfState(confState: ConfState): void {
     if (this.#confState.voters.length + this.#confState.learners.length > 0) {
       throw new RaftError('config-invalid', 'storage has a configuration already');
     }
     this.#confState = confState;
   }
-
-  // --- what the core reads -----------------------------------------------------------------------------------------------------
 
   initialState(): RaftState {
     return { hardState: { ...this.#hardState }, confState: this.#confState };
@@ -63,7 +58,7 @@ export class MemStorage implements Storage {
       throw new LogTemporarilyUnavailableError();
     }
     const from = low - this.#offset;
-    return this.#entries.slice(from, this.#endOf(from, high - this.#offset, maxBytes));
+    return this.#entries.slice(from, pageEnd(this.#entries, from, high - this.#offset, maxBytes));
   }
 
   term(index: number): number {
@@ -90,13 +85,11 @@ export class MemStorage implements Storage {
     return this.#snapshot;
   }
 
-  // --- what the application writes ---------------------------------------------------------------------------------------------
-
   get hardState(): HardState {
     return { ...this.#hardState };
   }
 
-  /** Keeps the `hs` of a Ready. */
+  /** Stores the `hs` of a Ready. */
   setHardState(hardState: HardState): void {
     const { term, vote, commit } = hardState;
     this.#hardState = { term, vote, commit };
@@ -106,14 +99,14 @@ export class MemStorage implements Storage {
     return this.#confState;
   }
 
-  /** Keeps what `RawNode.applyConfChange` has returned. */
+  /** Stores the result of `RawNode.applyConfChange`. */
   setConfState(confState: ConfState): void {
     this.#confState = confState;
   }
 
   /**
-   * Adds entries; what stood at their indexes or behind is cut off. Those that were compacted away already are left out.
-   * @throws FatalRaftError where they leave a gap
+   * Appends entries, truncating the log at the first one. Skips entries that are already compacted.
+   * @throws FatalRaftError if they leave a gap
    */
   append(entries: readonly Entry[]): void {
     let from = 0;
@@ -126,23 +119,21 @@ export class MemStorage implements Storage {
   }
 
   /**
-   * Gives up entries up to and including `index`, whose term is kept. Does nothing where that was done before.
-   * @throws FatalRaftError behind the last entry
+   * Discards entries up to and including `index`, but keeps its term. Does nothing if it is already compacted.
+   * @throws FatalRaftError if `index` is after the last entry
    */
   compact(index: number): void {
     if (index <= this.#offset) return;
-    if (index > this.lastIndex())
-      throw new FatalRaftError(`compact ${index} is behind the last entry, ${this.lastIndex()}`);
-    const { term } = this.#entries[index - this.#offset] as Entry;
-    const kept = this.#entries.slice(index - this.#offset);
-    kept[0] = dummyAt(index, term);
-    this.#entries = kept;
+    this.#checkInLog('compact', index);
+    const dummy = dummyAt(index, this.term(index));
+    this.#entries = this.#entries.slice(index - this.#offset);
+    this.#entries[0] = dummy;
     this.#offset = index;
   }
 
   /**
-   * Makes the log begin anew behind a snapshot; one of the same index replaces the one held, as it may have been asked for.
-   * @throws SnapshotOutOfDateError where it is older than the one held, or than what was compacted away
+   * Replaces the log with a snapshot. It may have the index of the stored one, because a follower can request that.
+   * @throws SnapshotOutOfDateError if it is older than the stored snapshot or the compacted index
    */
   applySnapshot(snapshot: Snapshot): void {
     const index = snapshotIndex(snapshot);
@@ -156,51 +147,39 @@ export class MemStorage implements Storage {
   }
 
   /**
-   * Keeps a snapshot of applied state at `index`, to be given to peers that lag.
-   * @throws SnapshotOutOfDateError where a newer one is held; FatalRaftError behind the last entry
+   * Stores a snapshot of the applied state at `index`, for peers that lag.
+   * @throws SnapshotOutOfDateError unless it is the newest; FatalRaftError if `index` is after the last entry
    */
   createSnapshot(index: number, confState: ConfState, data: Uint8Array): Snapshot {
     if (index <= snapshotIndex(this.#snapshot)) throw new SnapshotOutOfDateError();
-    if (index > this.lastIndex())
-      throw new FatalRaftError(`snapshot ${index} is behind the last entry, ${this.lastIndex()}`);
+    this.#checkInLog('snapshot', index);
     this.#snapshot = { data, metadata: { confState, index, term: this.term(index) } };
     return this.#snapshot;
   }
 
-  // --- hooks for tests ---------------------------------------------------------------------------------------------------------
-
-  /** The next request for a snapshot is told to come again later. */
+  /** For tests: makes the next `snapshot` call fail as temporarily unavailable. */
   triggerSnapshotUnavailable(): void {
     this.#snapshotUnavailableOnce = true;
   }
 
-  /** While on, requests for entries that can wait are told to, and the last one is kept. */
+  /** For tests: makes `entries` fail as temporarily unavailable if the context allows it. */
   triggerLogUnavailable(on: boolean): void {
     this.#logUnavailable = on;
   }
 
-  /** The request that was told to wait, to be handed to `RawNode.onEntriesFetched`. */
+  /** For tests: the context of the last such call, for `RawNode.onEntriesFetched`. */
   takeEntriesContext(): GetEntriesContext | undefined {
     const context = this.#fetchContext;
     this.#fetchContext = undefined;
     return context;
   }
 
-  /** Where a page of [from, to) ends, counted in positions: no more of a long log is looked at than fits. */
-  #endOf(from: number, to: number, maxBytes: number): number {
-    if (maxBytes >= NO_LIMIT) return to;
-    let bytes = 0;
-    for (let at = from; at < to; at++) {
-      bytes += entrySize(this.#entries[at] as Entry);
-      if (bytes > maxBytes && at > from) return at;
-    }
-    return to;
+  #checkInLog(operation: string, index: number): void {
+    const last = this.lastIndex();
+    if (index > last) throw new FatalRaftError(`${operation} ${index} is after the last entry, ${last}`);
   }
 }
 
 function dummyAt(index: number, term: number): Entry {
-  const dummy = newEntry(0, EMPTY, EMPTY);
-  dummy.index = index;
-  dummy.term = term;
-  return dummy;
+  return { entryType: 0, term, index, data: EMPTY, context: EMPTY };
 }

@@ -1,34 +1,29 @@
 import {
-  type ConfChangeSingle,
   ConfChangeTransition,
   ConfChangeType,
   type ConfChangeV2,
   type ConfState,
   EntryType,
 } from '../gen/raft/v1/raft.js';
-import { newConfChangeSingle } from './conf-change.js';
-import { Changer } from './confchange/changer.js';
+import { Changer } from './changer.js';
+import { encodeConfChange, intoV2, newConfChangeSingle } from './conf-change.js';
 import { INVALID_ID, isNodeId } from './counts.js';
-import { takeOver } from './election.js';
+import { becomeFollower, startCampaign } from './election.js';
 import { ProposalDroppedError, RaftError } from './errors.js';
 import { EMPTY, newEntry } from './messages.js';
 import { propose } from './proposals.js';
 import type { HandedOut, Raft } from './raft.js';
 import { releaseEarlyReads, releaseReads } from './reads.js';
-import { bcastAppend, maybeCommit, maybeSendAppend, sendTimeoutNow } from './replication.js';
-import { becomeFollower } from './roles.js';
+import { bcastAppend, maybeCommit, sendTimeoutNow } from './replication.js';
 import { traceApplyConfChange } from './trace.js';
 
-/** Voters and learners that a group is to have. */
+/** The voters and learners that a group should have. */
 export interface MembershipTarget {
   readonly voters: readonly number[];
   readonly learners?: readonly number[];
 }
 
-/**
- * Puts a committed change into force (Thesis §4.1: here when it is applied, not when it is appended).
- * @throws RaftError of kind `conf-change`, with nothing changed, where it does not fit the configuration
- */
+/** Switches to a new configuration. Unlike in Thesis §4.1, that happens on apply, not on append. */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
   const { conf, changes } = new Changer(raft.tracker).apply(change);
   traceApplyConfChange(raft, conf.voters.incoming.ids);
@@ -37,10 +32,9 @@ export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
     const added = raft.tracker.get(id);
     if (added !== undefined) added.progressedAt = raft.leaderTicks;
   }
-  const confState = raft.tracker.toConfState();
   raft.config.logger.info('switched to configuration', { id: raft.id, configuration: String(conf) });
   if (raft.role === 'leader') leadNewConfiguration(raft);
-  return confState;
+  return conf.toConfState();
 }
 
 function leadNewConfiguration(raft: Raft): void {
@@ -50,37 +44,37 @@ function leadNewConfiguration(raft: Raft): void {
     stepDown(raft);
     return;
   }
-  // Otherwise it goes on leading the others without counting itself (Thesis §4.2.2). Without those who have left, a lower majority may do,
-  // which none of its peers has any more to say to.
+  // A removed leader keeps leading without counting itself (Thesis §4.2.2). The new quorum may already have entries
+  // that are not committed yet, and no further response would trigger the commit.
   if (maybeCommit(raft)) {
     releaseEarlyReads(raft);
     bcastAppend(raft);
   } else {
     // New members need not wait for the next heartbeat or proposal.
-    for (const [id, progress] of tracker.progress) {
-      if (id !== raft.id) maybeSendAppend(raft, id, progress, false);
-    }
+    bcastAppend(raft, false);
   }
   releaseReads(raft);
   if (!tracker.conf.voters.contains(raft.leadTransferee)) raft.leadTransferee = INVALID_ID;
 }
 
-/** Gives up the lead, to the successor that was named by a transfer if there is one (Thesis §4.2.2). */
+/** Steps down, and asks the target of a pending transfer to campaign (Thesis §4.2.2). */
 function stepDown(raft: Raft): void {
   const { leadTransferee } = raft;
   if (raft.tracker.conf.voters.contains(leadTransferee)) sendTimeoutNow(raft, leadTransferee);
   becomeFollower(raft, raft.term, INVALID_ID);
 }
 
-/** The application has applied up to `index`: gives the quota back, and leaves the joint configuration where that is due. */
+/** Records that entries up to `index` are applied, and continues the work that waited for that. */
 export function appliedTo(raft: Raft, index: number): void {
   if (index > raft.raftLog.applied) raft.raftLog.applied = index;
-  giveQuotaBack(raft);
+  releaseQuota(raft);
   maybeAutoLeave(raft);
-  if (raft.takesOverWhenApplied) takeOver(raft);
+  if (!raft.takesOverWhenApplied) return;
+  raft.takesOverWhenApplied = false;
+  startCampaign(raft, 'transfer');
 }
 
-function giveQuotaBack(raft: Raft): void {
+function releaseQuota(raft: Raft): void {
   const { handedOut } = raft;
   while (handedOut.length > 0) {
     const oldest = handedOut[0] as HandedOut;
@@ -91,8 +85,8 @@ function giveQuotaBack(raft: Raft): void {
 }
 
 /**
- * A leader leaves a joint configuration by itself where that was wanted, as soon as the change that entered it is applied. The proposal
- * is refused during a transfer of leadership; the next apply, the end of the transfer, or the next leader tries again.
+ * Proposes to leave an applied joint configuration that has `autoLeave`. A leadership transfer drops the proposal. The
+ * next apply, the end of the transfer or the next leader retries it.
  */
 export function maybeAutoLeave(raft: Raft): void {
   if (!raft.tracker.conf.autoLeave || raft.role !== 'leader' || raft.hasPendingConf) return;
@@ -104,10 +98,7 @@ export function maybeAutoLeave(raft: Raft): void {
   }
 }
 
-/**
- * The change that leads from the configuration in force to these voters and learners.
- * @throws RaftError of kind `conf-change` where no such configuration can be, or nothing would change
- */
+/** The change from the current configuration to `target`. @throws RaftError of kind `conf-change` */
 export function changeTo(raft: Raft, target: MembershipTarget): ConfChangeV2 {
   const voters = new Set(target.voters);
   const learners = new Set(target.learners ?? []);
@@ -119,7 +110,7 @@ export function changeTo(raft: Raft, target: MembershipTarget): ConfChangeV2 {
     if (voters.has(id)) throw new RaftError('conf-change', `${id} is in voters and learners`);
   }
   const { conf } = raft.tracker;
-  const changes: ConfChangeSingle[] = [];
+  const changes: ConfChangeV2['changes'] = [];
   const want = (id: number, changeType: ConfChangeType) => changes.push(newConfChangeSingle(id, changeType));
   for (const id of voters) if (!conf.voters.incoming.has(id)) want(id, ConfChangeType.ADD_NODE);
   for (const id of learners) if (!conf.learners.has(id)) want(id, ConfChangeType.ADD_LEARNER_NODE);
@@ -128,4 +119,37 @@ export function changeTo(raft: Raft, target: MembershipTarget): ConfChangeV2 {
   }
   if (changes.length === 0) throw new RaftError('conf-change', 'these are the members already');
   return { transition: ConfChangeTransition.AUTO, changes, context: EMPTY };
+}
+
+/** An initial member of a group, with application data such as its address. */
+export interface Peer {
+  readonly id: number;
+  readonly context: Uint8Array;
+}
+
+/** Term of the entries that a group begins with. */
+const BOOTSTRAP_TERM = 1;
+
+/** See `RawNode.bootstrap`. Nodes that join later learn the initial members from these entries. */
+export function bootstrap(raft: Raft, peers: readonly Peer[]): void {
+  const { raftLog } = raft;
+  if (peers.length === 0) throw new RaftError('config-invalid', 'must provide at least one peer to Bootstrap');
+  if (raftLog.lastIndex() !== 0 || raft.term !== 0 || raft.tracker.conf.members().size > 0) {
+    throw new RaftError('config-invalid', "can't bootstrap a nonempty Storage");
+  }
+  const ids = new Set(peers.map(({ id }) => id));
+  if (ids.size < peers.length || !peers.every(({ id }) => isNodeId(id))) {
+    throw new RaftError('config-invalid', 'every peer has an id of its own, a whole number above 0');
+  }
+  becomeFollower(raft, BOOTSTRAP_TERM, INVALID_ID);
+  const changes = peers.map(({ id, context }) => ({ id: 0, changeType: ConfChangeType.ADD_NODE, nodeId: id, context }));
+  raftLog.append(
+    changes.map((change, at) => {
+      const { data } = encodeConfChange(change);
+      return { ...newEntry(EntryType.CONF_CHANGE, data, change.context), term: BOOTSTRAP_TERM, index: at + 1 };
+    }),
+  );
+  raftLog.commitTo(peers.length);
+  // Apply now, so that the node can campaign at once. The application applies them again, which has no effect.
+  for (const change of changes) applyConfChange(raft, intoV2(change));
 }

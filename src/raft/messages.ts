@@ -9,15 +9,10 @@ import {
 } from '../gen/raft/v1/raft.js';
 import { NO_LIMIT } from './counts.js';
 
-/**
- * Makers of the core's records. The generated interfaces are plain objects; built here, and by the generated decoder, with their
- * fields always in one order, they keep one hidden class, which is what makes the hot paths fast.
- */
-
 /** No bytes. Shared, so that an absent context costs nothing. */
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** Marks the vote request of a node that the leader itself asked to campaign: it passes the leader's lease. */
+/** The context of a vote request during a leadership transfer. It bypasses the leader's lease. */
 export const CAMPAIGN_TRANSFER: Uint8Array = Uint8Array.from('CampaignTransfer', (letter) => letter.charCodeAt(0));
 
 /** Whether a candidate asks for votes because the leader wants it to take over. */
@@ -25,7 +20,7 @@ export function isTransferCampaign({ context }: Message): boolean {
   return context.length === CAMPAIGN_TRANSFER.length && context.every((byte, i) => byte === CAMPAIGN_TRANSFER[i]);
 }
 
-/** A message with all fields at their default. Sender and term are set when it is sent. */
+/** A message with default values. The field order is the decoder's, so that V8 uses one hidden class for both. */
 export function newMessage(msgType: MessageType, to: number): Message {
   return {
     msgType,
@@ -49,7 +44,7 @@ export function newMessage(msgType: MessageType, to: number): Message {
   };
 }
 
-/** An entry that has no place in the log yet: the leader gives it its term and index. */
+/** An entry without term and index. The leader assigns them. */
 export function newEntry(entryType: EntryType, data: Uint8Array, context: Uint8Array): Entry {
   return { entryType, term: 0, index: 0, data, context };
 }
@@ -59,7 +54,7 @@ export function emptyConfState(): ConfState {
   return { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 }
 
-/** Index of a snapshot; 0 where it has no metadata, which means that there is none. */
+/** Index of a snapshot; 0 if it has no metadata, which means that there is none. */
 export function snapshotIndex(snapshot: Snapshot): number {
   return snapshot.metadata?.index ?? 0;
 }
@@ -74,52 +69,46 @@ export function isConfChangeEntry(entry: Entry): boolean {
   return entry.entryType !== EntryType.NORMAL;
 }
 
-/** Types that never come from another node. */
+const LOCAL_MESSAGES = new Set([
+  MessageType.HUP,
+  MessageType.BEAT,
+  MessageType.UNREACHABLE,
+  MessageType.SNAP_STATUS,
+  MessageType.CHECK_QUORUM,
+  MessageType.FORGET_LEADER,
+]);
+
+const RESPONSES = new Set([
+  MessageType.APPEND_RESPONSE,
+  MessageType.REQUEST_VOTE_RESPONSE,
+  MessageType.HEARTBEAT_RESPONSE,
+  MessageType.UNREACHABLE,
+  MessageType.READ_INDEX_RESP,
+  MessageType.REQUEST_PRE_VOTE_RESPONSE,
+]);
+
+/** Whether messages of this type never come from another node. */
 export function isLocalMessage(msgType: MessageType): boolean {
-  switch (msgType) {
-    case MessageType.HUP:
-    case MessageType.BEAT:
-    case MessageType.UNREACHABLE:
-    case MessageType.SNAP_STATUS:
-    case MessageType.CHECK_QUORUM:
-    case MessageType.FORGET_LEADER:
-      return true;
-    default:
-      return false;
-  }
+  return LOCAL_MESSAGES.has(msgType);
 }
 
-/** Types that answer a request; from a node that is not in the configuration they are refused. */
+/** Whether this type is a response. Responses from non-members are refused. */
 export function isResponseMessage(msgType: MessageType): boolean {
-  switch (msgType) {
-    case MessageType.APPEND_RESPONSE:
-    case MessageType.REQUEST_VOTE_RESPONSE:
-    case MessageType.HEARTBEAT_RESPONSE:
-    case MessageType.UNREACHABLE:
-    case MessageType.READ_INDEX_RESP:
-    case MessageType.REQUEST_PRE_VOTE_RESPONSE:
-      return true;
-    default:
-      return false;
-  }
+  return RESPONSES.has(msgType);
 }
 
-/** The answer to a request for a vote or a pre-vote. Asserts that it is one. */
+/** The response type of a vote or pre-vote request. Any other type fails an assertion. */
 export function voteResponseType(request: MessageType): MessageType {
   if (request === MessageType.REQUEST_PRE_VOTE) return MessageType.REQUEST_PRE_VOTE_RESPONSE;
-  assert(request === MessageType.REQUEST_VOTE, 'this is no request for a vote');
+  assert(request === MessageType.REQUEST_VOTE, 'this is not a vote request');
   return MessageType.REQUEST_VOTE_RESPONSE;
 }
 
 /** Bytes of a protobuf varint. */
 function varintSize(value: number): number {
-  if (value < 0x80) return 1;
-  if (value < 0x4000) return 2;
-  if (value < 0x200000) return 3;
-  if (value < 0x10000000) return 4;
-  if (value < 2 ** 35) return 5;
-  if (value < 2 ** 42) return 6;
-  return value < 2 ** 49 ? 7 : 8;
+  let bytes = 1;
+  for (let limit = 0x80; value >= limit && bytes < 8; limit *= 0x80) bytes++;
+  return bytes;
 }
 
 function bytesFieldSize(length: number): number {
@@ -143,25 +132,27 @@ export function entrySize(entry: Entry): number {
 
 /** Encoded bytes of all entries. */
 export function entriesSize(entries: readonly Entry[]): number {
-  let size = 0;
-  for (const entry of entries) size += entrySize(entry);
-  return size;
+  return entries.reduce((size, entry) => size + entrySize(entry), 0);
 }
 
 /** Bytes of the data alone, which is what quotas count. */
 export function payloadSize(entries: readonly Entry[]): number {
-  let size = 0;
-  for (const entry of entries) size += entry.data.length;
-  return size;
+  return entries.reduce((size, entry) => size + entry.data.length, 0);
 }
 
-/** Longest prefix of no more than `maxBytes` encoded bytes, but at least one entry. The array itself where nothing is cut. */
+/** The longest prefix within `maxBytes` encoded bytes, but at least one entry. Returns `entries` itself if all fit. */
 export function limitSize(entries: Entry[], maxBytes: number): Entry[] {
-  if (maxBytes >= NO_LIMIT || entries.length <= 1) return entries;
-  let size = 0;
-  for (let i = 0; i < entries.length; i++) {
-    size += entrySize(entries[i] as Entry);
-    if (size > maxBytes && i > 0) return entries.slice(0, i);
+  const end = pageEnd(entries, 0, entries.length, maxBytes);
+  return end === entries.length ? entries : entries.slice(0, end);
+}
+
+/** The end of the longest prefix of `entries[from, to)` within `maxBytes`. The first entry always fits. */
+export function pageEnd(entries: readonly Entry[], from: number, to: number, maxBytes: number): number {
+  if (maxBytes >= NO_LIMIT) return to;
+  let bytes = 0;
+  for (let at = from; at < to; at++) {
+    bytes += entrySize(entries[at] as Entry);
+    if (bytes > maxBytes && at > from) return at;
   }
-  return entries;
+  return to;
 }

@@ -13,21 +13,21 @@ import { Unstable } from './unstable.js';
 
 const FOR_READY: GetEntriesContext = { kind: 'gen-ready' };
 
-/** An entry, named by what identifies it in every log of the group. */
+/** Index and term identify an entry in every log of the group. */
 export interface EntryId {
   readonly index: number;
   readonly term: number;
 }
 
-/** Where an entry of the log and what a peer told of its own last part ways. */
+/** The last entry at which this log and a peer's log may still match. */
 export interface ConflictPoint {
   readonly index: number;
-  /** Undefined where the log does not know it (any more). */
+  /** Undefined if the entry is compacted or missing. */
   readonly term: number | undefined;
 }
 
 /**
- * The log: what storage holds, and behind it the unstable tail.
+ * The log: the entries in storage, followed by the unstable tail.
  *
  * ```
  *   compacted │ first … applied … committed │ … │ last
@@ -35,21 +35,22 @@ export interface ConflictPoint {
  *             │        … persisted
  * ```
  *
- * Invariants: applied <= committed <= last, save after a crash of a node that applied unpersisted entries; persisted < unstable.offset.
+ * Invariants: persisted < unstable.offset, and applied <= committed <= last. The second may not hold after a crash of a
+ * node that applied unpersisted entries.
  */
 export class RaftLog {
   readonly unstable: Unstable;
   /** Highest index known to be on a quorum. */
   committed: number;
-  /** Highest index known to be durable here. Falls when entries are replaced. */
+  /** Highest index known to be durable here. Decreases when entries are replaced. */
   persisted: number;
   /** Highest index that the application said it has applied. */
   applied: number;
   /** How far past `persisted` committed entries may be handed out. */
   maxApplyUnpersistedLogLimit = 0;
-  /** Index of a snapshot that the application took over but has not reported durable; 0: none. */
+  /** Index of a snapshot that storage has but that is not durable yet; 0: none. */
   snapshotInFlight = 0;
-  /** Why storage cannot be trusted any more. What the call that met it has left half done never leaves the node: no Ready follows. */
+  /** Set when storage has failed. The node produces no Ready after that. */
   failure: FatalRaftError | undefined;
 
   /** @param applyUnstableEntries see `Config.applyUnstableEntries` */
@@ -68,7 +69,7 @@ export class RaftLog {
     this.unstable = new Unstable(last + 1);
   }
 
-  /** What storage holds besides the log, as it was when the node last stopped. */
+  /** The hard state and configuration in storage. */
   initialState(): RaftState {
     return this.#ask('failed to give its initial state', () => this.store.initialState());
   }
@@ -84,7 +85,7 @@ export class RaftLog {
     }
   }
 
-  /** Index of the last entry, wherever it is. */
+  /** Index of the last entry, stable or not. */
   lastIndex(): number {
     return this.unstable.lastIndex;
   }
@@ -108,25 +109,24 @@ export class RaftLog {
     }
   }
 
-  /** Whether the entry at `index` is there and of `term`. */
+  /** Whether the entry at `index` exists and has `term`. */
   matchTerm(index: number, term: number): boolean {
     return this.term(index) === term;
   }
 
-  /** Whether a candidate with this last entry has all that this log has (Paper §5.4.1). */
+  /** Whether a log with this last entry is at least as up to date as this one (Paper §5.4.1). */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     const ownTerm = this.lastTerm();
     return lastTerm > ownTerm || (lastTerm === ownTerm && lastIndex >= this.lastIndex());
   }
 
   /**
-   * Entries of [low, high) within `maxBytes`, at least one where the range is not empty. A short answer of storage stays short.
-   * @throws CompactedError where low < firstIndex(); LogTemporarilyUnavailableError where the context allows it
+   * Entries of [low, high) within `maxBytes`, but at least one unless the range is empty. Storage may return fewer.
+   * @throws CompactedError if low < firstIndex(); LogTemporarilyUnavailableError if the context allows it
    */
   slice(low: number, high: number, maxBytes: number, context: GetEntriesContext): Entry[] {
     if (low >= high) return [];
-    if (high > this.lastIndex() + 1)
-      throw new FatalRaftError(`slice [${low}, ${high}) ends behind ${this.lastIndex()}`);
+    if (high > this.lastIndex() + 1) throw new FatalRaftError(`slice [${low}, ${high}) ends after ${this.lastIndex()}`);
     const { unstable } = this;
     if (low >= unstable.offset) {
       const entries: Entry[] = [];
@@ -152,7 +152,7 @@ export class RaftLog {
     }
     const count = entries.length;
     if (count === 0) throw this.#failed('gave none of the entries', `[${low}, ${high})`);
-    // More than was asked for would be taken for committed.
+    // Extra entries would be mistaken for committed ones.
     if (count > high - low || entries[0]?.index !== low || entries[count - 1]?.index !== low + count - 1) {
       throw this.#failed('gave other entries than', `[${low}, ${high})`);
     }
@@ -164,7 +164,7 @@ export class RaftLog {
     return this.slice(low, this.lastIndex() + 1, maxBytes, context);
   }
 
-  /** Shows pages of [low, high) to `visit`, until it returns false. Changes nothing, so a failure of storage is the caller's to judge. */
+  /** Passes pages of [low, high) to `visit` until it returns false. A storage error here does not set `failure`. */
   scan(
     low: number,
     high: number,
@@ -184,9 +184,7 @@ export class RaftLog {
     }
   }
 
-  // --- appending ---------------------------------------------------------------------------------------------------------------
-
-  /** Adds entries, in place of what stood at their indexes; never at or below `committed`. */
+  /** Appends `entries[from…]`, truncating the log at the first one. Committed entries must not be replaced. */
   append(entries: readonly Entry[], from = 0): void {
     if (from >= entries.length) return;
     const first = entries[from] as Entry;
@@ -198,9 +196,9 @@ export class RaftLog {
   }
 
   /**
-   * Appends what a leader sent behind (prevIndex, prevTerm): only from the first entry that differs, so that a late, short message
-   * does not cut off what a later one brought (Paper §5.3). Entries must be contiguous from prevIndex + 1.
-   * @returns false where this log has no such previous entry
+   * Appends a leader's entries, which are contiguous from prevIndex + 1. It starts at the first entry that differs, so
+   * that a delayed message does not truncate newer entries (Paper §5.3).
+   * @returns false if the log has no entry (prevIndex, prevTerm)
    */
   maybeAppend(prevIndex: number, prevTerm: number, commit: number, entries: readonly Entry[]): boolean {
     if (!this.matchTerm(prevIndex, prevTerm)) return false;
@@ -209,20 +207,13 @@ export class RaftLog {
     return true;
   }
 
-  /** Position of the first entry that this log does not have, entries.length where it has all. */
+  /** Position of the first entry that this log does not have, entries.length if it has all. */
   findConflict(prevIndex: number, entries: readonly Entry[]): number {
-    let at = 0;
-    for (const { term } of entries) {
-      if (!this.matchTerm(prevIndex + 1 + at, term)) break;
-      at++;
-    }
-    return at;
+    const at = entries.findIndex(({ term }, i) => !this.matchTerm(prevIndex + 1 + i, term));
+    return at < 0 ? entries.length : at;
   }
 
-  /**
-   * Largest index <= `index` whose term is <= `term`: both sides use it to skip a whole term a round instead of one entry
-   * (Paper §5.3, last paragraph).
-   */
+  /** The largest index <= `index` whose term is <= `term`. It lets a retry skip a whole term (Paper §5.3). */
   findConflictByTerm(index: number, term: number): ConflictPoint {
     for (let at = index; ; at--) {
       const own = this.term(at);
@@ -230,24 +221,22 @@ export class RaftLog {
     }
   }
 
-  // --- committing and applying -------------------------------------------------------------------------------------------------
-
   /** Raises `committed`; never lowers it. */
   commitTo(index: number): void {
     if (index <= this.committed) return;
     if (index > this.lastIndex())
-      throw new FatalRaftError(`commit index ${index} is behind the last entry, ${this.lastIndex()}`);
+      throw new FatalRaftError(`commit index ${index} is after the last entry, ${this.lastIndex()}`);
     this.committed = index;
   }
 
-  /** Commits up to `index` if the entry there is of `term` (Paper §5.4.2: counting replicas only for the current term). */
+  /** Commits up to `index` if that entry has `term`: only current-term entries commit by count (Paper §5.4.2). */
   maybeCommit(index: number, term: number): boolean {
     if (index <= this.committed || !this.matchTerm(index, term)) return false;
     this.committed = index;
     return true;
   }
 
-  /** Whether a snapshot waits to be taken over or to become durable; nothing is handed out for apply meanwhile. */
+  /** Whether a snapshot is not durable yet. No committed entries are handed out meanwhile. */
   hasPendingSnapshot(): boolean {
     return this.unstable.snapshot !== undefined || this.snapshotInFlight !== 0;
   }
@@ -270,12 +259,9 @@ export class RaftLog {
     return this.slice(low, this.#appliable() + 1, maxBytes, FOR_READY);
   }
 
-  // --- persistence -------------------------------------------------------------------------------------------------------------
-
   /**
-   * Entries up to (index, term) are durable.
-   * @param bound first index that a write still under way, or the unstable tail, will replace: an old write says nothing about it,
-   *   even where index and term are the same again
+   * Records that entries up to (index, term) are durable.
+   * @param bound the first index that a write in flight will replace; an older write proves nothing from there on
    */
   maybePersist(index: number, term: number, bound: number): void {
     if (index > this.persisted && index < bound && index < this.unstable.offset && this.matchTerm(index, term)) {
@@ -283,24 +269,19 @@ export class RaftLog {
     }
   }
 
-  /** The snapshot of this index is durable. */
+  /** Records that the snapshot at this index is durable. */
   persistSnapshot(index: number): void {
     if (this.snapshotInFlight === index) this.snapshotInFlight = 0;
     this.persisted = Math.max(this.persisted, index);
   }
 
-  /** The application has taken over the pending snapshot: storage shows it from now on. */
+  /** Records that storage now has the pending snapshot. */
   stableSnapshot(index: number): void {
     this.unstable.stableSnapshot(index);
     this.snapshotInFlight = index;
   }
 
-  // --- snapshots ---------------------------------------------------------------------------------------------------------------
-
-  /**
-   * The snapshot to send to a peer.
-   * @returns undefined where there is none right now
-   */
+  /** The snapshot to send to a peer; undefined if none is available right now. */
   snapshot(requestIndex: number, to: number): Snapshot | undefined {
     const pending = this.unstable.snapshot;
     if (pending !== undefined && snapshotIndex(pending) >= requestIndex) return pending;
@@ -315,14 +296,14 @@ export class RaftLog {
     return snapshot;
   }
 
-  /** The log begins anew with this snapshot. */
+  /** Replaces the log with a snapshot. */
   restore(snapshot: Snapshot): void {
     this.persisted = Math.min(this.persisted, this.committed);
     this.committed = snapshotIndex(snapshot);
     this.unstable.restore(snapshot);
   }
 
-  /** What storage answers to a question that it must answer. */
+  /** Calls storage and treats any error as fatal. */
   #ask<T>(failing: string, question: () => T): T {
     try {
       return question();
@@ -331,7 +312,7 @@ export class RaftLog {
     }
   }
 
-  /** @param detail what storage threw, or what it was asked */
+  /** @param detail the error from storage, or the request */
   #failed(what: string, detail: unknown): FatalRaftError {
     this.failure = new FatalRaftError(`storage ${what}: ${detail instanceof Error ? detail.message : detail}`);
     return this.failure;

@@ -1,19 +1,21 @@
+import { assert } from '../base/assert.js';
 import { randomInt } from '../base/random.js';
-import type { HardState, Message } from '../gen/raft/v1/raft.js';
-import { isReachable, restore } from './confchange/restore.js';
+import { type Entry, type HardState, type Message, MessageType } from '../gen/raft/v1/raft.js';
+import { isReachable, restore } from './changer.js';
 import { type Config, maxElectionTick, minElectionTick, validateConfig } from './config.js';
 import { INVALID_ID, INVALID_INDEX, isCount } from './counts.js';
 import { FatalRaftError } from './errors.js';
+import { newMessage } from './messages.js';
 import { type EntryId, RaftLog } from './raft-log.js';
 import { ForwardedReads, type PendingRead, ReadOnly, type ReadState } from './read-only.js';
 import type { Storage } from './storage.js';
-import { traceState } from './trace.js';
+import { traceMessage, traceState } from './trace.js';
 import { ProgressTracker } from './tracker/progress-tracker.js';
 
-/** What a node is at the moment (Paper §5.1); a pre-candidate asks for votes before it raises the term (Thesis §9.6). */
+/** The role of a node (Paper §5.1). A pre-candidate asks for votes before it raises the term (Thesis §9.6). */
 export type StateRole = 'follower' | 'candidate' | 'leader' | 'pre-candidate';
 
-/** What a node knows that need not be durable. */
+/** State that need not be durable. */
 export interface SoftState {
   readonly leaderId: number;
   readonly raftState: StateRole;
@@ -23,13 +25,13 @@ export interface SoftState {
 export interface HandedOut {
   /** Index of the last of them. */
   readonly index: number;
-  /** Their bytes as the quota of uncommitted proposals counts them. */
+  /** Bytes that they count towards `maxUncommittedSize`. */
   readonly bytes: number;
 }
 
 /**
- * All that a node is: one record, changed only by the functions of this room, one input at a time. Whatever it wants done leaves it by
- * `messages`, `messagesAfterAppend`, `readStates` and the log, which a `Ready` collects.
+ * The whole state of a node. Only the functions of the core change it, one input at a time. A `Ready` collects the
+ * output from `messages`, `messagesAfterAppend`, `readStates` and the log.
  */
 export class Raft {
   readonly id: number;
@@ -37,58 +39,55 @@ export class Raft {
   readonly raftLog: RaftLog;
   readonly tracker: ProgressTracker;
 
-  /** Latest term seen. Durable, with `vote`, before any message of it leaves. */
+  /** Latest term seen. It is durable, with `vote`, before any message of that term is sent. */
   term = 0;
-  /** Whom this node voted for in `term`; 0: nobody. */
+  /** The candidate that this node voted for in `term`; 0: none. */
   vote = INVALID_ID;
   role: StateRole = 'follower';
-  /** Leader of `term` as far as is known; 0: none. */
+  /** The leader of `term`; 0: unknown. */
   leaderId = INVALID_ID;
-  /** Whom the leader is handing over to; 0: nobody. Nothing is proposed meanwhile. */
+  /** The target of the leadership transfer in progress; 0: none. Proposals are dropped meanwhile. */
   leadTransferee = INVALID_ID;
-  /** The leader has asked this node to take over, and it will as soon as it has applied the changes of the configuration that it must. */
+  /** The leader has asked this node to campaign, but it must first apply a configuration change. */
   takesOverWhenApplied = false;
-  /**
-   * Index of the newest configuration change that may be in the log, or a bound above it: while it is not applied, the leader takes no
-   * other (Thesis §4.1).
-   */
+  /** Bound on the index of the last configuration change. No other is accepted until it is applied (Thesis §4.1). */
   pendingConfIndex = INVALID_INDEX;
-  /** Newest entry that this node has heard to be committed, and may lack. Kept in memory only. */
+  /** The newest entry that a peer has reported committed. This node may lack it. Not persisted. */
   committedElsewhere: EntryId = { index: 0, term: 0 };
-  /** Index from which this follower asks its leader for a snapshot; 0: it does not (raft-rs). */
+  /** Minimum index of the snapshot that this follower has requested; 0: none (raft-rs). */
   pendingRequestSnapshot = INVALID_INDEX;
 
-  /** Ticks since the last word from the leader, or since the leader last checked its quorum. */
+  /** Ticks since the last message from the leader, or since the leader last checked its quorum. */
   electionElapsed = 0;
   heartbeatElapsed = 0;
-  /** Ticks for which a leader may count on what this node has answered before it was started. */
+  /** Ticks left of a lease that this node may have granted before it restarted. */
   earlierLease = 0;
   /** Ticks since this node began to lead. */
   leaderTicks = 0;
-  /** Voters whose votes had come when this leader was elected, ascending; what comes later is not counted. Empty in other roles. */
+  /** The voters that elected this leader, ascending, without late votes. Empty in other roles. */
   electedBy: readonly number[] = [];
-  /** Drawn anew at each change of role or term from [minElectionTick, maxElectionTick). */
+  /** Drawn from [minElectionTick, maxElectionTick) at each change of role or term. */
   randomizedElectionTimeout = 0;
 
   /** Bytes of this leader's proposals that are not applied yet. */
   uncommittedSize = 0;
-  /** Last index when this leader was elected: entries up to there were never counted. */
+  /** Last index when this leader was elected. `uncommittedSize` counts only later entries. */
   uncommittedTail = INVALID_INDEX;
   /** Oldest first. */
   readonly handedOut: HandedOut[] = [];
 
   readonly readOnly = new ReadOnly();
   readonly forwardedReads: ForwardedReads;
-  /** Reads that came before this leader had committed an entry of its term: only then it knows what is committed (Paper §8). */
+  /** Reads that wait for the first commit of this term, before which the commit index may be stale (Paper §8). */
   earlyReads: PendingRead[] = [];
   readStates: ReadState[] = [];
 
-  /** Messages that a leader may send before its own disk has written. */
+  /** Messages that a leader may send before its own write is durable. */
   messages: Message[] = [];
-  /** Votes and acknowledgements: they leave, also towards this node itself, once what they stand for is durable. */
+  /** Votes and acknowledgements, also to this node itself. They are sent once the state they report is durable. */
   messagesAfterAppend: Message[] = [];
 
-  // Settings that can be changed while the node runs; their meaning is that of `Config`.
+  // Settings that `Knobs` can change at run time. See `Config`.
   checkQuorum: boolean;
   skipBcastCommit: boolean;
   batchAppend: boolean;
@@ -97,7 +96,7 @@ export class Raft {
   campaigns = true;
   maxCommittedSizePerReady: number;
 
-  /** @throws RaftError of kind `config-invalid`; FatalRaftError where storage contradicts itself */
+  /** @throws RaftError of kind `config-invalid`; FatalRaftError if storage contradicts itself */
   constructor(config: Config, store: Storage) {
     validateConfig(config);
     this.config = config;
@@ -129,7 +128,7 @@ export class Raft {
     const { term, vote, commit } = hardState;
     if (term === 0 && vote === 0 && commit === 0) return;
     if (!isCount(term) || !isCount(vote) || !isCount(commit)) {
-      throw new FatalRaftError(`the hard state in storage is none: term ${term}, vote ${vote}, commit ${commit}`);
+      throw new FatalRaftError(`the hard state in storage is invalid: term ${term}, vote ${vote}, commit ${commit}`);
     }
     if (commit < committed || commit > last) {
       throw new FatalRaftError(`hard state's commit ${commit} is out of [${committed}, ${last}]`);
@@ -143,12 +142,12 @@ export class Raft {
     const { raftLog } = this;
     if (applied <= raftLog.applied) return;
     raftLog.applied = applied;
-    // What is applied was committed, though the commit index need not have been durable. Only where entries may be applied before they are
-    // persisted can the log at hand still hold another one there.
+    // Applied entries were committed, even if the commit index was not durable. But if entries may be applied before
+    // they are persisted, the log may still hold different entries at these indexes.
     if (this.config.maxApplyUnpersistedLogLimit === 0) raftLog.commitTo(Math.min(applied, raftLog.lastIndex()));
   }
 
-  /** A new randomised election time-out, in ticks. */
+  /** A new randomized election timeout, in ticks. */
   drawElectionTimeout(): number {
     return randomInt(this.config.random, minElectionTick(this.config), maxElectionTick(this.config));
   }
@@ -161,12 +160,12 @@ export class Raft {
     return { term: this.term, vote: this.vote, commit: this.raftLog.committed };
   }
 
-  /** Whether this node may become leader: a voter of either half that has no snapshot to install, and that is let. */
+  /** Whether this node may become leader: it is a voter, may campaign, and has no snapshot to install. */
   get promotable(): boolean {
     return this.campaigns && this.tracker.conf.voters.contains(this.id) && !this.raftLog.hasPendingSnapshot();
   }
 
-  /** Whether a configuration change may be unapplied. May err on the side of yes. */
+  /** Whether a configuration change may be unapplied. False positives are possible. */
   get hasPendingConf(): boolean {
     return this.pendingConfIndex > this.raftLog.applied;
   }
@@ -186,10 +185,7 @@ export class Raft {
     return !this.skipBcastCommit || this.hasPendingConf;
   }
 
-  /**
-   * Whether no other leader can have been elected: this one checks its quorum, has heard from it in this period, and asked nobody to take
-   * over, which would pass the lease.
-   */
+  /** Whether no other leader can exist: a quorum was active in this period, and no transfer bypasses the lease. */
   get inLease(): boolean {
     if (this.role !== 'leader' || !this.checkQuorum || this.leadTransferee !== INVALID_ID) return false;
     const active = new Set<number>([this.id]);
@@ -198,4 +194,52 @@ export class Raft {
     }
     return this.tracker.hasQuorum(active);
   }
+}
+
+/**
+ * Queues a message. Only votes and acknowledgements may go to this node itself. Vote messages carry the term of their
+ * election, forwarded proposals and reads carry none, and all others carry the current term.
+ */
+export function send(raft: Raft, message: Message): void {
+  message.from = raft.id;
+  switch (message.msgType) {
+    case MessageType.REQUEST_VOTE:
+    case MessageType.REQUEST_PRE_VOTE:
+    case MessageType.REQUEST_VOTE_RESPONSE:
+    case MessageType.REQUEST_PRE_VOTE_RESPONSE:
+      assert(message.term !== 0, 'a vote message has a term');
+      break;
+    case MessageType.PROPOSE:
+    case MessageType.READ_INDEX:
+      message.term = 0;
+      break;
+    default:
+      message.term = raft.term;
+  }
+  traceMessage(raft, 'Send', message);
+  if (waitsForDisk(message.msgType)) {
+    // Usually there is only one, and a push to an empty array allocates 17 slots (7 % slower).
+    if (raft.messagesAfterAppend.length === 0) raft.messagesAfterAppend = [message];
+    else raft.messagesAfterAppend.push(message);
+    return;
+  }
+  assert(message.to !== raft.id, 'this message cannot go to the node itself');
+  raft.messages.push(message);
+}
+
+/** Forwards a request to the leader on behalf of node `from`. */
+export function forward(raft: Raft, msgType: MessageType, from: number, entries: Entry[]): void {
+  const message = newMessage(msgType, raft.leaderId);
+  message.entries = entries;
+  send(raft, message);
+  message.from = from;
+}
+
+/** Whether the message reports state that must be durable first, even on a leader. */
+function waitsForDisk(msgType: MessageType): boolean {
+  return (
+    msgType === MessageType.APPEND_RESPONSE ||
+    msgType === MessageType.REQUEST_VOTE_RESPONSE ||
+    msgType === MessageType.REQUEST_PRE_VOTE_RESPONSE
+  );
 }

@@ -1,100 +1,90 @@
 import { type ConfChange, type ConfChangeV2, type ConfState, EntryType, type Message } from '../gen/raft/v1/raft.js';
-import { bootstrap, type Peer } from './bootstrap.js';
 import { encodeConfChange, intoV2 } from './conf-change.js';
 import type { Config } from './config.js';
 import { hup } from './election.js';
 import { FatalRaftError, ProposalDroppedError, RaftError } from './errors.js';
-import { forgetLeader } from './follower.js';
-import { Handout } from './handout.js';
+import { forgetLeader, forwardTransfer, requestSnapshot } from './follower.js';
 import { Knobs } from './knobs.js';
-import { reportSnapshot, reportUnreachable } from './leader.js';
+import { abortTransfer, reportSnapshot, startTransfer } from './leader.js';
 import { checkAcknowledged, hearCommitted } from './lost-entries.js';
 import { checkMessage } from './malformed.js';
-import { appliedTo, applyConfChange, changeTo, type MembershipTarget } from './membership.js';
+import { appliedTo, applyConfChange, bootstrap, changeTo, type MembershipTarget, type Peer } from './membership.js';
 import { EMPTY, isLocalMessage, isResponseMessage, newEntry } from './messages.js';
 import { propose, refuseConfChange } from './proposals.js';
 import { Raft } from './raft.js';
 import type { EntryId } from './raft-log.js';
 import { readIndex } from './reads.js';
-import type { LightReady, Ready } from './ready.js';
+import { type LightReady, type Ready, ReadyTracker } from './ready.js';
 import { bcastHeartbeat, maybeSendAppend, sendAppendAggressively } from './replication.js';
-import { requestSnapshot } from './snapshot-install.js';
 import { type BasicStatus, basicStatusOf, type ProgressStatus, progressOf, type Status, statusOf } from './status.js';
 import { step, tick } from './step.js';
 import { canAsync, type GetEntriesContext, type Storage } from './storage.js';
-import { abortTransfer, transferLeader } from './transfer.js';
 
-/** A command, and what travels with it. */
+/** A command and its context. */
 export interface ProposedEntry {
   readonly context: Uint8Array;
   readonly data: Uint8Array;
 }
 
 /**
- * A node of a group: takes one input at a time and gives a `Ready` (raft-rs `RawNode`). It does nothing by itself and reads nothing but
- * its storage; whoever holds it carries what it wants.
+ * A node of a Raft group (raft-rs `RawNode`). It takes one input at a time and returns its output as a `Ready`. It reads
+ * only its storage. The application does all sending, writing and applying.
  *
  * ```
  *   tick · step · propose · readIndex · … ──► ready() ──► send, write, apply
  *                                               │
- *   all in one go      advance(ready) ◄─────────┤   durable and applied: a LightReady has what follows from that
- *   apply later        advanceAppend(ready) ◄───┤   durable;            then advanceApplyTo(index)
- *   write later        advanceAppendAsync(ready)◄┘  storage reads it;   then onPersistReady(number), advanceApplyTo(index)
+ *   all at once        advance(ready) ◄─────────┤   durable and applied; returns a LightReady
+ *   apply later        advanceAppend(ready) ◄───┤   durable;  then advanceApplyTo(index)
+ *   write later        advanceAppendAsync(ready)◄┘  readable; then onPersistReady(number), advanceApplyTo(index)
  * ```
  *
- * A call that throws a `RaftError` leaves the node as it was. Storage that fails in the midst of a call is the exception: that call may be
- * half done, but nothing of it leaves the node, as every later `ready` and `advance` throws the same error.
+ * A call that throws a `RaftError` leaves the node unchanged. If storage fails, the call may be half done, but its
+ * effects never leave the node: every later `ready` and `advance` throws the same error.
  */
 export class RawNode {
   readonly #raft: Raft;
-  readonly #handout: Handout;
-  readonly #onSnapshot = (index: number) => appliedTo(this.#raft, index);
+  readonly #readies: ReadyTracker;
   /** Settings that can be changed while the node runs. */
   readonly knobs: Knobs;
 
-  /** @throws RaftError of kind `config-invalid`; FatalRaftError where storage contradicts itself */
+  /** @throws RaftError of kind `config-invalid`; FatalRaftError if storage contradicts itself */
   constructor(
     config: Config,
     readonly store: Storage,
   ) {
     this.#raft = new Raft(config, store);
-    this.#handout = new Handout(this.#raft);
+    this.#readies = new ReadyTracker(this.#raft);
     this.knobs = new Knobs(this.#raft);
   }
 
-  /** The node's state, to look at. */
+  /** The node's state, for inspection. */
   get raft(): Readonly<Raft> {
     return this.#raft;
   }
 
-  // --- inputs ------------------------------------------------------------------------------------------------------------------
-
   /**
-   * Lets a new group begin with these members as the first, committed, entries of its log: the other way is to begin with a snapshot. For
-   * a node whose storage is empty; every member is given the same peers in the same order.
+   * Starts a new group by writing its members as the first committed entries (etcd/raft `Bootstrap`). Storage must be
+   * empty, and every member must get the same peers in the same order.
    * @throws RaftError of kind `config-invalid`
    */
   bootstrap(peers: readonly Peer[]): void {
     bootstrap(this.#raft, peers);
   }
 
-  /** One unit of time passes. @returns whether it made the node do something, so that there may be a Ready */
+  /** Advances the clock by one tick. @returns whether there may be a Ready now */
   tick(): boolean {
     return tick(this.#raft);
   }
 
-  /**
-   * One unit of time passes for a node that is to stay quiet, as its whole group is: its time-out goes on, but it does not act on it before the
-   * next `tick` (etcd/raft `TickQuiesced`).
-   */
+  /** Advances the clock of an idle node. A timeout takes effect at the next `tick` (etcd/raft `TickQuiesced`). */
   tickQuiesced(): void {
     this.#raft.electionElapsed++;
   }
 
   /**
-   * A message from another node.
-   * @throws RaftError: `step-local-message`, `step-peer-not-found`, `malformed-message`; ProposalDroppedError; LostEntriesError and
-   *   CommitConflictError, after which this node must be stopped for good
+   * Handles a message from another node.
+   * @throws RaftError: `step-local-message`, `step-peer-not-found`, `malformed-message`; ProposalDroppedError
+   * @throws LostEntriesError, CommitConflictError: stop this node permanently
    */
   step(message: Message): void {
     if (isLocalMessage(message.msgType)) {
@@ -108,33 +98,33 @@ export class RawNode {
   }
 
   /**
-   * Checks that this node still has an entry that it has acknowledged and that was committed, as a peer remembers it.
-   * @throws LostEntriesError and CommitConflictError, after which this node must be stopped for good
+   * Checks that this node still has a committed entry that, according to a peer, it has acknowledged.
+   * @throws LostEntriesError, CommitConflictError: stop this node permanently
    */
   checkAcknowledged(entry: EntryId): void {
     checkAcknowledged(this.#raft.raftLog, entry);
   }
 
   /**
-   * A peer says that this entry is committed. This node then neither campaigns without it nor votes for a candidate without it, which keeps a group
-   * from losing it after voters have lost entries.
+   * Records a peer's report that an entry is committed. This node then neither campaigns without it nor votes for a
+   * candidate without it. That protects the entry after voters have lost data, and has no effect otherwise.
    */
   hearCommitted(entry: EntryId): void {
     hearCommitted(this.#raft, entry);
   }
 
-  /** Campaigns now, unless this node leads or may not. */
+  /** Campaigns now, unless this node is the leader or may not campaign. */
   campaign(): void {
     hup(this.#raft);
   }
 
-  /** A leader sends heartbeats now. */
+  /** Sends heartbeats now if this node is the leader. */
   ping(): void {
     if (this.#raft.role === 'leader') bcastHeartbeat(this.#raft);
   }
 
   /**
-   * Proposes a command. It is committed when it comes back in `committedEntries`, with this context; it may never come.
+   * Proposes a command. It is committed when it appears in `committedEntries`, which may never happen.
    * @throws ProposalDroppedError
    */
   propose(context: Uint8Array, data: Uint8Array): void {
@@ -142,20 +132,16 @@ export class RawNode {
   }
 
   /**
-   * Proposes many commands as one: all are taken, or none.
+   * Proposes several commands. All are accepted, or none.
    * @throws ProposalDroppedError
    */
   proposeBatch(proposals: readonly ProposedEntry[]): void {
-    if (proposals.length === 0) return;
-    propose(
-      this.#raft,
-      proposals.map(({ context, data }) => newEntry(EntryType.NORMAL, data, context)),
-    );
+    const entries = proposals.map(({ context, data }) => newEntry(EntryType.NORMAL, data, context));
+    if (entries.length > 0) propose(this.#raft, entries);
   }
 
   /**
-   * Proposes a change of the configuration. One that cannot be taken now becomes an empty entry, as it may have been sent on to a leader
-   * that knows better; ask `confChangeRefusal` first where that matters.
+   * Proposes a configuration change. A change that the leader refuses becomes an empty entry: see `confChangeRefusal`.
    * @throws ProposalDroppedError
    */
   proposeConfChange(context: Uint8Array, change: ConfChange | ConfChangeV2): void {
@@ -163,17 +149,16 @@ export class RawNode {
     propose(this.#raft, [newEntry(entryType, data, context)]);
   }
 
-  /** Why this leader would not take the change now; undefined where it would, or where this node does not lead. */
+  /** Why this leader would refuse the change now; undefined if it would accept it, or is not the leader. */
   confChangeRefusal(change: ConfChange | ConfChangeV2): string | undefined {
     if (this.#raft.role !== 'leader') return undefined;
     return refuseConfChange(this.#raft, intoV2(change), this.#raft.pendingConfIndex);
   }
 
   /**
-   * Proposes to make these the members of the group, whatever changes that takes: simple where it is one, joint and left automatically
-   * otherwise. Leader only.
-   * @returns the change
-   * @throws ProposalDroppedError; RaftError of kind `conf-change` where no such configuration can be, or a change is under way
+   * Proposes and returns the change that leads to `target`. Several steps use a joint configuration with auto-leave.
+   * @throws ProposalDroppedError if this node is not the leader or drops proposals
+   * @throws RaftError of kind `conf-change` if the target is invalid or another change is in progress
    */
   proposeMembershipChange(target: MembershipTarget): ConfChangeV2 {
     if (this.#raft.role !== 'leader') throw new ProposalDroppedError('this node is not the leader');
@@ -185,55 +170,55 @@ export class RawNode {
   }
 
   /**
-   * Puts a committed change into force: called exactly where its entry is applied, unless the application rejects it.
-   * @returns the configuration from now on
-   * @throws RaftError of kind `conf-change` where it does not fit
+   * Applies a committed change and returns the new configuration. Call it exactly when its entry is applied, unless the
+   * application rejects the change.
+   * @throws RaftError of kind `conf-change` if the change does not fit the configuration
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     return applyConfChange(this.#raft, intoV2(change));
   }
 
-  /**
-   * Asks for an index to read at. The answer comes as a `ReadState` with this context; if leadership changes it never comes.
-   */
+  /** Requests a read index. The result is a `ReadState` with this context. A leader change drops the request. */
   readIndex(context: Uint8Array): void {
     readIndex(this.#raft, context);
   }
 
-  /** Hands leadership over to a voter, or asks the leader to. Ends by itself after an election time-out. */
+  /** Transfers leadership to a voter, or asks the leader to (Thesis §3.10). Expires after an election timeout. */
   transferLeader(id: number): void {
-    transferLeader(this.#raft, id);
+    if (this.#raft.role === 'leader') startTransfer(this.#raft, id);
+    else forwardTransfer(this.#raft, id);
   }
 
-  /** Gives up the transfer that this leader has under way, if there is one. */
+  /** Aborts the leadership transfer in progress, if any. */
   abortLeaderTransfer(): void {
     abortTransfer(this.#raft);
   }
 
-  /** A follower forgets who leads, so that it may vote although it heard from the leader lately. Not with lease-based reads. */
+  /** Makes a follower forget its leader, so that it may vote at once. Ignored with lease-based reads. */
   forgetLeader(): void {
     forgetLeader(this.#raft);
   }
 
-  /** What was sent to this peer may be lost. */
+  /** Reports that messages to this peer may be lost. The leader probes it until it responds. */
   reportUnreachable(id: number): void {
-    reportUnreachable(this.#raft, id);
+    const progress = this.#raft.tracker.get(id);
+    if (progress?.state === 'replicate') progress.becomeProbe();
   }
 
-  /** How the snapshot sent to this peer fared. */
+  /** Reports the result of sending a snapshot to this peer. */
   reportSnapshot(id: number, status: 'finish' | 'failure'): void {
     reportSnapshot(this.#raft, id, status);
   }
 
   /**
-   * A follower asks its leader for a snapshot.
+   * Asks the leader for a snapshot.
    * @throws RaftError of kind `request-snapshot-dropped`
    */
   requestSnapshot(): void {
     requestSnapshot(this.#raft);
   }
 
-  /** Entries that storage wanted to fetch in the background are there now. Late answers are ignored. */
+  /** Reports that storage has fetched entries in the background. Stale reports are ignored. */
   onEntriesFetched(context: GetEntriesContext): void {
     if (!canAsync(context)) throw new FatalRaftError(`entries for ${context.kind} cannot be fetched later`);
     if (context.kind !== 'send-append') return;
@@ -244,9 +229,7 @@ export class RawNode {
     else maybeSendAppend(raft, context.to, progress, true);
   }
 
-  // --- outputs -----------------------------------------------------------------------------------------------------------------
-
-  /** Whether `ready()` has anything. */
+  /** Whether `ready()` has any work. */
   hasReady(): boolean {
     const { messages, messagesAfterAppend, readStates, raftLog } = this.#raft;
     return (
@@ -255,80 +238,80 @@ export class RawNode {
       raftLog.unstable.length > 0 ||
       raftLog.unstable.snapshot !== undefined ||
       readStates.length > 0 ||
-      this.#handout.hasCommitted() ||
-      this.#handout.softStateChange() !== undefined ||
-      this.#handout.hardStateChange() !== undefined
+      this.#readies.hasCommitted() ||
+      this.#readies.softStateChange() !== undefined ||
+      this.#readies.hardStateChange() !== undefined
     );
   }
 
   /**
-   * All that waits to be sent, written and applied. The one before must have been advanced.
-   * @throws FatalRaftError where it was not
+   * Returns everything that must be sent, written and applied.
+   * @throws FatalRaftError if the previous Ready was not advanced
    */
   ready(): Ready {
-    return this.#handout.take();
+    return this.#readies.take();
   }
 
-  /** The Ready is durable, and its snapshot and committed entries are applied. What the LightReady brings is not. */
+  /** Reports that the Ready is durable and applied. The entries of the returned LightReady must still be applied. */
   advance(ready: Ready): LightReady {
-    const handedOut = this.#handout.commitSince;
+    const handedOut = this.#readies.commitSince;
     this.#acceptDurable(ready);
     appliedTo(this.#raft, handedOut);
-    return this.#handout.takeLight();
+    return this.#readies.takeLight();
   }
 
-  /** The Ready is durable, and so are all before it. `advanceApplyTo` follows when something is applied. */
+  /** Reports that this Ready and all earlier ones are durable. Call `advanceApplyTo` after applying entries. */
   advanceAppend(ready: Ready): LightReady {
     this.#acceptDurable(ready);
-    return this.#handout.takeLight();
+    return this.#readies.takeLight();
   }
 
-  /** Storage can read what the Ready holds, though it may not be durable. `onPersistReady` follows when it is. */
+  /** Reports that storage can read the contents of the Ready. Call `onPersistReady` once they are durable. */
   advanceAppendAsync(ready: Ready): void {
-    this.#handout.accept(ready);
+    this.#readies.accept(ready);
   }
 
   /**
-   * This Ready is durable, and so are all before it.
-   * @throws FatalRaftError for one that was not advanced
+   * Reports that this Ready and all earlier ones are durable.
+   * @throws FatalRaftError if it was not advanced
    */
   onPersistReady(number: number): void {
-    this.#handout.persist(number, this.#onSnapshot);
+    this.#readies.persist(number);
   }
 
-  /** All that was handed out is applied. */
+  /** Reports that all entries handed out so far are applied. */
   advanceApply(): void {
-    appliedTo(this.#raft, this.#handout.commitSince);
+    appliedTo(this.#raft, this.#readies.commitSince);
   }
 
   /**
-   * Applied up to `index`; an older one than before says nothing.
-   * @throws FatalRaftError behind what was handed out
+   * Reports that entries up to `index` are applied. A lower index than before is ignored.
+   * @throws FatalRaftError if that entry was not handed out
    */
   advanceApplyTo(index: number): void {
-    const handedOut = this.#handout.commitSince;
+    const handedOut = this.#readies.commitSince;
     if (index > handedOut) throw new FatalRaftError(`applied ${index}, but only ${handedOut} was handed out`);
     appliedTo(this.#raft, index);
   }
 
-  /** How the node stands. A copy. */
+  /** A copy of the node's status. */
   status(): Status {
     return statusOf(this.#raft);
   }
 
-  /** How the node stands, without its peers, for a look that costs next to nothing. */
+  /** The status without the peers, in constant time. */
   basicStatus(): BasicStatus {
     return basicStatusOf(this.#raft);
   }
 
-  /** Shows what this leader knows of each member, ascending by id, one at a time. Of a node that does not lead there is nothing to see. */
+  /** Visits the progress of each member in ascending id. Does nothing unless this node is the leader. */
   withProgress(visit: (progress: ProgressStatus) => void): void {
     if (this.#raft.role !== 'leader') return;
     for (const [id, progress] of this.#raft.tracker.progress) visit(progressOf(this.#raft, id, progress));
   }
 
   #acceptDurable(ready: Ready): void {
-    this.#handout.accept(ready);
+    this.#readies.accept(ready);
     this.onPersistReady(ready.number);
   }
 }

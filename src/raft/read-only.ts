@@ -1,28 +1,27 @@
 import { EMPTY } from './messages.js';
-import type { JointConfig } from './quorum/joint.js';
-import type { AckedIndexer } from './quorum/quorum.js';
+import type { AckedIndexer, JointConfig } from './quorum.js';
 
 /** A read that may be answered from state applied up to `index`. */
 export interface ReadState {
   readonly index: number;
-  /** What the caller gave to `readIndex`. */
+  /** The context that was passed to `readIndex`. */
   readonly requestContext: Uint8Array;
 }
 
-/** A read that waits for the leader's word. */
+/** A read that waits on the leader. */
 export interface PendingRead {
-  /** Who asked; the leader's own id for its own. */
+  /** The node that asked, which may be the leader itself. */
   readonly from: number;
   /** The caller's context, or the token of the follower that asked. */
   readonly context: Uint8Array;
-  /** Commit index when it came in: what a read must see at least. */
+  /** The commit index when it arrived. The read must see at least this entry. */
   readonly index: number;
 }
 
-/** Reads that a follower has forwarded and still waits for; the oldest are forgotten, as their callers have given up long ago. */
+/** Limit on a follower's unanswered reads. The oldest are dropped, as their callers have long timed out. */
 const FORWARDED_READS_MAX = 16_384;
 
-/** 8 bytes, little-endian. Byte by byte: a view of them would cost several times as much as all the rest of a read. */
+/** Encodes 8 bytes, little-endian. A DataView makes reads up to 2.4 times slower (bench/README.md). */
 export function encodeReadNumber(value: number): Uint8Array {
   const bytes = new Uint8Array(8);
   let rest = value;
@@ -33,7 +32,7 @@ export function encodeReadNumber(value: number): Uint8Array {
   return bytes;
 }
 
-/** The number in such 8 bytes; undefined where they are no such number. */
+/** The inverse of `encodeReadNumber`; undefined for invalid input. */
 export function decodeReadNumber(bytes: Uint8Array): number | undefined {
   if (bytes.length !== 8) return undefined;
   let value = 0;
@@ -42,11 +41,10 @@ export function decodeReadNumber(bytes: Uint8Array): number | undefined {
 }
 
 /**
- * Reads on the leader that wait until a quorum has confirmed, after they came in, that it still is the leader (Paper §8, Thesis §6.4).
+ * Reads that wait until a quorum has confirmed the leadership after they arrived (Paper §8, Thesis §6.4).
  *
- * Reads are numbered as they come. A heartbeat carries the number of the newest one, its answer acknowledges all up to there, and
- * what a quorum has acknowledged is released in order. Numbers never come again, so that an answer to an earlier round cannot
- * confirm a later one, whatever contexts callers choose.
+ * Reads are numbered in order. A heartbeat carries the newest number, and its response acknowledges all reads up to it.
+ * Numbers are never reused, so a late response cannot confirm a later read.
  *
  * Invariant: read number n is queue[n - released - 1].
  */
@@ -56,22 +54,20 @@ export class ReadOnly implements AckedIndexer {
   #queue: PendingRead[] = [];
   readonly #acks = new Map<number, number>();
 
-  /** Reads that wait. */
   get pendingCount(): number {
     return this.#queue.length;
   }
 
-  /** Takes a read in. */
   add(read: PendingRead): void {
     this.#queue.push(read);
   }
 
-  /** What a heartbeat carries: the number of the newest read that waits; empty where none does. */
+  /** The context for a heartbeat: the number of the newest pending read, or empty. */
   lastContext(): Uint8Array {
     return this.#queue.length === 0 ? EMPTY : encodeReadNumber(this.#released + this.#queue.length);
   }
 
-  /** A peer has answered a heartbeat that carried this context. Numbers that were never given out count for nothing. */
+  /** Records a heartbeat response. Numbers that were never issued are ignored. */
   recvAck(id: number, context: Uint8Array): void {
     const number = decodeReadNumber(context);
     if (number === undefined || number > this.#released + this.#queue.length) return;
@@ -82,7 +78,7 @@ export class ReadOnly implements AckedIndexer {
     return this.#acks.get(id);
   }
 
-  /** Reads that a quorum has confirmed, in the order they came in. */
+  /** Removes and returns the reads that a quorum has confirmed, oldest first. */
   release(voters: JointConfig): PendingRead[] {
     const confirmed = Math.min(voters.committedIndex(this) - this.#released, this.#queue.length);
     if (confirmed <= 0) return [];
@@ -90,7 +86,7 @@ export class ReadOnly implements AckedIndexer {
     return this.#queue.splice(0, confirmed);
   }
 
-  /** Forgets all that wait; their numbers are not used again. */
+  /** Drops all pending reads. Their numbers are not reused. */
   drop(): void {
     this.#released += this.#queue.length;
     this.#queue = [];
@@ -98,33 +94,25 @@ export class ReadOnly implements AckedIndexer {
   }
 }
 
-/**
- * Reads that a follower has sent to its leader. What travels is a token of this node, not the caller's context, so that an answer
- * finds its read once and no other.
- */
+/** Reads that a follower has forwarded. Each is sent with a unique token, because contexts may repeat. */
 export class ForwardedReads {
   #nextToken: number;
   readonly #contexts = new Map<number, Uint8Array>();
 
-  /** @param chance in [0, 1): tokens begin anywhere, so that a restarted node takes no answer meant for its earlier life */
-  constructor(chance: number) {
-    this.#nextToken = Math.floor(chance * 2 ** 44) + 1;
+  /** @param random in [0, 1): tokens start at random, so that a response from before a restart matches no read */
+  constructor(random: number) {
+    this.#nextToken = Math.floor(random * 2 ** 44) + 1;
   }
 
   /** The token to send for a read with this context. */
   add(context: Uint8Array): Uint8Array {
     const token = this.#nextToken++;
     this.#contexts.set(token, context);
-    if (this.#contexts.size > FORWARDED_READS_MAX) {
-      for (const oldest of this.#contexts.keys()) {
-        this.#contexts.delete(oldest);
-        break;
-      }
-    }
+    if (this.#contexts.size > FORWARDED_READS_MAX) this.#contexts.delete(this.#contexts.keys().next().value as number);
     return encodeReadNumber(token);
   }
 
-  /** The caller's context for an answered token; undefined where it is not waited for. */
+  /** Removes and returns the context of a token; undefined if it is not pending. */
   take(token: Uint8Array): Uint8Array | undefined {
     const number = decodeReadNumber(token);
     if (number === undefined) return undefined;
@@ -133,7 +121,6 @@ export class ForwardedReads {
     return context;
   }
 
-  /** Forgets all that wait. */
   drop(): void {
     this.#contexts.clear();
   }

@@ -1,26 +1,23 @@
-import { MessageType } from '../gen/raft/v1/raft.js';
+import { EntryType, MessageType } from '../gen/raft/v1/raft.js';
 import { INVALID_ID } from './counts.js';
-import { newEntry, newMessage } from './messages.js';
-import type { Raft } from './raft.js';
+import { EMPTY, newEntry, newMessage } from './messages.js';
+import { forward, type Raft, send } from './raft.js';
 import type { PendingRead } from './read-only.js';
 import { bcastHeartbeat } from './replication.js';
-import { send } from './send.js';
 
-/** A read of this node's own caller, whatever its role: served, passed to the leader, or dropped where there is none. */
+/** Serves a local read, forwards it to the leader, or drops it if there is no leader. */
 export function readIndex(raft: Raft, context: Uint8Array): void {
   if (raft.role === 'leader') {
     takeRead(raft, raft.id, context);
-    return;
+  } else if (raft.leaderId !== INVALID_ID) {
+    const token = raft.forwardedReads.add(context);
+    forward(raft, MessageType.READ_INDEX, raft.id, [newEntry(EntryType.NORMAL, token, EMPTY)]);
   }
-  if (raft.role !== 'follower' || raft.leaderId === INVALID_ID) return;
-  const message = newMessage(MessageType.READ_INDEX, raft.leaderId);
-  message.entries = [newEntry(0, raft.forwardedReads.add(context), new Uint8Array(0))];
-  send(raft, message);
 }
 
 /**
- * A read on the leader. It waits for the first commit of the term, even where this node is the only voter: until then the leader may
- * not know of the last entries that were acknowledged (Paper §8).
+ * Accepts a read on the leader. It waits for the first commit of the term, even on a single voter, because the commit
+ * index may be stale until then (Paper §8).
  */
 export function takeRead(raft: Raft, from: number, context: Uint8Array): void {
   const read: PendingRead = { from, context, index: raft.raftLog.committed };
@@ -28,12 +25,10 @@ export function takeRead(raft: Raft, from: number, context: Uint8Array): void {
   else serveRead(raft, read);
 }
 
-/** Lets reads go on that waited for the first commit of the term. */
+/** Serves the reads that waited for the first commit of the term. */
 export function releaseEarlyReads(raft: Raft): void {
   if (raft.earlyReads.length === 0 || !raft.commitToCurrentTerm) return;
-  const reads = raft.earlyReads;
-  raft.earlyReads = [];
-  for (const { from, context } of reads) serveRead(raft, { from, context, index: raft.raftLog.committed });
+  for (const { from, context } of raft.earlyReads.splice(0)) takeRead(raft, from, context);
 }
 
 function serveRead(raft: Raft, read: PendingRead): void {
@@ -43,18 +38,18 @@ function serveRead(raft: Raft, read: PendingRead): void {
   }
   raft.readOnly.add(read);
   raft.readOnly.recvAck(raft.id, raft.readOnly.lastContext());
-  // Nobody need be asked where this node is all voters by itself, be it of both halves.
+  // A single voter needs no confirmation, even in a joint configuration.
   if (raft.tracker.conf.voters.ids().length === 1) releaseReads(raft);
   if (raft.readOnly.pendingCount > 0) bcastHeartbeat(raft);
 }
 
-/** A peer has answered a heartbeat, which confirms the reads up to the one that it carried. */
+/** Counts a heartbeat response as a confirmation of all reads up to the one in its context. */
 export function confirmReads(raft: Raft, from: number, context: Uint8Array): void {
   raft.readOnly.recvAck(from, context);
   releaseReads(raft);
 }
 
-/** Answers the reads that a quorum of the configuration in force has confirmed. */
+/** Answers the reads that a quorum of the current configuration has confirmed. */
 export function releaseReads(raft: Raft): void {
   if (raft.readOnly.pendingCount === 0) return;
   for (const read of raft.readOnly.release(raft.tracker.conf.voters)) answerRead(raft, read);
@@ -67,6 +62,6 @@ function answerRead(raft: Raft, read: PendingRead): void {
   }
   const message = newMessage(MessageType.READ_INDEX_RESP, read.from);
   message.index = read.index;
-  message.entries = [newEntry(0, read.context, new Uint8Array(0))];
+  message.entries = [newEntry(EntryType.NORMAL, read.context, EMPTY)];
   send(raft, message);
 }

@@ -1,56 +1,271 @@
 import type { Entry, HardState, Message, Snapshot } from '../gen/raft/v1/raft.js';
-import type { SoftState } from './raft.js';
+import { NO_LIMIT } from './counts.js';
+import { FatalRaftError } from './errors.js';
+import { appliedTo } from './membership.js';
+import { snapshotIndex } from './messages.js';
+import type { Raft, SoftState } from './raft.js';
 import type { ReadState } from './read-only.js';
+import { step } from './step.js';
+import { traceState } from './trace.js';
 
 /**
- * What a node wants done: send, write, apply. The only way out of the core.
+ * The output of the core: work that the application must do.
  *
- * 1. Send `messages`, at once if you like.
- * 2. Write `snapshot`, then `entries` (cutting off what stood at their indexes), then `hs`, durably where `mustSync`.
- * 3. When all that is durable, and not before, send `persistedMessages`.
+ * 1. Send `messages`. They need not wait for the write.
+ * 2. Write `snapshot`, then `entries` (truncating the log at the first one), then `hs`. Flush if `mustSync`.
+ * 3. Send `persistedMessages` only after that write is durable.
  * 4. Apply `snapshot`, then `committedEntries`.
  */
 export interface Ready {
   /** 1, 2, … */
   readonly number: number;
-  /** Leader and role, where they have changed. */
+  /** Leader and role, if they have changed. */
   readonly ss: SoftState | undefined;
-  /** Term, vote and commit, where they have changed. */
+  /** Term, vote and commit, if they have changed. */
   readonly hs: HardState | undefined;
   /** Reads that may be answered once their index is applied. */
   readonly readStates: readonly ReadState[];
   readonly entries: readonly Entry[];
   /** Replaces log and state. Comes before `entries`, never with `committedEntries`. */
   readonly snapshot: Snapshot | undefined;
-  /** In order, each exactly once as long as the node lives. A normal entry without data is to be skipped. */
+  /** In order, each exactly once until the node restarts. Skip normal entries without data. */
   readonly committedEntries: readonly Entry[];
-  /** Of a leader: its own disk write may overlap them (Thesis §10.2.1). */
+  /** A leader's messages, which may be sent in parallel with its own write (Thesis §10.2.1). */
   readonly messages: readonly Message[];
-  /** Votes, acknowledgements, and all that a node sends that is no leader: what they say must be durable before. */
+  /** Votes, acknowledgements, and all messages of a node that is not the leader. */
   readonly persistedMessages: readonly Message[];
-  /** False where only the commit index has changed, if anything: then nothing need be flushed. */
+  /** False if at most the commit index has changed, which needs no flush. */
   readonly mustSync: boolean;
 }
 
-/** What `advance` and `advanceAppend` have brought to light: no need to wait for the next `Ready`. */
+/** Work that results from `advance` or `advanceAppend` and need not wait for the next `Ready`. */
 export interface LightReady {
-  /** Commit index, where it has changed. It need not be durable, as long as the log is not compacted behind the one that is. */
+  /** The commit index, if it has changed. It must be durable only before the log is compacted past the old one. */
   readonly commitIndex: number | undefined;
   readonly committedEntries: readonly Entry[];
-  /** Of a leader. */
+  /** A leader's messages. */
   readonly messages: readonly Message[];
 }
 
-/** A `Ready` that was handed out and is not durable yet. */
-export interface ReadyRecord {
+/** A `Ready` that is not durable yet. Indexes and term are 0 if it has no snapshot or no entries. */
+interface ReadyRecord {
   readonly number: number;
-  /** 0: it had none. */
   readonly snapshotIndex: number;
-  /** Index of its first entry; 0 where it had none. */
   readonly firstEntry: number;
-  /** Index and term of its last entry; 0 where it had none. */
   readonly lastEntry: number;
   readonly lastTerm: number;
   /** Votes and acknowledgements of this node to itself. */
   readonly toSelf: readonly Message[];
+}
+
+/**
+ * Creates Readys and tracks them through three stages: handed out (`take`), readable from storage (`accept`) and
+ * durable (`persist`). At most one is in the first stage. Any number may be in the second.
+ *
+ * Empty lists are not replaced, and one-element lists are literals. That gains 7 to 15 % (bench/README.md).
+ */
+export class ReadyTracker {
+  #number = 0;
+  #softState: SoftState;
+  #hardState: HardState;
+  /** Index up to which committed entries were handed out. */
+  commitSince: number;
+  #open: Ready | undefined;
+  /** Readys that have an effect once they are durable, oldest first. */
+  #records: ReadyRecord[] = [];
+
+  constructor(private readonly raft: Raft) {
+    this.#softState = raft.softState;
+    this.#hardState = raft.hardState;
+    this.commitSince = raft.raftLog.applied;
+  }
+
+  /** Leader and role, if they have changed since the last Ready. */
+  softStateChange(): SoftState | undefined {
+    const { leaderId, role } = this.raft;
+    if (leaderId === this.#softState.leaderId && role === this.#softState.raftState) return undefined;
+    return this.raft.softState;
+  }
+
+  /** Term, vote and commit, if they have changed since the last Ready. */
+  hardStateChange(): HardState | undefined {
+    const { raft } = this;
+    const { term, vote, commit } = this.#hardState;
+    return raft.term === term && raft.vote === vote && raft.raftLog.committed === commit ? undefined : raft.hardState;
+  }
+
+  hasCommitted(): boolean {
+    return this.raft.raftLog.hasNextEntriesSince(this.commitSince);
+  }
+
+  /** Moves all pending work from the node into a Ready. */
+  take(): Ready {
+    const { raft } = this;
+    this.#refuseAfterFailure();
+    if (this.#open !== undefined)
+      throw new FatalRaftError(`ready() was called before Ready ${this.#open.number} was advanced`);
+    const committedEntries = this.#takeCommitted();
+    const { snapshot } = raft.raftLog.unstable;
+    if (snapshot !== undefined) this.commitSince = Math.max(this.commitSince, snapshotIndex(snapshot));
+    const entries = raft.raftLog.unstable.all();
+    const messages = takeMessages(raft);
+    const afterAppend = takeAfterAppend(raft);
+    const leads = raft.role === 'leader';
+    const ready: Ready = {
+      number: ++this.#number,
+      ss: this.softStateChange(),
+      hs: this.hardStateChange(),
+      readStates: takeReadStates(raft),
+      entries,
+      snapshot,
+      committedEntries,
+      messages: leads ? messages : [],
+      persistedMessages: leads ? afterAppend.toOthers : joined(messages, afterAppend.toOthers),
+      mustSync:
+        entries.length > 0 ||
+        snapshot !== undefined ||
+        raft.term !== this.#hardState.term ||
+        raft.vote !== this.#hardState.vote,
+    };
+    if (entries.length > 0 || snapshot !== undefined || afterAppend.toSelf.length > 0) {
+      const record = recordOf(ready, afterAppend.toSelf);
+      if (this.#records.length === 0) this.#records = [record];
+      else this.#records.push(record);
+    }
+    this.#open = ready;
+    traceState(raft, 'Ready');
+    return ready;
+  }
+
+  /** Records that storage can read the contents of the Ready. */
+  accept(ready: Ready): void {
+    const open = this.#open?.number ?? 'none';
+    if (open !== ready.number) throw new FatalRaftError(`Ready ${ready.number} is advanced, but ${open} is open`);
+    this.#open = undefined;
+    if (ready.ss !== undefined) this.#softState = ready.ss;
+    if (ready.hs !== undefined) this.#hardState = ready.hs;
+    const record = this.#records.at(-1);
+    if (record === undefined || record.number !== ready.number) return;
+    const { raftLog } = this.raft;
+    if (record.snapshotIndex !== 0) raftLog.stableSnapshot(record.snapshotIndex);
+    if (record.lastEntry !== 0) raftLog.unstable.stableEntries(record.lastEntry, record.lastTerm);
+  }
+
+  /** Records that Readys up to `number` are durable. The node's own votes and acknowledgements now count. */
+  persist(number: number): void {
+    const accepted = this.#open === undefined ? this.#number : this.#number - 1;
+    if (!(number <= accepted)) throw new FatalRaftError(`Ready ${number} is reported durable, but was not advanced`);
+    const done = this.#takeRecords(number);
+    if (done.length === 0) return;
+    let bound = NO_LIMIT;
+    for (const { firstEntry } of this.#records) if (firstEntry !== 0 && firstEntry < bound) bound = firstEntry;
+    for (const record of done) {
+      if (record.snapshotIndex !== 0) {
+        this.raft.raftLog.persistSnapshot(record.snapshotIndex);
+        appliedTo(this.raft, record.snapshotIndex);
+      }
+      if (record.lastEntry !== 0) this.raft.raftLog.maybePersist(record.lastEntry, record.lastTerm, bound);
+    }
+    for (const { toSelf } of done) {
+      for (const message of toSelf) step(this.raft, message);
+    }
+  }
+
+  /** Removes and returns the records up to `number`, which are usually all. */
+  #takeRecords(number: number): readonly ReadyRecord[] {
+    const records = this.#records;
+    if (records.length === 0) return records;
+    const waiting = records.findIndex((record) => record.number > number);
+    if (waiting >= 0) return records.splice(0, waiting);
+    this.#records = [];
+    return records;
+  }
+
+  /** Takes the work that has come up since the last Ready and needs no write. */
+  takeLight(): LightReady {
+    const { raft } = this;
+    this.#refuseAfterFailure();
+    const committedEntries = this.#takeCommitted();
+    const { committed } = raft.raftLog;
+    const { term, vote, commit } = this.#hardState;
+    if (committed !== commit) this.#hardState = { term, vote, commit: committed };
+    return {
+      commitIndex: committed === commit ? undefined : committed,
+      committedEntries,
+      // Other roles must persist before they send, so their messages wait for a Ready.
+      messages: raft.role === 'leader' ? takeMessages(raft) : [],
+    };
+  }
+
+  /** Keeps the half-done effects of a storage failure from leaving the node. */
+  #refuseAfterFailure(): void {
+    const { failure } = this.raft.raftLog;
+    if (failure !== undefined) throw failure;
+  }
+
+  #takeCommitted(): Entry[] {
+    const { raft } = this;
+    const entries = raft.raftLog.nextEntriesSince(this.commitSince, raft.maxCommittedSizePerReady);
+    const last = entries.at(-1);
+    if (last === undefined) return entries;
+    this.commitSince = last.index;
+    if (raft.role === 'leader') raft.handedOut.push({ index: last.index, bytes: countedBytes(raft, entries) });
+    return entries;
+  }
+}
+
+/** Bytes of the entries that count towards this leader's quota. */
+function countedBytes(raft: Raft, entries: readonly Entry[]): number {
+  let bytes = 0;
+  for (const entry of entries) {
+    if (entry.index > raft.uncommittedTail) bytes += entry.data.length;
+  }
+  return bytes;
+}
+
+function takeMessages(raft: Raft): Message[] {
+  const { messages } = raft;
+  if (messages.length === 0) return [];
+  raft.messages = [];
+  return messages;
+}
+
+function takeReadStates(raft: Raft): ReadState[] {
+  const { readStates } = raft;
+  if (readStates.length === 0) return [];
+  raft.readStates = [];
+  return readStates;
+}
+
+function takeAfterAppend(raft: Raft): { toOthers: Message[]; toSelf: Message[] } {
+  const waiting = raft.messagesAfterAppend;
+  if (waiting.length === 0) return { toOthers: [], toSelf: [] };
+  raft.messagesAfterAppend = [];
+  let toSelf = 0;
+  for (const message of waiting) if (message.to === raft.id) toSelf++;
+  // Usually a leader's all go to itself, and a follower's all go to others.
+  if (toSelf === 0) return { toOthers: waiting, toSelf: [] };
+  if (toSelf === waiting.length) return { toOthers: [], toSelf: waiting };
+  return {
+    toOthers: waiting.filter((message) => message.to !== raft.id),
+    toSelf: waiting.filter((message) => message.to === raft.id),
+  };
+}
+
+function joined(first: Message[], second: Message[]): Message[] {
+  if (second.length === 0) return first;
+  return first.length === 0 ? second : [...first, ...second];
+}
+
+function recordOf(ready: Ready, toSelf: readonly Message[]): ReadyRecord {
+  const { entries, snapshot, number } = ready;
+  const last = entries.at(-1);
+  return {
+    number,
+    snapshotIndex: snapshot === undefined ? 0 : snapshotIndex(snapshot),
+    firstEntry: last === undefined ? 0 : last.index + 1 - entries.length,
+    lastEntry: last?.index ?? 0,
+    lastTerm: last?.term ?? 0,
+    toSelf,
+  };
 }

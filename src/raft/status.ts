@@ -4,56 +4,55 @@ import { ROLE_NAMES } from './trace.js';
 import type { Configuration } from './tracker/configuration.js';
 import { PROGRESS_STATE_NAMES, type Progress, type ProgressState } from './tracker/progress.js';
 
-/** What a leader knows of a member. */
+/** The leader's view of a member. */
 export interface ProgressStatus {
   readonly id: number;
   readonly matched: number;
   readonly nextIdx: number;
   readonly state: ProgressState;
   readonly paused: boolean;
-  /** Index of the snapshot under way; 0: none. */
+  /** Index of the snapshot in flight; 0: none. */
   readonly pendingSnapshot: number;
-  /** Whether it was heard from in this period of check-quorum. */
+  /** Whether it has responded in this check-quorum period. */
   readonly recentActive: boolean;
   readonly isLearner: boolean;
-  /** Appends under way, and whether no more may be. */
+  /** Appends in flight, and whether the window is full. */
   readonly inflight: number;
   readonly inflightFull: boolean;
-  /** Entries that it is behind the leader's last one. */
+  /** The number of the leader's entries that it lacks. */
   readonly lag: number;
-  /** Ticks since `matched` last rose, or since this leader began with the member: how long one that lags has stood still. */
+  /** Ticks since `matched` last advanced, or since this leader started tracking the member. */
   readonly ticksSinceProgress: number;
-  /** Highest commit index that it has told; 0 without `piggybackCommit`. */
+  /** The highest commit index that it has reported; 0 without `piggybackCommit`. */
   readonly committedIndex: number;
   readonly commitGroupId: number;
   /** As etcd/raft prints it. */
   readonly text: string;
 }
 
-/** How a node stands, without its peers: costs one small object, however large the group is (etcd/raft `BasicStatus`). */
+/** The status of a node without its peers (etcd/raft `BasicStatus`). */
 export interface BasicStatus {
   readonly id: number;
   readonly hs: HardState;
   readonly ss: SoftState;
   readonly applied: number;
-  /** 0: no transfer is under way. */
+  /** 0: no transfer is in progress. */
   readonly leadTransferee: number;
 }
 
-/** How a node stands. A copy: it does not change afterwards. */
+/** A copy of the status of a node. */
 export interface Status extends BasicStatus {
   readonly persisted: number;
   readonly firstIndex: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
   readonly config: Configuration;
-  /** Bound of a configuration change that may be unapplied; at or below `applied` where none can be. */
+  /** Bound on the index of an unapplied configuration change; at most `applied` if there is none. */
   readonly pendingConfIndex: number;
   /** Ascending by id; empty unless this node leads. */
   readonly progress: readonly ProgressStatus[];
 }
 
-/** How `raft` stands, without its peers. */
 export function basicStatusOf(raft: Raft): BasicStatus {
   return {
     id: raft.id,
@@ -64,7 +63,6 @@ export function basicStatusOf(raft: Raft): BasicStatus {
   };
 }
 
-/** How `raft` stands. */
 export function statusOf(raft: Raft): Status {
   const { raftLog } = raft;
   return {
@@ -79,7 +77,7 @@ export function statusOf(raft: Raft): Status {
   };
 }
 
-/** A status as etcd/raft writes it in JSON: ids in hexadecimal, of each peer the match, the next index and the state. */
+/** Formats a status as etcd/raft's JSON, with hexadecimal ids. */
 export function statusJson({ id, hs, ss, applied, leadTransferee, progress }: Status): string {
   const hex = (node: number) => node.toString(16);
   return JSON.stringify({
@@ -100,7 +98,6 @@ export function statusJson({ id, hs, ss, applied, leadTransferee, progress }: St
   });
 }
 
-/** What a leader knows of a member, in a copy. */
 export function progressOf(raft: Raft, id: number, progress: Progress): ProgressStatus {
   return {
     id,

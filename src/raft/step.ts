@@ -1,58 +1,62 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { stepCandidate } from './candidate.js';
 import { INVALID_ID } from './counts.js';
-import { handleVoteRequest, heardFromLeader, hup } from './election.js';
+import { becomeFollower, handleVoteRequest, handleVoteResponse, heardFromLeader, hup } from './election.js';
+import { ProposalDroppedError } from './errors.js';
 import { stepFollower } from './follower.js';
-import { checkQuorum, stepLeader } from './leader.js';
+import { abortTransfer, checkQuorum, stepLeader } from './leader.js';
 import { isTransferCampaign, newMessage } from './messages.js';
-import type { Raft } from './raft.js';
+import { type Raft, send } from './raft.js';
 import { bcastHeartbeat } from './replication.js';
-import { becomeFollower } from './roles.js';
-import { send } from './send.js';
-import { traceReceive } from './trace.js';
-import { abortTransfer } from './transfer.js';
+import { traceMessage } from './trace.js';
 
-/** One message, that was checked or is this node's own: first its term, then its meaning for the role (Paper §5.1). */
+/** Handles a validated or local message: first its term, then its content according to the role (Paper §5.1). */
 export function step(raft: Raft, message: Message): void {
-  traceReceive(raft, message);
+  traceMessage(raft, 'Receive', message);
   if (message.term > raft.term && !takeHigherTerm(raft, message)) return;
   if (message.term < raft.term && message.term !== 0) {
     answerLowerTerm(raft, message);
     return;
   }
-  if (message.msgType === MessageType.REQUEST_VOTE || message.msgType === MessageType.REQUEST_PRE_VOTE) {
-    handleVoteRequest(raft, message);
-    return;
-  }
-  switch (raft.role) {
-    case 'follower':
-      stepFollower(raft, message);
-      return;
-    case 'leader':
-      stepLeader(raft, message);
-      return;
-    default:
-      stepCandidate(raft, message);
+  if (isVoteRequest(message)) handleVoteRequest(raft, message);
+  else if (raft.role === 'follower') stepFollower(raft, message);
+  else if (raft.role === 'leader') stepLeader(raft, message);
+  else stepCandidate(raft, message);
+}
+
+function isVoteRequest({ msgType }: Message): boolean {
+  return msgType === MessageType.REQUEST_VOTE || msgType === MessageType.REQUEST_PRE_VOTE;
+}
+
+function isFromLeader({ msgType }: Message): boolean {
+  return msgType === MessageType.APPEND || msgType === MessageType.HEARTBEAT || msgType === MessageType.SNAPSHOT;
+}
+
+/** Handles a message on a candidate or pre-candidate. A leader of the same term ends the campaign (Paper §5.2). */
+function stepCandidate(raft: Raft, message: Message): void {
+  if (message.msgType === MessageType.PROPOSE) throw new ProposalDroppedError('an election is under way');
+  const awaited = raft.role === 'candidate' ? MessageType.REQUEST_VOTE_RESPONSE : MessageType.REQUEST_PRE_VOTE_RESPONSE;
+  if (message.msgType === awaited) {
+    handleVoteResponse(raft, message);
+  } else if (isFromLeader(message)) {
+    becomeFollower(raft, message.term, message.from);
+    stepFollower(raft, message);
   }
 }
 
-/** @returns false where the message is to be ignored */
+/** @returns false if the message must be ignored */
 function takeHigherTerm(raft: Raft, message: Message): boolean {
   const { msgType } = message;
-  const request = msgType === MessageType.REQUEST_VOTE || msgType === MessageType.REQUEST_PRE_VOTE;
-  if (request && heardFromLeader(raft) && !isTransferCampaign(message)) return false;
-  // Nobody has to follow a term that is only asked about, or was granted for the future.
+  if (isVoteRequest(message) && heardFromLeader(raft) && !isTransferCampaign(message)) return false;
+  // Pre-vote requests and grants carry a future term, which no node has entered yet.
   if (msgType === MessageType.REQUEST_PRE_VOTE) return true;
   if (msgType === MessageType.REQUEST_PRE_VOTE_RESPONSE && !message.reject) return true;
-  const fromLeader =
-    msgType === MessageType.APPEND || msgType === MessageType.HEARTBEAT || msgType === MessageType.SNAPSHOT;
-  becomeFollower(raft, message.term, fromLeader ? message.from : INVALID_ID);
+  becomeFollower(raft, message.term, isFromLeader(message) ? message.from : INVALID_ID);
   return true;
 }
 
 /**
- * Tells a leader of an older term about this one, where check-quorum or pre-vote could keep the group from doing so by an election; and a
- * pre-candidate that it is behind, lest it wait for answers for ever. All else that is late is ignored.
+ * Tells a stale leader the current term, because check-quorum or pre-vote may prevent the election that would depose
+ * it. Also tells a stale pre-candidate, which would otherwise wait forever. Other stale messages are ignored.
  */
 function answerLowerTerm(raft: Raft, message: Message): void {
   const { msgType } = message;
@@ -66,7 +70,7 @@ function answerLowerTerm(raft: Raft, message: Message): void {
   }
 }
 
-/** One unit of time passes. @returns whether that made the node do something */
+/** Advances the clock by one tick. @returns whether the node acted on it */
 export function tick(raft: Raft): boolean {
   if (raft.earlierLease > 0) raft.earlierLease--;
   return raft.role === 'leader' ? tickHeartbeat(raft) : tickElection(raft);
@@ -75,7 +79,7 @@ export function tick(raft: Raft): boolean {
 function tickElection(raft: Raft): boolean {
   raft.electionElapsed++;
   if (raft.electionElapsed < raft.randomizedElectionTimeout) return false;
-  // A follower that cannot campaign, as a learner, must not go on naming a leader that may be dead. etcd/raft and raft-rs keep it.
+  // Unlike in etcd/raft and raft-rs, a follower that cannot campaign also forgets a leader that may be dead.
   const losesLeader = raft.role === 'follower' && raft.leaderId !== INVALID_ID;
   if (losesLeader) raft.leaderId = INVALID_ID;
   if (!raft.promotable) return losesLeader;
@@ -93,7 +97,7 @@ function tickHeartbeat(raft: Raft): boolean {
     raft.electionElapsed = 0;
     if (raft.checkQuorum) checkQuorum(raft);
     if (raft.role !== 'leader') return true;
-    // It took too long: this leader goes on (Thesis §3.10).
+    // A transfer expires after one election timeout (Thesis §3.10).
     gaveUp = abortTransfer(raft);
   }
   if (raft.heartbeatElapsed < raft.config.heartbeatTick) return gaveUp;

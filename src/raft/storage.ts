@@ -1,14 +1,14 @@
 import type { ConfState, Entry, HardState, Snapshot } from '../gen/raft/v1/raft.js';
 
-/** What a node starts from. A `confState` without voters and learners means a node that belongs to no group yet. */
+/** The state that a node starts from. An empty `confState` means that it belongs to no group yet. */
 export interface RaftState {
   readonly hardState: HardState;
   readonly confState: ConfState;
 }
 
 /**
- * Why the core asks for entries, and whether it can wait for them. Storage that fetches in the background keeps it, throws
- * `LogTemporarilyUnavailableError`, and hands it to `RawNode.onEntriesFetched` once the entries are there (raft-rs `GetEntriesContext`).
+ * Why the core reads entries (raft-rs `GetEntriesContext`). Storage that fetches in the background throws
+ * `LogTemporarilyUnavailableError`, and later passes the context to `RawNode.onEntriesFetched`.
  */
 export type GetEntriesContext =
   | { readonly kind: 'send-append'; readonly to: number; readonly term: number; readonly aggressively: boolean }
@@ -23,17 +23,15 @@ export function canAsync(context: GetEntriesContext): boolean {
 }
 
 /**
- * The log as the core sees it: stable entries, hard state and configuration, read synchronously. The core never writes; the
- * application does, with what it takes from a `Ready`. Indexes of stored entries are contiguous.
- *
- * Any error that is not one of the typed ones below makes the node inoperable (raft-rs `Storage`).
+ * Synchronous read access to the stable log, hard state and configuration (raft-rs `Storage`). The application writes
+ * them from each `Ready`. Indexes are contiguous. Any error other than those listed below is fatal.
  */
 export interface Storage {
-  /** Called once, when the node is made. */
+  /** Called once, when the node is created. */
   initialState(): RaftState;
   /**
-   * Entries of [low, high), at least one where the range is not empty, then no more than `maxBytes` of encoded size.
-   * @throws CompactedError where low < firstIndex(); LogTemporarilyUnavailableError where the context allows it
+   * Entries of [low, high) within `maxBytes` encoded bytes, but at least one unless the range is empty.
+   * @throws CompactedError if low < firstIndex(); LogTemporarilyUnavailableError if the context allows it
    */
   entries(low: number, high: number, maxBytes: number, context: GetEntriesContext): Entry[];
   /**
@@ -41,13 +39,13 @@ export interface Storage {
    * @throws CompactedError below, UnavailableError above
    */
   term(index: number): number;
-  /** Index of the first entry that is there, or would be: one more than the last that was compacted away; 1 at the beginning. */
+  /** One more than the last compacted index; 1 for a new log. */
   firstIndex(): number;
-  /** Index of the last entry; firstIndex() - 1 where there is none. */
+  /** Index of the last entry; firstIndex() - 1 if there is none. */
   lastIndex(): number;
   /**
    * The most recent snapshot, of an index >= requestIndex, for peer `to`.
-   * @throws SnapshotTemporarilyUnavailableError where there is none yet: the core tries again later
+   * @throws SnapshotTemporarilyUnavailableError if there is none yet: the core tries again later
    */
   snapshot(requestIndex: number, to: number): Snapshot;
 }

@@ -1,16 +1,12 @@
 import { ConfChangeType, type ConfChangeV2, type Entry, type Message, MessageType } from '../gen/raft/v1/raft.js';
 import { isConfChangeEntry, snapshotIndex } from './messages.js';
-import type { Raft, StateRole } from './raft.js';
+import type { RaftLog } from './raft-log.js';
+import type { ProgressTracker } from './tracker/progress-tracker.js';
 
 /**
- * What a node tells of itself, if it is asked to (`Config.trace`): the events of etcd/raft's state trace, with its names, fields and places,
- * so that a run can be held against etcd/raft's TLA+ specification. Pre-votes are not part of that specification, nor of the trace: a run to
- * be validated leaves `preVote` off.
- *
- * Every function here does nothing but look at one field where nobody listens.
+ * The events of etcd/raft's state trace, for validation against its TLA+ specification, which has no pre-vote. A
+ * message is traced when its sender queues it, and before its receiver handles it.
  */
-
-/** The events. Those of a message come before a receiver has looked at it, and as soon as a sender has decided on it. */
 export type TraceEventName =
   | 'InitState'
   | 'BecomeCandidate'
@@ -39,28 +35,28 @@ export interface TraceMessage {
   readonly term: number;
   readonly from: string;
   readonly to: string;
-  /** Number of entries; of a snapshot its index, as it stands for all entries up to there. */
+  /** The number of entries. For a snapshot, its index. */
   readonly entries: number;
   /** Term and index before the entries; 0 for a snapshot. */
   readonly logTerm: number;
   readonly index: number;
   readonly commit: number;
-  /** Of no message here: always `"0"`. */
+  /** Unused: always `"0"`. */
   readonly vote: string;
   readonly reject: boolean;
   readonly rejectHint: number;
 }
 
-/** What a configuration change wants (`changes`), or what is in force after it (`newconf`: the incoming voters). */
+/** A proposed change (`changes`), or the incoming voters after an applied change (`newconf`). */
 export interface TraceConfChange {
   readonly changes?: readonly { readonly nid: string; readonly action: TraceConfAction }[];
   readonly newconf?: readonly string[];
 }
 
-/** What becomes of a member. */
+/** The effect of a change on one member. */
 export type TraceConfAction = 'AddNewServer' | 'RemoveServer' | 'AddLearner';
 
-/** One event, with the state of the node at that moment. It is a copy, and has JSON's types only. */
+/** One event, with a JSON copy of the node's state at that moment. */
 export interface TraceEvent {
   readonly name: TraceEventName;
   /** Id of the node. */
@@ -75,75 +71,69 @@ export interface TraceEvent {
   readonly msg?: TraceMessage;
   readonly prop?: {
     readonly cc?: TraceConfChange;
-    /** Of an append: how far the sender's own log is durable, and its end. */
+    /** For an append: the sender's own match and next index. */
     readonly match?: number;
     readonly next?: number;
   };
 }
 
-/** Takes the events of a node, in order, as they happen. It must not throw, and must not call the node. */
+/** Receives a node's events in order. It must not throw or call the node. */
 export type Tracer = (event: TraceEvent) => void;
 
-/**
- * An event as a line of NDJSON, as etcd/raft's trace validation reads it. It knows the sending of a snapshot under the name of the append
- * that it stands for.
- */
+/** Formats an event as NDJSON for etcd/raft's trace validation, which treats a sent snapshot as an append. */
 export function traceLine(event: TraceEvent): string {
   const name = event.name === 'SendSnapshot' ? 'SendAppendEntriesRequest' : event.name;
   return `${JSON.stringify({ tag: 'trace', event: { ...event, name } })}\n`;
 }
 
-/** Something has happened to the node that its state tells enough about. */
-export function traceState(raft: Raft, name: TraceEventName): void {
+/** The part of a node's state that the trace reads. */
+interface TracedNode {
+  readonly id: number;
+  readonly term: number;
+  readonly vote: number;
+  readonly role: keyof typeof ROLE_NAMES;
+  readonly raftLog: RaftLog;
+  readonly tracker: ProgressTracker;
+  readonly config: { readonly trace?: Tracer | undefined };
+}
+
+/** Traces an event that carries only the node's state. */
+export function traceState(raft: TracedNode, name: TraceEventName): void {
   raft.config.trace?.(eventOf(raft, name));
 }
 
-/** The leader is about to append entries; changes of the configuration have an event of their own. */
-export function traceReplicate(raft: Raft, entries: readonly Entry[]): void {
-  const { trace } = raft.config;
-  if (trace === undefined) return;
-  for (const entry of entries) if (!isConfChangeEntry(entry)) trace(eventOf(raft, 'Replicate'));
+/** Traces entries that the leader is about to append. Configuration changes have their own event. */
+export function traceReplicate(raft: TracedNode, entries: readonly Entry[]): void {
+  if (raft.config.trace === undefined) return;
+  for (const entry of entries) if (!isConfChangeEntry(entry)) traceState(raft, 'Replicate');
 }
 
-/** The leader has taken a proposed change of the configuration. */
-export function traceChangeConf(raft: Raft, change: ConfChangeV2): void {
-  const { trace } = raft.config;
-  if (trace === undefined) return;
+/** Traces a configuration change that the leader has accepted. */
+export function traceChangeConf(raft: TracedNode, change: ConfChangeV2): void {
   const changes = change.changes.flatMap(({ nodeId, changeType }) => {
     const action = ACTIONS[changeType];
     return action === undefined ? [] : [{ nid: String(nodeId), action }];
   });
-  if (changes.length > 0) trace({ ...eventOf(raft, 'ChangeConf'), prop: { cc: { changes } } });
+  if (changes.length > 0) raft.config.trace?.({ ...eventOf(raft, 'ChangeConf'), prop: { cc: { changes } } });
 }
 
-/** A configuration with these incoming voters is about to be put into force. */
-export function traceApplyConfChange(raft: Raft, voters: readonly number[]): void {
-  const { trace } = raft.config;
-  if (trace === undefined) return;
-  trace({ ...eventOf(raft, 'ApplyConfChange'), prop: { cc: { newconf: voters.map(String) } } });
+/** Traces that a configuration with these incoming voters is about to take effect. */
+export function traceApplyConfChange(raft: TracedNode, voters: readonly number[]): void {
+  raft.config.trace?.({ ...eventOf(raft, 'ApplyConfChange'), prop: { cc: { newconf: voters.map(String) } } });
 }
 
-/** The node sends a message, or keeps it until what it says is durable. */
-export function traceSend(raft: Raft, message: Message): void {
+/** Traces a message that the node has queued, or is about to handle. */
+export function traceMessage(raft: TracedNode, direction: 'Send' | 'Receive', message: Message): void {
   const { trace } = raft.config;
   if (trace === undefined) return;
   const traced = TRACED_MESSAGES[message.msgType];
   if (traced === undefined) return;
-  const event = { ...eventOf(raft, `Send${traced.what}`), msg: messageOf(message, traced.type) };
-  const own = message.msgType === MessageType.APPEND ? raft.tracker.get(raft.id) : undefined;
+  const event = { ...eventOf(raft, `${direction}${traced.what}`), msg: messageOf(message, traced.type) };
+  const own = direction === 'Send' && message.msgType === MessageType.APPEND ? raft.tracker.get(raft.id) : undefined;
   trace(own === undefined ? event : { ...event, prop: { match: own.matched, next: own.nextIdx } });
 }
 
-/** The node is about to look at a message, or at one of its own that has become durable. */
-export function traceReceive(raft: Raft, message: Message): void {
-  const { trace } = raft.config;
-  if (trace === undefined) return;
-  const traced = TRACED_MESSAGES[message.msgType];
-  if (traced === undefined) return;
-  trace({ ...eventOf(raft, `Receive${traced.what}`), msg: messageOf(message, traced.type) });
-}
-
-function eventOf(raft: Raft, name: TraceEventName): TraceEvent {
+function eventOf(raft: TracedNode, name: TraceEventName): TraceEvent {
   const { voters } = raft.tracker.conf;
   return {
     name,
@@ -174,12 +164,12 @@ function messageOf(message: Message, type: string): TraceMessage {
 }
 
 /** Names of the roles, as etcd/raft prints them. */
-export const ROLE_NAMES: Readonly<Record<StateRole, TraceEvent['role']>> = {
+export const ROLE_NAMES = {
   follower: 'StateFollower',
   candidate: 'StateCandidate',
   leader: 'StateLeader',
   'pre-candidate': 'StatePreCandidate',
-};
+} as const;
 
 const ACTIONS: Readonly<Partial<Record<ConfChangeType, TraceConfAction>>> = {
   [ConfChangeType.ADD_NODE]: 'AddNewServer',
@@ -187,13 +177,8 @@ const ACTIONS: Readonly<Partial<Record<ConfChangeType, TraceConfAction>>> = {
   [ConfChangeType.ADD_LEARNER_NODE]: 'AddLearner',
 };
 
-/** The messages that are traced, by what they are to the specification, which takes a heartbeat for an append. */
-type Traced =
-  | 'AppendEntriesRequest'
-  | 'AppendEntriesResponse'
-  | 'RequestVoteRequest'
-  | 'RequestVoteResponse'
-  | 'Snapshot';
+/** The specification's names for messages. It treats a heartbeat as an append. */
+type Traced = `${'AppendEntries' | 'RequestVote'}${'Request' | 'Response'}` | 'Snapshot';
 
 const TRACED_MESSAGES: Readonly<Partial<Record<MessageType, { readonly what: Traced; readonly type: string }>>> = {
   [MessageType.APPEND]: { what: 'AppendEntriesRequest', type: 'MsgApp' },

@@ -1,7 +1,6 @@
 import type { ConfState, Entry } from '../gen/raft/v1/raft.js';
+import { Changer, restore } from '../raft/changer.js';
 import { decodeConfChange } from '../raft/conf-change.js';
-import { Changer } from '../raft/confchange/changer.js';
-import { restore } from '../raft/confchange/restore.js';
 import { RaftError } from '../raft/errors.js';
 import { ProgressTracker } from '../raft/tracker/progress-tracker.js';
 import type { ConfigurationAt } from './collected-node.js';

@@ -3,9 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { ConfChangeV2, ConfState } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, ChangeRecord, ChangeResult, PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import { type ChangeSituation, isBeyondAbort, type NextStep, nextStep } from '../../src/membership/index.js';
-import { Changer } from '../../src/raft/confchange/changer.js';
-import { JointConfig } from '../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../src/raft/quorum/majority.js';
+import { Changer } from '../../src/raft/changer.js';
+import { JointConfig, MajorityConfig } from '../../src/raft/quorum.js';
 import { Configuration } from '../../src/raft/tracker/configuration.js';
 import { healthy, plan, request, type Wanted } from './facts.js';
 

@@ -2,10 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfChangeTransition, type ConfChangeV2, type ConfState } from '../../src/gen/raft/v1/raft.js';
 import type { PlannedChange } from '../../src/membership/index.js';
+import { Changer } from '../../src/raft/changer.js';
 import { stringifyConfChange } from '../../src/raft/conf-change.js';
-import { Changer } from '../../src/raft/confchange/changer.js';
-import { JointConfig } from '../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../src/raft/quorum/majority.js';
+import { JointConfig, MajorityConfig } from '../../src/raft/quorum.js';
 import { Configuration } from '../../src/raft/tracker/configuration.js';
 import { healthy, plan, type Wanted } from './facts.js';
 

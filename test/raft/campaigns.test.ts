@@ -6,7 +6,7 @@ import { EMPTY, emptyConfState } from '../../src/raft/messages.js';
 import type { GetEntriesContext } from '../../src/raft/storage.js';
 import { entry, message, Network, Peer, testConfig } from './network.js';
 
-/** Far more ticks than any election time-out. */
+/** Far more ticks than any election timeout. */
 const LONG = 100;
 
 describe('a node that cannot campaign', () => {
@@ -76,7 +76,7 @@ describe('a node that may not campaign (setCampaigns)', () => {
     expect(network.leader.raft.id).toBe(3);
   });
 
-  test('does not take over when its leader asks it to, which leads on after an election time-out', () => {
+  test('does not take over when its leader asks it to, which leads on after an election timeout', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.node(2).knobs.setCampaigns(false);

@@ -89,7 +89,7 @@ describe('the lease that followers keep', () => {
     wait(network, 2, 9);
     network.campaign(3);
     expect(network.node(3).raft.role).toBe('candidate');
-    // The election time-out, not the randomised one, is the measure.
+    // The election timeout, not the randomised one, is the measure.
     wait(network, 2, 1);
     expect(network.node(2).raft.role).toBe('follower');
     network.campaign(3);

@@ -7,8 +7,8 @@ import { defaultConfig } from '../../src/raft/config.js';
 import { FatalRaftError } from '../../src/raft/errors.js';
 import { MemStorage } from '../../src/raft/mem-storage.js';
 import { EMPTY } from '../../src/raft/messages.js';
-import { describeCommittedIndex } from '../../src/raft/quorum/describe.js';
 import { RawNode } from '../../src/raft/raw-node.js';
+import { describeCommittedIndex } from '../transcripts/describe-quorum.js';
 import { bytes, entry, message, Network, Peer, storageWith, testConfig } from './network.js';
 
 const { AUTO, IMPLICIT } = ConfChangeTransition;

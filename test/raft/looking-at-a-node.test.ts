@@ -134,5 +134,5 @@ test('a transfer can be given up: proposals are taken again, and a joint configu
 
 test('only requests for votes have an answer of their own', () => {
   const request = newMessage(3, 2);
-  expect(() => voteResponseType(request.msgType)).toThrow('this is no request for a vote');
+  expect(() => voteResponseType(request.msgType)).toThrow('this is not a vote request');
 });

@@ -87,7 +87,7 @@ describe('MemStorage', () => {
 
   test('a snapshot is made once of an index, and of none that is not there', () => {
     const store = storage();
-    expect(() => store.createSnapshot(6, confState, bytes('s'))).toThrow('snapshot 6 is behind the last entry, 5');
+    expect(() => store.createSnapshot(6, confState, bytes('s'))).toThrow('snapshot 6 is after the last entry, 5');
     store.createSnapshot(4, confState, bytes('s'));
     expect(() => store.createSnapshot(4, confState, bytes('s'))).toThrow(SnapshotOutOfDateError);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ConfChangeTransition, ConfChangeType } from '../../src/gen/raft/v1/raft.js';
-import { Changer } from '../../src/raft/confchange/changer.js';
+import { Changer } from '../../src/raft/changer.js';
 import type { Config } from '../../src/raft/config.js';
 import { FatalRaftError, RaftError, type RaftErrorKind } from '../../src/raft/errors.js';
 import { MemStorage } from '../../src/raft/mem-storage.js';

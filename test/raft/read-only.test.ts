@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { JointConfig } from '../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../src/raft/quorum/majority.js';
+import { JointConfig, MajorityConfig } from '../../src/raft/quorum.js';
 import { decodeReadNumber, encodeReadNumber, ForwardedReads, ReadOnly } from '../../src/raft/read-only.js';
 import { bytes, text } from './network.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from '../../src/raft/election.js';
 import { Raft, type StateRole } from '../../src/raft/raft.js';
-import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from '../../src/raft/roles.js';
 import { Network, Peer, storageWith, testConfig } from './network.js';
 
 describe('roles', () => {

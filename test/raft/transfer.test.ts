@@ -60,7 +60,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect([network.leader.raft.id, network.leader.raft.leadTransferee]).toEqual([1, 0]);
   });
 
-  test('ends after an election time-out: the leader goes on', () => {
+  test('ends after an election timeout: the leader goes on', () => {
     const network = led();
     network.isolate(3);
     transfer(network, 1, 3);

@@ -38,8 +38,8 @@ describe('of the log', () => {
   const log = () => new RaftLog(new ThreeEntries(), false);
 
   test('who asked for what', () => {
-    expectFatal(() => log().slice(3, 5, NO_LIMIT, sync), 'slice [3, 5) ends behind 3');
-    expectFatal(() => log().commitTo(4), 'commit index 4 is behind the last entry, 3');
+    expectFatal(() => log().slice(3, 5, NO_LIMIT, sync), 'slice [3, 5) ends after 3');
+    expectFatal(() => log().commitTo(4), 'commit index 4 is after the last entry, 3');
   });
 
   test('what would have been lost', () => {
@@ -84,7 +84,7 @@ describe('of a Ready that is handled out of turn', () => {
     const open = node();
     const { number } = open.ready();
     expectFatal(() => open.ready(), `ready() was called before Ready ${number} was advanced`);
-    expectFatal(() => open.onPersistReady(number), `Ready ${number} is reported durable, but was not taken over`);
+    expectFatal(() => open.onPersistReady(number), `Ready ${number} is reported durable, but was not advanced`);
     expectFatal(
       () => open.advanceAppendAsync({ number: number + 1 } as Ready),
       `Ready ${number + 1} is advanced, but ${number} is open`,

@@ -1,5 +1,5 @@
+import { type ChangedConfiguration, Changer } from '../../src/raft/changer.js';
 import { parseConfChange } from '../../src/raft/conf-change.js';
-import { type ChangedConfiguration, Changer } from '../../src/raft/confchange/changer.js';
 import { RaftError } from '../../src/raft/errors.js';
 import { ProgressTracker } from '../../src/raft/tracker/progress-tracker.js';
 import type { Directive } from './datadriven.js';

@@ -1,9 +1,7 @@
 import { NO_LIMIT } from '../../src/raft/counts.js';
-import { describeCommittedIndex } from '../../src/raft/quorum/describe.js';
-import { JointConfig } from '../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../src/raft/quorum/majority.js';
-import type { GroupAckedIndexer, VoteResult } from '../../src/raft/quorum/quorum.js';
+import { type GroupAckedIndexer, JointConfig, MajorityConfig, type VoteResult } from '../../src/raft/quorum.js';
 import type { Argument, Directive } from './datadriven.js';
+import { describeCommittedIndex } from './describe-quorum.js';
 import type { StepRunner } from './story.js';
 
 /**

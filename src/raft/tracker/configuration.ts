@@ -1,17 +1,17 @@
 import type { ConfState } from '../../gen/raft/v1/raft.js';
-import { JointConfig } from '../quorum/joint.js';
+import { JointConfig } from '../quorum.js';
 
 /**
- * Who is in the group and in which part. Never changes; a new configuration is a new object. All sets are in ascending order.
+ * The members of a group and their roles. Immutable. All sets are in ascending order.
  *
- * Invariants (held by `Changer`): learners and voters of either half have nobody in common; `learnersNext` is part of the outgoing half,
- * and empty while not joint; `autoLeave` is false while not joint.
+ * Invariants, kept by `Changer`: no learner is a voter of either half; `learnersNext` is a subset of the outgoing half;
+ * `autoLeave` is false unless the configuration is joint.
  */
 export class Configuration {
   readonly voters: JointConfig;
   /** Members without a vote. */
   readonly learners: ReadonlySet<number>;
-  /** Voters of the outgoing half that become learners when the joint configuration is left: until then they keep their vote. */
+  /** Outgoing voters that become learners when the joint configuration is left. */
   readonly learnersNext: ReadonlySet<number>;
   /** The leader leaves the joint configuration by itself as soon as it is applied. */
   readonly autoLeave: boolean;
@@ -28,7 +28,7 @@ export class Configuration {
     this.autoLeave = autoLeave;
   }
 
-  /** Whether a change is half way: two majorities are needed. */
+  /** Whether decisions need a majority of both halves. */
   isJoint(): boolean {
     return this.voters.isJoint();
   }
@@ -38,7 +38,7 @@ export class Configuration {
     return ascending([...this.voters.ids(), ...this.learners]);
   }
 
-  /** As it is kept in snapshots; every list ascends. */
+  /** The form stored in snapshots, with sorted lists. */
   toConfState(): ConfState {
     return {
       voters: [...this.voters.incoming.ids],

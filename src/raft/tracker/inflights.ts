@@ -5,10 +5,8 @@ import { NO_LIMIT } from '../counts.js';
 const FIRST_CAPACITY = 8;
 
 /**
- * The window of appends under way to one peer: for each message its last index and its bytes, oldest first. A ring that grows with use,
- * so that a wide window costs nothing while it is idle.
- *
- * Invariant: indexes ascend from oldest to newest, and `bytes` is the sum over the messages that are counted.
+ * The window of appends in flight to one peer: the last index and the size of each message, oldest first. It is a ring
+ * buffer that grows on demand, so a large idle window costs nothing.
  */
 export class Inflights {
   #limit: number;
@@ -19,31 +17,28 @@ export class Inflights {
   #count = 0;
   #bytes = 0;
 
-  /**
-   * @param limit messages
-   * @param bytesLimit once reached, the window is full; NO_LIMIT: only messages count
-   */
+  /** The window is full at `limit` messages or `bytesLimit` bytes. */
   constructor(limit: number, bytesLimit = NO_LIMIT) {
     this.#limit = limit;
     this.#bytesLimit = bytesLimit;
   }
 
-  /** Messages under way. */
+  /** Messages in flight. */
   get count(): number {
     return this.#count;
   }
 
-  /** Bytes under way. */
+  /** Bytes in flight. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** No more may be sent. One message may pass the limit of bytes: it is looked at before a send, not after. */
+  /** Whether no more may be sent. This is checked before sending, so one message may exceed the byte limit. */
   full(): boolean {
     return this.#count >= this.#limit || this.#bytes >= this.#bytesLimit;
   }
 
-  /** Takes a message of `bytes` whose last entry is `index` into the window, which must not be full. */
+  /** Adds a message whose last entry is `index`. The window must not be full. */
   add(index: number, bytes = 0): void {
     assert(!this.full(), 'an append was sent into a full window');
     if (this.#count === this.#indexes.length) this.#grow();
@@ -56,7 +51,11 @@ export class Inflights {
 
   /** Frees every message whose last index is at or below `index`. */
   freeTo(index: number): void {
-    while (this.#count > 0 && this.#indexes[this.#start]! <= index) this.#freeOldest();
+    while (this.#count > 0 && this.#indexes[this.#start]! <= index) {
+      this.#bytes -= this.#sizes[this.#start]!;
+      this.#start = (this.#start + 1) % this.#indexes.length;
+      this.#count--;
+    }
   }
 
   /** Forgets all messages. */
@@ -66,12 +65,12 @@ export class Inflights {
     this.#bytes = 0;
   }
 
-  /** Another limit of messages. A smaller one drops nothing that is under way: the window is full until enough of it is freed. */
+  /** Changes the message limit. A lower limit drops nothing: the window stays full until enough is freed. */
   setCap(limit: number): void {
     this.#limit = limit;
   }
 
-  /** Gives the buffer back where the window is empty. */
+  /** Frees the buffer if the window is empty. */
   maybeFreeBuffer(): void {
     if (this.#count > 0) return;
     this.#start = 0;
@@ -79,15 +78,9 @@ export class Inflights {
     this.#sizes = new Float64Array(0);
   }
 
-  /** Slots of the buffer, 0 where none is held. */
+  /** The number of allocated slots. */
   get bufferCapacity(): number {
     return this.#indexes.length;
-  }
-
-  #freeOldest(): void {
-    this.#bytes -= this.#sizes[this.#start]!;
-    this.#start = (this.#start + 1) % this.#indexes.length;
-    this.#count--;
   }
 
   #grow(): void {
@@ -98,7 +91,7 @@ export class Inflights {
   }
 }
 
-/** A full ring, unrolled from its oldest slot on, with room behind. */
+/** Copies a full ring into a larger buffer, oldest slot first. */
 function enlarged(ring: Float64Array, start: number, capacity: number): Float64Array<ArrayBuffer> {
   const slots = new Float64Array(capacity);
   slots.set(ring.subarray(start));

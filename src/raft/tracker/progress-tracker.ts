@@ -1,16 +1,16 @@
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { NO_LIMIT } from '../counts.js';
-import type { GroupAckedIndexer, GroupCommittedIndex, VoteResult } from '../quorum/quorum.js';
+import type { GroupAckedIndexer, GroupCommittedIndex, VoteResult } from '../quorum.js';
 import { Configuration } from './configuration.js';
 import { Progress } from './progress.js';
 
-/** A member that a change of the configuration brings or takes away. */
+/** A member that a configuration change adds or removes. */
 export interface MapChange {
   readonly id: number;
   readonly type: 'add' | 'remove';
 }
 
-/** How a vote stands. */
+/** The vote count of an election. */
 export interface VoteTally {
   readonly granted: number;
   readonly rejected: number;
@@ -18,10 +18,9 @@ export interface VoteTally {
 }
 
 /**
- * The configuration in force, the progress of each of its members, and the votes of the election under way.
+ * The current configuration, the progress of its members, and the votes of the current election.
  *
- * Invariant: there is a progress for every member of the configuration and for nobody else; `progress` iterates in ascending id, so
- * that the same inputs send the same messages in the same order.
+ * Invariant: `progress` has exactly the members, in ascending id, so that messages are sent in a deterministic order.
  */
 export class ProgressTracker implements GroupAckedIndexer {
   #progress = new Map<number, Progress>();
@@ -43,7 +42,7 @@ export class ProgressTracker implements GroupAckedIndexer {
     return this.#progress;
   }
 
-  /** Progress of a member; undefined for anybody else. */
+  /** The progress of a member; undefined for other ids. */
   get(id: number): Progress | undefined {
     return this.#progress.get(id);
   }
@@ -55,7 +54,7 @@ export class ProgressTracker implements GroupAckedIndexer {
     this.#votes.clear();
   }
 
-  /** The configuration as it is kept in snapshots; every list ascends. */
+  /** The configuration as stored in snapshots, with sorted lists. */
   toConfState(): ConfState {
     return this.#conf.toConfState();
   }
@@ -65,12 +64,12 @@ export class ProgressTracker implements GroupAckedIndexer {
     return this.#conf.voters.isSingleton();
   }
 
-  /** Highest index that may be committed as far as numbers go; the term of its entry must still be looked at (Paper §5.4.2). */
+  /** The highest index on a quorum. The caller must check its term before committing it (Paper §5.4.2). */
   maximalCommittedIndex(): number {
     return this.#groupCommit ? this.groupCommittedIndex().index : this.#conf.voters.committedIndex(this);
   }
 
-  /** What group commit allows, whether or not it is on. */
+  /** The commit index under group commit, whether or not that is enabled. */
   groupCommittedIndex(): GroupCommittedIndex {
     return this.#conf.voters.groupCommittedIndex(this);
   }
@@ -98,29 +97,23 @@ export class ProgressTracker implements GroupAckedIndexer {
     this.#votes.clear();
   }
 
-  /** A peer's answer to a request for its vote; only its first one counts. */
+  /** Records a peer's vote. Only its first one counts. */
   recordVote(id: number, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
 
   /** Voters that have granted their vote so far, ascending. */
   grantedBy(): number[] {
-    return [...this.#conf.voters.ids()].filter((id) => this.#votes.get(id) === true).sort((a, b) => a - b);
+    return this.#conf.voters.ids().filter((id) => this.#votes.get(id) === true);
   }
 
-  /** Counts the votes. Answers of those that are no voters do not count: a learner may have voted that does not know it is one. */
+  /** Counts the votes of the voters. Learners may vote too, but do not count. */
   tallyVotes(): VoteTally {
-    let granted = 0;
-    let rejected = 0;
-    for (const id of this.#conf.voters.ids()) {
-      const vote = this.#votes.get(id);
-      if (vote === true) granted++;
-      else if (vote === false) rejected++;
-    }
-    return { granted, rejected, result: this.#conf.voters.voteResult(this.#votes) };
+    const rejected = this.#conf.voters.ids().filter((id) => this.#votes.get(id) === false).length;
+    return { granted: this.grantedBy().length, rejected, result: this.voteResult(this.#votes) };
   }
 
-  /** How the voters in `votes` would decide. */
+  /** The result of an election with these votes. */
   voteResult(votes: ReadonlyMap<number, boolean>): VoteResult {
     return this.#conf.voters.voteResult(votes);
   }
@@ -132,7 +125,7 @@ export class ProgressTracker implements GroupAckedIndexer {
     return this.voteResult(votes) === 'won';
   }
 
-  /** Whether a quorum was heard from since this was last asked; `self` always is. Starts the next period: all others count as silent. */
+  /** Whether a quorum, counting `self`, was active since the last call. Marks all other members inactive. */
   quorumRecentlyActive(self: number): boolean {
     const active = new Set<number>();
     for (const [id, progress] of this.#progress) {
@@ -143,10 +136,7 @@ export class ProgressTracker implements GroupAckedIndexer {
     return this.hasQuorum(active);
   }
 
-  /**
-   * Puts a configuration that a `Changer` has made into force. New members start at `nextIdx` as if just heard from, lest check-quorum
-   * depose a leader for adding them.
-   */
+  /** Switches to a configuration from `Changer`. New members start at `nextIdx`. */
   applyConf(conf: Configuration, changes: readonly MapChange[], nextIdx: number): void {
     this.#conf = conf;
     for (const { id, type } of changes) {
@@ -160,6 +150,7 @@ export class ProgressTracker implements GroupAckedIndexer {
   #newProgress(nextIdx: number): Progress {
     // An empty log has no entry 0 to send.
     const progress = new Progress(Math.max(nextIdx, 1), this.maxInflightMsgs, this.maxInflightBytes);
+    // Otherwise check-quorum could depose the leader before the new member has responded.
     progress.recentActive = true;
     return progress;
   }

@@ -3,16 +3,12 @@ import { INVALID_INDEX, NO_LIMIT } from '../counts.js';
 import { Inflights } from './inflights.js';
 
 /**
- * How a leader sends to a peer. `probe`: one append at a time, until it is known where the logs meet. `replicate`: a stream of appends, as
- * wide as the window. `snapshot`: nothing, until the snapshot that was sent has arrived.
+ * How a leader sends to a peer. `probe`: one append at a time, until the logs match. `replicate`: as many appends as
+ * the window allows. `snapshot`: no appends until the snapshot has arrived.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
-/**
- * What a leader knows of a peer's log, and what it may send to it.
- *
- * Invariant: 0 <= matched < nextIdx.
- */
+/** The leader's view of a peer's log, and its flow control. Invariant: 0 <= matched < nextIdx. */
 export class Progress {
   /** Highest index known to be on the peer's disk. */
   matched = 0;
@@ -21,28 +17,25 @@ export class Progress {
   /** Index of the next entry to send. In `replicate` it runs ahead of what the peer has acknowledged. */
   nextIdx: number;
   state: ProgressState = 'probe';
-  /**
-   * Nothing more is to be sent until an answer to an append or to a heartbeat comes: a probe is under way, or the window is full (etcd
-   * `MsgAppFlowPaused`).
-   */
+  /** Appends wait for the next response: a probe is in flight, or the window is full (etcd `MsgAppFlowPaused`). */
   msgAppFlowPaused = false;
-  /** Index of the snapshot under way while in `snapshot`; 0 otherwise. */
+  /** Index of the snapshot in flight while in `snapshot`; 0 otherwise. */
   pendingSnapshot = INVALID_INDEX;
-  /** Index from which the peer has asked for a snapshot; 0: it has not (raft-rs). */
+  /** Minimum index of the snapshot that the peer has requested; 0: none (raft-rs). */
   pendingRequestSnapshot = INVALID_INDEX;
-  /** Whether the peer was heard from since check-quorum last looked. */
+  /** Whether the peer has responded in this check-quorum period. */
   recentActive = false;
-  /** The leader's ticks when `matched` last rose, or when the leader began with this peer. */
+  /** `Raft.leaderTicks` when `matched` last advanced, or when tracking started. */
   progressedAt = 0;
-  /** Gets entries, but has no vote. Voters of the outgoing half that will be learners are not learners yet. */
+  /** Whether it receives entries without voting. False for `learnersNext`. */
   isLearner = false;
   /** Group for group commit; 0: none (raft-rs). */
   commitGroupId = 0;
-  /** Highest commit index that the peer has told (raft-rs). Never goes back. */
+  /** Highest commit index that the peer has reported (raft-rs). */
   committedIndex = 0;
-  /** Appends under way. */
+  /** Appends in flight. */
   readonly ins: Inflights;
-  /** Highest commit index sent to the peer that it will take once all before it has arrived. Invariant: < nextIdx. */
+  /** Highest commit index in flight to the peer. Invariant: < nextIdx. */
   #sentCommit = 0;
 
   constructor(nextIdx: number, maxInflightMsgs: number, maxInflightBytes = NO_LIMIT) {
@@ -50,7 +43,7 @@ export class Progress {
     this.ins = new Inflights(maxInflightMsgs, maxInflightBytes);
   }
 
-  /** Starts over, as a new leader does: nothing is known of the peer but that it may lack what comes at `nextIdx`. */
+  /** Forgets the peer's log and starts probing at `nextIdx`, as a new leader does. */
   reset(nextIdx: number): void {
     this.matched = 0;
     this.matchedTerm = 0;
@@ -62,22 +55,22 @@ export class Progress {
     this.#enter('probe');
   }
 
-  /** One append at a time, after what is known to be there: after the snapshot under way, or after `matched`. */
+  /** Starts probing after the pending snapshot, or after `matched`. */
   becomeProbe(): void {
-    // A snapshot that was sent but not yet acknowledged is taken to have arrived: if it has not, the probe is rejected.
+    // Assume that a pending snapshot has arrived. If not, the peer rejects the probe.
     this.nextIdx = Math.max(this.matched, this.pendingSnapshot) + 1;
     this.#enter('probe');
     this.#lowerSentCommit();
   }
 
-  /** A stream of appends, after `matched`. */
+  /** Starts streaming appends after `matched`. */
   becomeReplicate(): void {
     this.#enter('replicate');
     this.nextIdx = this.matched + 1;
     this.#lowerSentCommit();
   }
 
-  /** A snapshot of `index` is under way. */
+  /** Records that a snapshot at `index` is in flight. */
   becomeSnapshot(index: number): void {
     this.#enter('snapshot');
     this.pendingSnapshot = index;
@@ -90,10 +83,7 @@ export class Progress {
     this.pendingSnapshot = INVALID_INDEX;
   }
 
-  /**
-   * The peer acknowledges up to `index`.
-   * @returns whether that is news
-   */
+  /** Records an acknowledgement up to `index`. @returns whether `matched` advanced */
   maybeUpdate(index: number): boolean {
     if (index <= this.matched) return false;
     this.matched = index;
@@ -103,17 +93,17 @@ export class Progress {
     return true;
   }
 
-  /** The peer tells its commit index (raft-rs). */
+  /** Records the peer's commit index (raft-rs). */
   updateCommitted(committedIndex: number): void {
     this.committedIndex = Math.max(this.committedIndex, committedIndex);
   }
 
   /**
-   * The peer rejects an append, or asks for a snapshot.
-   * @param rejected index before the entries of the rejected append
-   * @param hint where the peer says that the logs may meet
-   * @param requestSnapshot index from which it asks for a snapshot; 0: it does not
-   * @returns false where the rejection is an old one, made known false by what came after it
+   * Handles a rejected append or a snapshot request.
+   * @param rejected the index before the entries of the rejected append
+   * @param hint the last index at which the logs may match
+   * @param requestSnapshot the minimum index of the requested snapshot; 0: none
+   * @returns false if the rejection is stale
    */
   maybeDecrTo(rejected: number, hint: number, requestSnapshot = INVALID_INDEX): boolean {
     if (requestSnapshot !== INVALID_INDEX) return this.#takeSnapshotRequest(rejected, requestSnapshot);
@@ -134,17 +124,17 @@ export class Progress {
     return this.state === 'snapshot' || this.msgAppFlowPaused;
   }
 
-  /** Holds appends back until the next answer. */
+  /** Pauses appends until the next response. */
   pause(): void {
     this.msgAppFlowPaused = true;
   }
 
-  /** Lets appends go on. */
+  /** Resumes appends. */
   resume(): void {
     this.msgAppFlowPaused = false;
   }
 
-  /** An append of `entries` entries and `bytes` bytes was sent, from `nextIdx` on (etcd `SentEntries`; raft-rs `update_state`). */
+  /** Records an append that started at `nextIdx` (etcd `SentEntries`, raft-rs `update_state`). */
   sentEntries(entries: number, bytes: number): void {
     assert(this.state !== 'snapshot', 'an append was sent while a snapshot is under way');
     if (this.state === 'probe') {
@@ -155,21 +145,21 @@ export class Progress {
       this.nextIdx += entries;
       this.ins.add(this.nextIdx - 1, bytes);
     }
-    // With a full window the next append is a probe: an empty one for each answer to a heartbeat, lest a loss go unseen.
+    // While the window is full, each heartbeat response triggers one empty append, which detects losses.
     this.msgAppFlowPaused = this.ins.full();
   }
 
-  /** Whether telling the peer of this commit index can move it, given what it was already told and sent. */
+  /** Whether sending this commit index could advance the peer's, given what is already in flight. */
   canBumpCommit(index: number): boolean {
     return index > this.#sentCommit && this.#sentCommit < this.nextIdx - 1;
   }
 
-  /** The peer was sent this commit index. */
+  /** Records that this commit index was sent. */
   sentCommit(index: number): void {
     this.#sentCommit = index;
   }
 
-  /** `StateReplicate match=11 next=12 learner paused pendingSnap=9 inactive inflight=3[full]`, as etcd/raft prints it. */
+  /** Formats as etcd/raft: `StateReplicate match=11 next=12 learner paused pendingSnap=9 inactive inflight=3[full]`. */
   toString(): string {
     const words = [`${PROGRESS_STATE_NAMES[this.state]} match=${this.matched} next=${this.nextIdx}`];
     if (this.isLearner) words.push('learner');
@@ -198,7 +188,7 @@ export class Progress {
     this.ins.reset();
   }
 
-  /** What is to be sent again must not be taken for committed there. */
+  /** The peer cannot commit entries that must be sent again. */
   #lowerSentCommit(): void {
     this.#sentCommit = Math.min(this.#sentCommit, this.nextIdx - 1);
   }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { ConfChangeTransition, type ConfChangeType } from '../../../src/gen/raft/v1/raft.js';
+import { Changer } from '../../../src/raft/changer.js';
 import {
   enterJoint,
   newConfChangeSingle,
   parseConfChange,
   stringifyConfChange,
 } from '../../../src/raft/conf-change.js';
-import { Changer } from '../../../src/raft/confchange/changer.js';
 import { Configuration } from '../../../src/raft/tracker/configuration.js';
 import { ProgressTracker } from '../../../src/raft/tracker/progress-tracker.js';
 

@@ -1,9 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type ConfChangeSingle, ConfChangeType } from '../../../src/gen/raft/v1/raft.js';
+import { type ChangedConfiguration, Changer, restore } from '../../../src/raft/changer.js';
 import { newConfChangeSingle } from '../../../src/raft/conf-change.js';
-import { type ChangedConfiguration, Changer } from '../../../src/raft/confchange/changer.js';
-import { restore } from '../../../src/raft/confchange/restore.js';
 import { RaftError } from '../../../src/raft/errors.js';
 import { ProgressTracker } from '../../../src/raft/tracker/progress-tracker.js';
 

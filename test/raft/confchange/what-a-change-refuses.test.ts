@@ -1,11 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { ConfChangeTransition, type ConfChangeType, type ConfState } from '../../../src/gen/raft/v1/raft.js';
+import { Changer, isReachable } from '../../../src/raft/changer.js';
 import { parseConfChange } from '../../../src/raft/conf-change.js';
-import { Changer } from '../../../src/raft/confchange/changer.js';
-import { isReachable } from '../../../src/raft/confchange/restore.js';
 import { emptyConfState } from '../../../src/raft/messages.js';
-import { JointConfig } from '../../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../../src/raft/quorum/majority.js';
+import { JointConfig, MajorityConfig } from '../../../src/raft/quorum.js';
 import { Configuration } from '../../../src/raft/tracker/configuration.js';
 
 /** Takes the sets as they are, whether or not changes can lead to them. */

@@ -1,7 +1,5 @@
 import fc from 'fast-check';
-import { JointConfig } from '../../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../../src/raft/quorum/majority.js';
-import type { GroupAckedIndexer, Votes } from '../../../src/raft/quorum/quorum.js';
+import { type GroupAckedIndexer, JointConfig, MajorityConfig, type Votes } from '../../../src/raft/quorum.js';
 
 /** As many voters as a test can try every subset of. */
 export const NODES = 7;

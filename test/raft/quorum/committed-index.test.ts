@@ -2,9 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { majority } from '../../../src/base/majority.js';
 import { NO_LIMIT } from '../../../src/raft/counts.js';
-import { JointConfig } from '../../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../../src/raft/quorum/majority.js';
-import { type AckedIndexer, type GroupAckedIndexer } from '../../../src/raft/quorum/quorum.js';
+import { type AckedIndexer, type GroupAckedIndexer, JointConfig, MajorityConfig } from '../../../src/raft/quorum.js';
 import { anyAcked, anyJoint, anyVoters, majoritiesOf, subsetsOf } from './arbitraries.js';
 
 /** By definition: the highest index that some majority has whole; as long as nobody needs to agree, any. */

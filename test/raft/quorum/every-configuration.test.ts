@@ -1,9 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { NO_LIMIT } from '../../../src/raft/counts.js';
-import { JointConfig } from '../../../src/raft/quorum/joint.js';
-import { MajorityConfig } from '../../../src/raft/quorum/majority.js';
-import type { GroupAckedIndexer, VoteResult } from '../../../src/raft/quorum/quorum.js';
+import { type GroupAckedIndexer, JointConfig, MajorityConfig, type VoteResult } from '../../../src/raft/quorum.js';
 
 /*
  * Every configuration of up to seven nodes, by counting. A set of nodes is a number here, of which bit i stands for node i + 1; what is

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { JointConfig } from '../../../src/raft/quorum/joint.js';
-import type { VoteResult, Votes } from '../../../src/raft/quorum/quorum.js';
+import { JointConfig, type VoteResult, type Votes } from '../../../src/raft/quorum.js';
 import { anyJoint, anyVoters, anyVotes, majoritiesOf, subsetsOf } from './arbitraries.js';
 
 /** By definition: won if some majority is for it; lost if no majority can still come to be for it; pending otherwise. */

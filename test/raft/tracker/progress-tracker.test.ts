@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { Changer } from '../../../src/raft/changer.js';
 import { parseConfChange } from '../../../src/raft/conf-change.js';
-import { Changer } from '../../../src/raft/confchange/changer.js';
 import { ProgressTracker } from '../../../src/raft/tracker/progress-tracker.js';
 
 let tracker: ProgressTracker;

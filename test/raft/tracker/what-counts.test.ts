@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { Changer } from '../../../src/raft/changer.js';
 import { parseConfChange } from '../../../src/raft/conf-change.js';
-import { Changer } from '../../../src/raft/confchange/changer.js';
 import { Progress } from '../../../src/raft/tracker/progress.js';
 import { ProgressTracker } from '../../../src/raft/tracker/progress-tracker.js';
 

@@ -24,7 +24,7 @@ export const coreMutants: readonly Mutant[] = [
     name: 'X4',
     profile: 'members',
     what: 'a new leader takes a change while one of an earlier term may be in its log',
-    changes: [{ file: 'raft/roles', from: 'raft.pendingConfIndex = last;', to: 'raft.pendingConfIndex = 0;' }],
+    changes: [{ file: 'raft/election', from: 'raft.pendingConfIndex = last;', to: 'raft.pendingConfIndex = 0;' }],
   },
   {
     name: 'X5',
@@ -41,11 +41,11 @@ export const coreMutants: readonly Mutant[] = [
     what: 'one half of a joint configuration decides',
     changes: [
       {
-        file: 'raft/quorum/joint',
+        file: 'raft/quorum',
         from: 'return Math.min(this.incoming.committedIndex(acked), this.outgoing.committedIndex(acked));',
         to: 'return this.incoming.committedIndex(acked);',
       },
-      { file: 'raft/quorum/joint', from: 'if (incoming === outgoing)', to: 'if (true)' },
+      { file: 'raft/quorum', from: 'if (incoming === outgoing)', to: 'if (true)' },
     ],
   },
   {
@@ -95,11 +95,11 @@ export const coreMutants: readonly Mutant[] = [
     what: 'a vote is not written before it is told',
     changes: [
       {
-        file: 'raft/handout',
+        file: 'raft/ready',
         from: 'raft.vote !== this.#hardState.vote,\n        };',
         to: 'false,\n        };',
       },
-      { file: 'raft/handout', from: 'raft.term !== this.#hardState.term ||\n                ', to: '' },
+      { file: 'raft/ready', from: 'raft.term !== this.#hardState.term ||\n                ', to: '' },
     ],
   },
   {
@@ -108,18 +108,18 @@ export const coreMutants: readonly Mutant[] = [
     what: 'a vote leaves before its write is flushed',
     changes: [
       {
-        file: 'raft/send',
+        file: 'raft/raft',
         from: 'msgType === MessageType.REQUEST_VOTE_RESPONSE ||\n        ',
         to: '',
       },
       {
-        file: 'raft/send',
+        file: 'raft/raft',
         from: "assert(message.to !== raft.id, 'this message cannot go to the node itself');",
         to: 'if (message.to === raft.id) {\n        raft.messagesAfterAppend.push(message);\n        return;\n    }',
       },
-      { file: 'raft/handout', from: 'messages: leads ? messages : [],', to: 'messages,' },
+      { file: 'raft/ready', from: 'messages: leads ? messages : [],', to: 'messages,' },
       {
-        file: 'raft/handout',
+        file: 'raft/ready',
         from: 'persistedMessages: leads ? afterAppend.toOthers : joined(messages, afterAppend.toOthers),',
         to: 'persistedMessages: afterAppend.toOthers,',
       },
@@ -131,7 +131,7 @@ export const coreMutants: readonly Mutant[] = [
     what: 'a candidate keeps the answers to its pre-vote',
     changes: [
       {
-        file: 'raft/roles',
+        file: 'raft/election',
         from: 'raft.tracker.resetVotes();\n    const { raftLog } = raft;',
         to: 'const { raftLog } = raft;',
       },
@@ -190,7 +190,7 @@ export const coreMutants: readonly Mutant[] = [
     what: 'the configuration of a snapshot is not taken',
     changes: [
       {
-        file: 'raft/snapshot-install',
+        file: 'raft/follower',
         from: 'restore(raft.tracker, raftLog.lastIndex() + 1, confState);',
         to: '',
       },
@@ -238,8 +238,8 @@ export const coreMutants: readonly Mutant[] = [
       },
       {
         file: 'raft/step',
-        from: 'traceReceive(raft, message);',
-        to: 'traceReceive(raft, message);\n    raft.electionElapsed = 0;',
+        from: "traceMessage(raft, 'Receive', message);",
+        to: 'raft.electionElapsed = 0;',
       },
     ],
   },

@@ -1,8 +1,8 @@
-import type { AckedIndexer } from './quorum.js';
+import type { AckedIndexer } from '../../src/raft/quorum.js';
 
 /**
- * A table for people: one line a voter, its acknowledged index, and a bar as long as the number of voters that are behind it. A `?` is a
- * voter of which nothing is known.
+ * The table in the quorum transcripts. Each line has a voter's acknowledged index, and a bar as long as the number of
+ * voters with a lower index. `?` means that the index is unknown.
  *
  * ```
  *        idx
