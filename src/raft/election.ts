@@ -244,6 +244,7 @@ export function becomeLeader(raft: Raft): void {
 
 /** Clears all state that belongs to a role or a term. */
 function reset(raft: Raft, term: number): void {
+  if (raft.term === 0) raft.termLimit.reset(term);
   if (raft.term !== term) {
     raft.term = term;
     raft.vote = INVALID_ID;

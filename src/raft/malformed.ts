@@ -5,7 +5,6 @@ import { isCount, isNodeId } from './counts.js';
 import { RaftError } from './errors.js';
 import { checkAcknowledged, checkCommitted } from './lost-entries.js';
 import type { Raft } from './raft.js';
-import { isTermNear } from './terms.js';
 
 function refuse(what: string): never {
   throw new RaftError('malformed-message', `malformed message: ${what}`);
@@ -30,7 +29,7 @@ export function checkMessage(raft: Readonly<Raft>, message: Message): void {
     checkReadContext(message);
   } else {
     if (message.term === 0) refuse('it has no term');
-    if (!isTermNear(message.term, raft.term)) refuse(`term ${message.term}, this node is in term ${raft.term}`);
+    if (!raft.termLimit.admit(message.term)) refuse(`term ${message.term}, this node is in term ${raft.term}`);
     if (message.term >= raft.term) checkContent(raft, message);
   }
 }

@@ -9,6 +9,7 @@ import { newMessage } from './messages.js';
 import { type EntryId, RaftLog } from './raft-log.js';
 import { ForwardedReads, type PendingRead, ReadOnly, type ReadState } from './read-only.js';
 import type { Storage } from './storage.js';
+import { TermLimit } from './terms.js';
 import { traceMessage, traceState } from './trace.js';
 import { ProgressTracker } from './tracker/progress-tracker.js';
 
@@ -38,6 +39,7 @@ export class Raft {
   readonly config: Config;
   readonly raftLog: RaftLog;
   readonly tracker: ProgressTracker;
+  readonly termLimit: TermLimit;
 
   /** Latest term seen. It is durable, with `vote`, before any message of that term is sent. */
   term = 0;
@@ -117,6 +119,8 @@ export class Raft {
     restore(this.tracker, this.raftLog.lastIndex() + 1, confState);
     this.#loadHardState(hardState);
     this.#loadApplied(config.applied);
+    this.termLimit = new TermLimit(config.electionTick);
+    this.termLimit.reset(this.term);
     if (config.leaseOutlivesRestart && this.term > 0) this.earlierLease = config.electionTick;
     this.randomizedElectionTimeout = this.drawElectionTimeout();
     traceState(this, 'InitState');

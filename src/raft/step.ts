@@ -73,6 +73,7 @@ function answerLowerTerm(raft: Raft, message: Message): void {
 /** Advances the clock by one tick. @returns whether the node acted on it */
 export function tick(raft: Raft): boolean {
   if (raft.earlierLease > 0) raft.earlierLease--;
+  raft.termLimit.tick(raft.term, raft.leaderId !== INVALID_ID);
   return raft.role === 'leader' ? tickHeartbeat(raft) : tickElection(raft);
 }
 

@@ -148,6 +148,8 @@ export class Network {
   readonly peers = new Map<number, Peer>();
   /** Every message that was sent, in order, whether or not it arrived. */
   readonly sent: Message[] = [];
+  /** Errors that only drop the message: a forwarded proposal may be dropped, and a removed peer is refused. */
+  readonly tolerated = new Set(['proposal-dropped', 'step-peer-not-found']);
   readonly #cut = new Set<string>();
   readonly #ignored = new Set<MessageType>();
 
@@ -263,9 +265,7 @@ export class Network {
     try {
       to.node.step(Message.decode(Message.encode(one).finish()));
     } catch (error) {
-      // A proposal that was passed on may be dropped, and a removed peer's answers are refused.
-      if (!(error instanceof RaftError) || !['proposal-dropped', 'step-peer-not-found'].includes(error.kind))
-        throw error;
+      if (!(error instanceof RaftError) || !this.tolerated.has(error.kind)) throw error;
     }
   }
 }
