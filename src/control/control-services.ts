@@ -1,5 +1,5 @@
-import type { Server, ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
-import type { Logger } from '../base/logger.js';
+import { permissions } from '../base/permissions.js';
+import { HealthService } from '../gen/grpc/health/v1/health.js';
 import { AuthServiceService } from '../gen/raftctl/v1/auth.js';
 import { ClusterServiceService } from '../gen/raftctl/v1/cluster.js';
 import { HistoryServiceService } from '../gen/raftctl/v1/history.js';
@@ -8,93 +8,59 @@ import { LeaderServiceService } from '../gen/raftctl/v1/leader.js';
 import { LogServiceService } from '../gen/raftctl/v1/log.js';
 import { MemberServiceService } from '../gen/raftctl/v1/member.js';
 import { NodeServiceService } from '../gen/raftctl/v1/node.js';
+import { ProposalServiceService } from '../gen/raftctl/v1/proposal.js';
 import { RegisterServiceService } from '../gen/raftctl/v1/register.js';
 import { SnapshotServiceService } from '../gen/raftctl/v1/snapshot.js';
 import type { NodeApi } from '../node/api.js';
-import { type CallLimits, CallRunner } from './call-runner.js';
-import { AuditTrail, type AuditTrailOptions } from './callers/audit-trail.js';
-import type { Callers } from './callers/callers.js';
-import type { DirectMethod } from './direct-call.js';
-import { directMethods } from './direct-methods.js';
-import { Health } from './health.js';
-import type { RefusalOfRead } from './read-turns.js';
-import { decodingToHandler } from './request-checks.js';
+import type { AuditTrail } from './callers/audit-trail.js';
+import type { Dispatcher } from './server/dispatcher.js';
 import { clusterService, historyService } from './services/cluster-service.js';
+import { Health } from './services/health.js';
 import { kvService, registerService } from './services/kv-service.js';
 import { memberService } from './services/member-service.js';
 import { authService, leaderService, logService, nodeService, snapshotService } from './services/node-service.js';
-import { proposalDefinition, proposalService } from './services/propose-stream.js';
+import { proposalService } from './services/propose-stream.js';
 
-/** How the control plane is set up. */
-export interface ControlOptions {
-  readonly logger: Logger;
-  readonly callers: Callers;
-  /** How audit records come to a leader elsewhere. */
-  readonly forwardAudit?: AuditTrailOptions['forward'];
-  readonly limits?: CallLimits;
-  readonly refusalOfRead?: RefusalOfRead;
-}
-
-/** What the rest of a node has to do with the control plane. */
+/** The two steps in which the services stop. */
 export interface ControlServices {
-  /** For `DirectCalls`. */
-  readonly directMethods: readonly DirectMethod[];
-  /** Health says NOT_SERVING, and streams that would never end by themselves end with E_STOPPED; other calls go on. */
+  /** Reports NOT_SERVING and ends watches with E_STOPPED. Other calls go on. */
   endWatches(): void;
-  /** Ends the streams whose callers may not make them any more. */
-  endRevoked(): void;
-  /** Ends all streams that are open with E_STOPPED: a server waits for them for ever. */
+  /** Ends all other streams with E_STOPPED. */
   endStreams(): void;
 }
 
-/** Adds all services of the control plane, and the standard health service, to a server that has not been bound yet. */
-export function addControlServices(server: Server, node: NodeApi, options: ControlOptions): ControlServices {
-  const { logger, callers, forwardAudit } = options;
-  const forward = forwardAudit === undefined ? {} : { forward: forwardAudit };
-  const trail = new AuditTrail({ node, logger, wallClock: Date.now, ...forward });
-  const runner = new CallRunner(logger, callers, trail, options.limits, options.refusalOfRead);
-  const proposals = proposalService(node, runner);
-  const kv = kvService(node, runner);
-  const register = registerService(node, runner);
-  const services: [ServiceDefinition, UntypedServiceImplementation][] = [
-    [ClusterServiceService, clusterService(node, runner, callers.clusterId)],
-    [MemberServiceService, memberService(node, runner)],
-    [LeaderServiceService, leaderService(node, runner)],
-    [NodeServiceService, nodeService(node, runner)],
-    [HistoryServiceService, historyService(node, runner)],
-    [LogServiceService, logService(node, runner)],
-    [SnapshotServiceService, snapshotService(node, runner)],
-    [proposalDefinition, proposals],
-    [KvServiceService, kv],
-    [RegisterServiceService, register],
-    [AuthServiceService, authService(node, runner)],
-  ];
-  for (const [definition, implementation] of services) {
-    server.addService(decodingToHandler(definition), implementation);
-  }
-  const health = new Health(
-    server,
-    node,
-    services.map(([definition]) => serviceName(definition)),
-  );
+/**
+ * Registers all services for clients, and the health service.
+ * @param certifiedId the cluster in the node's certificate; undefined without TLS
+ */
+export function addControlServices(
+  dispatcher: Dispatcher,
+  node: NodeApi,
+  trail: AuditTrail,
+  certifiedId?: string,
+): ControlServices {
+  dispatcher.add(ClusterServiceService, clusterService(node, trail, certifiedId));
+  dispatcher.add(MemberServiceService, memberService(node, trail));
+  dispatcher.add(LeaderServiceService, leaderService(node, trail));
+  dispatcher.add(NodeServiceService, nodeService(node, trail));
+  dispatcher.add(HistoryServiceService, historyService(node));
+  dispatcher.add(LogServiceService, logService(node));
+  dispatcher.add(SnapshotServiceService, snapshotService(node, trail));
+  dispatcher.add(ProposalServiceService, proposalService(node, dispatcher.limits.unaryDefaultMs));
+  dispatcher.add(KvServiceService, kvService(node));
+  dispatcher.add(RegisterServiceService, registerService(node));
+  dispatcher.add(AuthServiceService, authService(node));
+  const names = Object.keys(permissions).filter((name) => /^raftctl\.v1\.(?!Transport)/.test(name));
+  const health = new Health(node, ['', ...names]);
+  dispatcher.add(HealthService, health.handlers);
   return {
-    directMethods: directMethods(proposals, kv, register),
     endWatches() {
       health.stop();
-      runner.endWatches();
-    },
-    endRevoked() {
-      runner.endRevoked();
+      dispatcher.endStreams('watches');
     },
     endStreams() {
-      runner.endStreams();
+      dispatcher.endStreams('all');
       trail.stop();
     },
   };
-}
-
-/** `raftctl.v1.KvService` of a service whose methods have paths like `/raftctl.v1.KvService/Get`. */
-function serviceName(definition: ServiceDefinition): string {
-  const [method] = Object.values(definition);
-  return method?.path.split('/')[1] ?? '';
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { Metadata, type ServerErrorResponse, status } from '@grpc/grpc-js';
+import { Metadata, status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../base/error-codes.js';
 import { type Changed, messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
@@ -120,11 +120,23 @@ export function toErrorDetail(error: RaftctlError): ErrorDetail {
   };
 }
 
-/** gRPC's form of an error: status, sentence, and the `ErrorDetail` in the trailing metadata. */
-export function toStatus(error: RaftctlError): ServerErrorResponse {
+/** The end of a failed call. */
+export interface Status {
+  readonly code: status;
+  readonly details: string;
+  readonly metadata?: Metadata;
+}
+
+/** Converts an error to a gRPC status, with the `ErrorDetail` in the trailing metadata. */
+export function toStatus(error: RaftctlError): Required<Status> {
   const detail = toErrorDetail(error);
-  const { message } = detail;
   const metadata = new Metadata();
   metadata.set(errorDetailKey, Buffer.from(ErrorDetail.encode(detail).finish()));
-  return Object.assign(new Error(message), { code: statusOfCode[error.code], details: message, metadata });
+  return { code: statusOfCode[error.code], details: detail.message, metadata };
 }
+
+/** The error for a call that is over a limit. */
+export const overloaded = (reason: string) => new RaftctlError('E_OVERLOADED', reason, { retryable: true });
+
+/** The error for a stream that is open at shutdown. */
+export const stopping = () => new RaftctlError('E_STOPPED', 'the node is stopping', { retryable: true });

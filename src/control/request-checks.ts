@@ -1,5 +1,4 @@
 import { configureTextEncoding, getTextEncoding } from '@bufbuild/protobuf/wire';
-import type { ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
 import { isUnspecified, parseAddress } from '../base/address.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { isInstance } from '../base/instance.js';
@@ -32,9 +31,14 @@ export function checkNodeIds(field: string, ids: readonly number[]): void {
   if (new Set(ids).size !== ids.length) throw badField(field, 'must not name an id twice');
 }
 
+/** Limits the size of a text. */
+export function checkBytes(field: string, text: string, bytesMax: number): void {
+  if (Buffer.byteLength(text) > bytesMax) throw badField(field, `must be at most ${bytesMax} bytes`);
+}
+
 /** A name for people: short, and without control characters. */
 export function checkName(field: string, name: string): void {
-  if (Buffer.byteLength(name) > nameBytesMax) throw badField(field, `must be at most ${nameBytesMax} bytes`);
+  checkBytes(field, name, nameBytesMax);
   if (/\p{C}/u.test(name)) throw badField(field, 'must not have control characters');
 }
 
@@ -89,38 +93,12 @@ export function readConsistency(consistency: Consistency): Consistency {
   return consistency;
 }
 
-/** Stands in for a request whose bytes are not the message that the method takes. */
-export class UndecodableRequest {
-  constructor(private readonly reason: string) {}
-
-  /** What the caller is told. */
-  refusal(): RaftctlError {
-    return new RaftctlError('E_USAGE', `the request cannot be decoded: ${this.reason}`);
-  }
-}
-
-/**
- * The same service, but bytes that cannot be decoded reach the handler as an `UndecodableRequest`. Left alone, grpc-js answers
- * INTERNAL, as if the fault were the server's, and drops the reason.
- */
-export function decodingToHandler(service: ServiceDefinition): ServiceDefinition<UntypedServiceImplementation> {
-  return Object.fromEntries(
-    Object.entries(service).map(([name, method]) => {
-      const requestDeserialize = (bytes: Buffer): unknown => decodeRequest(method.requestDeserialize, bytes);
-      return [name, { ...method, requestDeserialize }];
-    }),
-  );
-}
-
-/** The request that a message holds, or what stands in for it. */
-export function decodeRequest<Request>(
-  decode: (bytes: Buffer) => Request,
-  bytes: Buffer,
-): Request | UndecodableRequest {
+/** Decodes a request. @throws RaftctlError E_USAGE; grpc-js itself would answer INTERNAL and drop the reason */
+export function decodeRequest<Request>(decode: (bytes: Buffer) => Request, bytes: Buffer): Request {
   try {
     return decodeStrictly(() => decode(bytes));
   } catch (error) {
-    return new UndecodableRequest(messageOf(error));
+    throw new RaftctlError('E_USAGE', `the request cannot be decoded: ${messageOf(error)}`);
   }
 }
 

@@ -2,16 +2,16 @@ import { readFile, stat } from 'node:fs/promises';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
 import type { Logger } from '../base/logger.js';
-import { TokenBook } from '../control/index.js';
+import { TokenTable } from '../control/index.js';
 import type { CredentialsStatus, NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 import { readTlsFiles, type TlsMaterial } from './tls-files.js';
 
 /** How often the files are looked at, in milliseconds. */
-export const credentialsLookMs = 10_000;
+const credentialsPollMs = 10_000;
 
 /** Where a node's credentials come from. */
-export interface CredentialsSource {
+interface CredentialsSource {
   readonly nodeId: number;
   readonly tls: TlsFiles | undefined;
   /** File of the tokens that it takes. */
@@ -20,16 +20,16 @@ export interface CredentialsSource {
 }
 
 /** What is to be done about new credentials. */
-export interface CredentialsObserver {
+interface CredentialsObserver {
   /** Given each new certificate. */
   onTls(tls: TlsMaterial): void;
   /** Called each time the files were looked at: callers may have lost their rights, also by the time that has passed. */
-  onLook(): void;
+  onPoll(): void;
 }
 
-interface Held {
+interface Loaded {
   readonly tls: TlsMaterial | undefined;
-  readonly tokens: TokenBook | undefined;
+  readonly tokens: TokenTable | undefined;
 }
 
 /**
@@ -42,23 +42,23 @@ export class Credentials {
 
   private constructor(
     private readonly source: CredentialsSource,
-    private held: Held,
+    private loaded: Loaded,
     /** What the files looked like when they were last read. */
     private seen: string,
   ) {}
 
   /** @throws RaftctlError E_TLS, E_USAGE for files that cannot be used */
   static async open(source: CredentialsSource): Promise<Credentials> {
-    const seen = await look(source);
+    const seen = await fingerprint(source);
     return new Credentials(source, await read(source), seen);
   }
 
   get tls(): TlsMaterial | undefined {
-    return this.held.tls;
+    return this.loaded.tls;
   }
 
-  get tokens(): TokenBook | undefined {
-    return this.held.tokens;
+  get tokens(): TokenTable | undefined {
+    return this.loaded.tokens;
   }
 
   /** The certificate that others see, as of now; undefined without TLS. */
@@ -81,10 +81,10 @@ export class Credentials {
   }
 
   /** Looks at the files now and then. */
-  watch(observer: CredentialsObserver, lookMs = credentialsLookMs): void {
+  watch(observer: CredentialsObserver, pollMs = credentialsPollMs): void {
     this.#observer = observer;
     if (this.source.tls === undefined && this.source.tokens === undefined) return;
-    this.#timer = setTimeout(() => void this.refresh().then(() => this.#timer?.refresh()), lookMs);
+    this.#timer = setTimeout(() => void this.refresh().then(() => this.#timer?.refresh()), pollMs);
     this.#timer.unref();
   }
 
@@ -101,22 +101,22 @@ export class Credentials {
 
   /** Reads the files where they have changed since they were read. Never rejects. */
   async refresh(): Promise<void> {
-    const seen = await look(this.source);
-    if (seen !== this.seen) await this.#take(seen);
-    this.#observer?.onLook();
+    const seen = await fingerprint(this.source);
+    if (seen !== this.seen) await this.#load(seen);
+    this.#observer?.onPoll();
   }
 
-  async #take(seen: string): Promise<void> {
+  async #load(seen: string): Promise<void> {
     const { source } = this;
     this.seen = seen;
     try {
       const now = await read(source);
       this.#requireSameCluster(now.tls);
       const isNewCertificate = now.tls !== undefined && this.tls?.cert.equals(now.tls.cert) !== true;
-      this.held = now;
+      this.loaded = now;
       this.#problem = undefined;
       if (now.tls !== undefined) this.#observer?.onTls(now.tls);
-      const ends = now.tls === undefined ? {} : { certificateEnds: new Date(now.tls.expiresMs).toISOString() };
+      const ends = now.tls === undefined ? {} : { certificateEnds: new Date(now.tls.shown.endsMs).toISOString() };
       source.logger.info('credentials read again', { isNewCertificate, ...ends });
     } catch (thrown) {
       this.#problem = messageOf(thrown);
@@ -130,7 +130,7 @@ export class Credentials {
   }
 }
 
-async function read({ tls, tokens, nodeId }: CredentialsSource): Promise<Held> {
+async function read({ tls, tokens, nodeId }: CredentialsSource): Promise<Loaded> {
   return {
     tls: tls === undefined ? undefined : await readTlsFiles(tls, nodeId),
     tokens: tokens === undefined ? undefined : await readTokenFile(tokens),
@@ -138,9 +138,9 @@ async function read({ tls, tokens, nodeId }: CredentialsSource): Promise<Held> {
 }
 
 /** A change of the files changes this: another file behind the name, another size, time or mode. */
-async function look({ tls, tokens }: CredentialsSource): Promise<string> {
+async function fingerprint({ tls, tokens }: CredentialsSource): Promise<string> {
   const files = [tls?.cert, tls?.key, tls?.ca, tokens].filter((file) => file !== undefined);
-  const looks = files.map(async (file) => {
+  const parts = files.map(async (file) => {
     try {
       const { ino, size, mtimeMs, mode } = await stat(file);
       return [ino, size, mtimeMs, mode].join();
@@ -148,17 +148,17 @@ async function look({ tls, tokens }: CredentialsSource): Promise<string> {
       return messageOf(thrown);
     }
   });
-  return (await Promise.all(looks)).join(' ');
+  return (await Promise.all(parts)).join(' ');
 }
 
 /**
  * Reads the tokens that a node takes. Hashes may be read by others, but not written.
  * @throws RaftctlError E_USAGE naming the file and the line, or that others may write it
  */
-export async function readTokenFile(path: string): Promise<TokenBook> {
+async function readTokenFile(path: string): Promise<TokenTable> {
   try {
     refuseOpenFile(path, await stat(path), process, { code: 'E_USAGE', isSecret: false });
-    return TokenBook.parse(await readFile(path, 'utf8'), path);
+    return TokenTable.parse(await readFile(path, 'utf8'), path);
   } catch (thrown) {
     if (thrown instanceof RaftctlError) throw thrown;
     throw new RaftctlError('E_USAGE', `cannot read ${path}: ${messageOf(thrown)}`, { cause: thrown });

@@ -36,7 +36,7 @@ export interface DaemonOptions {
   /** File of the tokens by which clients may show who they are; given, no client is served that shows nothing. Beyond this machine it needs TLS. */
   readonly clientTokens?: string | undefined;
   /** How often certificates and tokens are looked at for changes, in milliseconds. Default: 10 000. */
-  readonly credentialsLookMs?: number | undefined;
+  readonly credentialsPollMs?: number | undefined;
   /** Plain text is allowed beyond this machine. */
   readonly insecure?: boolean | undefined;
   readonly logLevel?: LogLevel | undefined;
@@ -62,23 +62,19 @@ export interface CheckedOptions extends Omit<DaemonOptions, 'config'> {
 export function checkOptions(options: DaemonOptions): CheckedOptions {
   if (!Number.isSafeInteger(options.id) || options.id < 1) throw usage(`--id ${options.id}: must be 1 or more`);
   if (options.dataDir === '') throw usage('--data-dir: must name a folder');
-  readAddress('--listen', options.listen);
+  const { host } = readAddress('--listen', options.listen);
   if (options.metrics !== undefined) readAddress('--metrics', options.metrics);
   if (options.advertise !== undefined) checkDialled('--advertise', options.advertise);
   for (const seed of options.join ?? []) checkDialled('--join', seed);
-  checkAdvertisable(options);
+  if (options.advertise === undefined && isUnspecified(host)) {
+    const message = `--listen ${options.listen} means every address of this machine, which others cannot dial`;
+    throw new RaftctlError('E_USAGE', message, { hint: 'say where others find this node: --advertise HOST:PORT' });
+  }
   checkPlaintext(options);
   checkTokens(options);
-  return {
-    ...options,
-    name: options.name ?? `n${options.id}`,
-    config: checkConfig({ ...defaultNodeConfig, ...given(options.config ?? {}) }),
-  };
-}
-
-/** Without the settings that nobody made. */
-function given(config: NonNullable<DaemonOptions['config']>): Partial<NodeConfig> {
-  return Object.fromEntries(Object.entries(config).filter(([, value]) => value !== undefined));
+  const given = Object.entries(options.config ?? {}).filter(([, value]) => value !== undefined);
+  const config = checkConfig({ ...defaultNodeConfig, ...Object.fromEntries(given) });
+  return { ...options, name: options.name ?? `n${options.id}`, config };
 }
 
 function readAddress(flag: string, text: string) {
@@ -90,19 +86,6 @@ function readAddress(flag: string, text: string) {
 function checkDialled(flag: string, text: string): void {
   const { host, port } = readAddress(flag, text);
   if (port === 0 || isUnspecified(host)) throw usage(`${flag} ${text}: others cannot dial this`);
-}
-
-function checkAdvertisable({ listen, advertise }: DaemonOptions): void {
-  const { host } = readAddress('--listen', listen);
-  if (advertise === undefined && isUnspecified(host)) {
-    throw new RaftctlError(
-      'E_USAGE',
-      `--listen ${listen} means every address of this machine, which others cannot dial`,
-      {
-        hint: 'say where others find this node: --advertise HOST:PORT',
-      },
-    );
-  }
 }
 
 /** Without TLS nothing leaves the machine unless the operator has said so. */
@@ -134,11 +117,11 @@ function checkTokens({ clientTokens, tls, listen, advertise }: DaemonOptions): v
 }
 
 /** Settings for which 0 makes sense. */
-const mayBeNothing = new Set(['keepEntries', 'spaceReserveBytes', 'appendReserveBytes']);
+const mayBeZero = new Set(['keepEntries', 'spaceReserveBytes', 'appendReserveBytes']);
 
 function checkConfig(config: NodeConfig): NodeConfig {
   for (const [name, value] of Object.entries(config)) {
-    const least = mayBeNothing.has(name) ? 0 : 1;
+    const least = mayBeZero.has(name) ? 0 : 1;
     if (!Number.isSafeInteger(value) || value < least) throw usage(`${name} ${value}: must be ${least} or more`);
   }
   if (config.electionTicks <= config.heartbeatTicks) {
@@ -158,9 +141,9 @@ function checkConfig(config: NodeConfig): NodeConfig {
   return config;
 }
 
-/** The address that others dial, once the port is known. */
-export function advertisedAddress({ advertise, listen }: CheckedOptions, boundPort: number): string {
-  return advertise ?? formatAddress({ host: readAddress('--listen', listen).host, port: boundPort });
+/** The address of a listener once its port is known. */
+export function withPort(listen: string, port: number): string {
+  return formatAddress({ host: readAddress('--listen', listen).host, port });
 }
 
 function usage(message: string): RaftctlError {

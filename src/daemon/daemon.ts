@@ -1,43 +1,22 @@
-import { readFileSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
-import { type ConnectionInjector, Server, ServerCredentials } from '@grpc/grpc-js';
-import { formatAddress, hostOf, networkOf, parseAddress } from '../base/address.js';
-import { assert } from '../base/assert.js';
+import type { Server as HttpServer } from 'node:http';
 import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import { QuietLog } from '../base/quiet-log.js';
-import {
-  type AuthorizationOptions,
-  addControlServices,
-  Callers,
-  type ControlServices,
-  DirectCalls,
-  guarding,
-  untilDeadline,
-} from '../control/index.js';
+import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
+import type { HistoryEvent } from '../gen/raftctl/v1/history.js';
 import { noMetrics, selfAbilities } from '../node/options.js';
-import type { LogStore, Metrics, StateMachine } from '../node/ports.js';
+import type { LogStore, StateMachine } from '../node/ports.js';
 import { RaftNode } from '../node/raft-node.js';
 import { openStore } from '../storage/index.js';
-import { channelCredentials, FLOW_CONTROL_WINDOW_BYTES, GrpcTransport } from '../transport/index.js';
-import { Admission, messageBytesMax, serverOptions, streamsPerConnectionMax } from './connections/admission.js';
-import { defaultListenerLimits, Listener } from './connections/listener.js';
-import { ReadPacer } from './connections/read-pacer.js';
-import { limitMessage } from './connections/stranger-calls.js';
+import { channelCredentials, GrpcTransport } from '../transport/index.js';
+import { GrpcServer } from './connections/grpc-server.js';
+import { listenOn } from './connections/listener.js';
 import { Credentials } from './credentials.js';
-import {
-  advertisedAddress,
-  type CheckedOptions,
-  checkOptions,
-  type DaemonOptions,
-  programVersion,
-} from './daemon-options.js';
-import { renewStreamTables, StreamLimits, splitStreams, widenSnapshotWindow, widenWindows } from './http2-servers.js';
-import { IntervalTicker } from './interval-ticker.js';
+import { type CheckedOptions, checkOptions, type DaemonOptions, programVersion, withPort } from './daemon-options.js';
+import { IntervalTicker, monotonicClock, processMemoryBytes, processorTimeMs } from './host.js';
 import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
-import { MetricsServer, PrometheusMetrics } from './metrics.js';
+import { metricsServer, PrometheusMetrics } from './metrics.js';
 import { Announcer, forwardAudit, peerTls } from './peers.js';
 import type { TlsMaterial } from './tls-files.js';
 
@@ -45,8 +24,6 @@ import type { TlsMaterial } from './tls-files.js';
 const answerMs = 1000;
 /** Time for what is still open to end once the node has stopped, in milliseconds. */
 const shutdownMs = 2000;
-/** Connections live this long after they were told to go away; a node stops sooner. */
-const drainMs = 60_000;
 
 /** A node that serves. */
 export interface Daemon {
@@ -62,24 +39,6 @@ export interface Daemon {
   reloadCredentials(): Promise<void>;
 }
 
-const monotonicClock = () => performance.now();
-
-function processorTimeMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
-}
-
-/** Linux tells the memory of a process apart from the pages of files, such as the database. Node's own figure includes both. */
-function processMemoryBytes(): number {
-  try {
-    const kibibytes = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
-    if (kibibytes !== undefined) return Number(kibibytes) * 1024;
-  } catch {
-    // Another system.
-  }
-  return process.memoryUsage.rss();
-}
-
 /**
  * Makes a node out of its parts and starts it. Whatever was opened is closed again when a later step fails.
  * @throws RaftctlError for options, files, data directory or address that cannot be used
@@ -91,36 +50,19 @@ export async function startDaemon(options: DaemonOptions, logger: Logger): Promi
       hint: 'give --tls-cert, --tls-key and --tls-ca',
     });
   }
-  const credentials = await Credentials.open({
-    nodeId: checked.id,
-    tls: checked.tls,
-    tokens: checked.clientTokens,
-    logger,
-  });
+  const { id: nodeId, tls, clientTokens: tokens, dataDir } = checked;
+  const credentials = await Credentials.open({ nodeId, tls, tokens, logger });
   const stateMachine = await loadStateMachine(checked.stateMachine ?? 'kv');
-  const store = await openStore({
-    dataDir: checked.dataDir,
-    nodeId: checked.id,
-    stateMachine: stateMachine.name,
-    logger,
-  });
-  const daemon = new RunningDaemon(checked, { store, stateMachine, credentials, logger });
+  const store = await openStore({ dataDir, nodeId, stateMachine: stateMachine.name, logger });
+  const daemon = new RunningDaemon(checked, store, credentials, logger);
   try {
     checkCluster(credentials.tls, store);
-    await daemon.start();
+    await daemon.start(stateMachine);
   } catch (error) {
     await daemon.stop();
     throw error;
   }
   return daemon;
-}
-
-/** What is there before the node is. */
-interface Foundation {
-  readonly store: LogStore;
-  readonly stateMachine: StateMachine;
-  readonly credentials: Credentials;
-  readonly logger: Logger;
 }
 
 class RunningDaemon implements Daemon {
@@ -130,147 +72,65 @@ class RunningDaemon implements Daemon {
   readonly failed = this.#failure.promise;
   /** Undefined where nobody reads them: to count is a good part of a small write. */
   readonly #prometheus: PrometheusMetrics | undefined;
-  readonly #metrics: Metrics;
-  readonly #callers: Callers;
-  readonly #admission: Admission;
-  readonly #streamLimits = new StreamLimits(streamsPerConnectionMax);
-  readonly #authorization: AuthorizationOptions;
-  readonly #server: Server;
-  readonly #injector: ConnectionInjector;
+  readonly #server: GrpcServer;
   readonly #transport: GrpcTransport;
-  readonly #listener: Listener;
   #node: RaftNode | undefined;
   #control: ControlServices | undefined;
   #announcer: Announcer | undefined;
-  #metricsServer: MetricsServer | undefined;
+  #metricsServer: HttpServer | undefined;
   #trace: TraceFile | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(
     private readonly options: CheckedOptions,
-    private readonly foundation: Foundation,
+    private readonly store: LogStore,
+    private readonly credentials: Credentials,
+    private readonly logger: Logger,
   ) {
-    const { credentials, logger } = foundation;
-    const { tls } = credentials;
-    this.#prometheus = options.metrics === undefined ? undefined : new PrometheusMetrics();
-    this.#metrics = this.#prometheus ?? noMetrics;
-    const quietLog = new QuietLog(logger, monotonicClock);
-    // Who waits for it hears of it; nobody has to.
+    // Awaiting `failed` is optional.
     this.failed.catch(() => {});
-    this.#callers = new Callers({
-      clusterId: tls?.identity.clusterId,
-      tokens: () => credentials.tokens,
-      wallClock: Date.now,
-    });
-    const pacer = new ReadPacer(monotonicClock);
-    this.#admission = new Admission({
-      pacer,
-      clock: monotonicClock,
-      messageMemory: () => process.memoryUsage().arrayBuffers,
-      refusalOfConnection: (from, rank) => {
-        if (rank !== 'stranger') this.#streamLimits.widen(from);
-        return this.#listener.refusalOf(from, rank);
-      },
-      cutOff: (from, reason) => {
-        quietLog.warn(reason, 'connection cut', { from, reason });
-        pacer.cutOff(from);
-      },
-      onRefused: (code, reason) => {
-        quietLog.warn(`refused ${reason}`, 'call refused', { code, reason });
-        this.#metrics.refused(code);
-      },
-    });
-    const onDenied = (code: string) => this.#metrics.refused(code);
-    this.#authorization = { callers: this.#callers, log: quietLog, onDenied };
-    const interceptors = [guarding(this.#admission, this.#authorization), untilDeadline];
-    this.#server = new Server({ ...serverOptions, interceptors });
+    this.#prometheus = options.metrics === undefined ? undefined : new PrometheusMetrics();
+    this.#server = new GrpcServer(credentials, logger, this.#prometheus ?? noMetrics);
     this.#transport = new GrpcTransport({
       logger,
       clock: monotonicClock,
       random: Math.random,
       tlsFor: (nodeId) => peerTls(credentials.tls, nodeId),
-      secured: tls !== undefined,
-      onPeerConnection: (from) => {
-        pacer.exempt(from);
-        this.#listener.recognise(from);
-      },
+      secured: credentials.tls !== undefined,
+      onPeerConnection: (from) => this.#server.markPeer(from),
       seeds: options.join ?? [],
       config: { snapshotBytesPerSecondMax: options.config.snapshotBytesPerSecondMax },
     });
-    // Connections come secured from the listener, so gRPC sees them as plain.
-    this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#listener = new Listener(
-      tls === undefined ? undefined : { tls, withoutCertificate: credentials.tokens !== undefined },
-      (socket) => {
-        pacer.add(socket);
-        this.#injector.injectConnection(socket);
-      },
-      (from, reason, code) => {
-        quietLog.warn(`connection ${networkOf(hostOf(from))} ${reason}`, 'connection refused', { from, reason });
-        this.#metrics.refused(code);
-      },
-      defaultListenerLimits,
-      (run) => pacer.whenThereIsTime(run),
-    );
   }
 
-  async start(): Promise<void> {
-    const { listen, metrics, trace, reflection = false } = this.options;
-    const { logger } = this.foundation;
+  async start(stateMachine: StateMachine): Promise<void> {
+    const { credentials, logger } = this;
+    const { listen, advertise, metrics, trace, reflection, credentialsPollMs } = this.options;
+    const { listener, dispatcher } = this.#server;
     if (trace !== undefined) this.#trace = openTraceFile(trace, logger);
-    // What reads proto files takes a while to load, and few ask for it.
-    if (reflection) (await import('../control/reflection.js')).addReflection(this.#server);
-    const port = await this.#listener.listen(listen);
-    this.address = withPort(listen, port);
-    this.foundation.store.serve?.(this.address);
-    // No turn of the event loop passes until the services are there: no connection comes before them.
-    const node = this.#makeNode(advertisedAddress(this.options, port));
-    this.#transport.addTo(this.#server);
-    this.#control = addControlServices(this.#server, node, {
-      logger,
-      callers: this.#callers,
-      refusalOfRead: () => this.#admission.refusalOfRead(),
-      forwardAudit: (leader, event) =>
-        forwardAudit(leader, event, channelCredentials(peerTls(this.foundation.credentials.tls))),
-    });
-    const direct = new DirectCalls({
-      methods: this.#control.directMethods,
-      gate: this.#admission,
-      authorization: this.#authorization,
-      messageBytesMax,
-    });
-    splitStreams(this.#server, (stream, headers, namesAndValues) => {
-      widenSnapshotWindow(stream, headers);
-      if (direct.take(stream, headers, namesAndValues)) return true;
-      limitMessage(stream, headers);
-      return false;
-    });
-    widenWindows(this.#server, FLOW_CONTROL_WINDOW_BYTES);
-    this.#streamLimits.watch(this.#server);
-    renewStreamTables(this.#server);
+    // The proto loader is slow to load and rarely needed.
+    if (reflection) (await import('../control/services/reflection.js')).addReflection(dispatcher);
+    this.address = withPort(listen, await listener.listen(listen));
+    this.store.serve?.(this.address);
+    // No `await` until the services are registered, so that no call arrives before them.
+    const node = this.#makeNode(advertise ?? this.address, stateMachine);
+    const forward = (leader: string, event: HistoryEvent) => forwardAudit(leader, event, this.#channelCredentials());
+    const trail = new AuditTrail({ node, logger, wallClock: Date.now, forward });
+    this.#transport.addTo(dispatcher);
+    this.#control = addControlServices(dispatcher, node, trail, credentials.tls?.identity.clusterId);
     if (metrics !== undefined && this.#prometheus !== undefined) {
-      this.#prometheus.observe(
-        () => node.status(),
-        () => logger.droppedLines ?? 0,
-      );
-      this.#metricsServer = new MetricsServer(this.#prometheus.registry, logger);
-      this.metricsAddress = withPort(metrics, await this.#metricsServer.listen(metrics));
+      this.#prometheus.observe(() => node.status(), logger);
+      this.#metricsServer = metricsServer(this.#prometheus.registry, logger);
+      this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer, metrics));
     }
     await node.start();
-    this.#startAnnouncing(advertisedAddress(this.options, port));
-    const observer = {
-      onTls: (tls: TlsMaterial) => this.#listener.secureWith(tls),
-      onLook: () => {
-        this.#listener.cutRevoked();
-        this.#control?.endRevoked();
-      },
+    this.#startAnnouncing(advertise ?? this.address);
+    const onPoll = () => {
+      listener.closeRevoked();
+      dispatcher.endRevoked();
     };
-    this.foundation.credentials.watch(observer, this.options.credentialsLookMs);
-    logger.info('serving', {
-      address: this.address,
-      metrics: this.metricsAddress,
-      tls: this.foundation.credentials.tls !== undefined,
-    });
+    credentials.watch({ onTls: (tls) => listener.secureWith(tls), onPoll }, credentialsPollMs);
+    logger.info('serving', { address: this.address, metrics: this.metricsAddress, tls: credentials.tls !== undefined });
   }
 
   stop(): Promise<void> {
@@ -279,12 +139,16 @@ class RunningDaemon implements Daemon {
   }
 
   reloadCredentials(): Promise<void> {
-    return this.foundation.credentials.reload();
+    return this.credentials.reload();
   }
 
-  #makeNode(address: string): RaftNode {
+  #channelCredentials() {
+    return channelCredentials(peerTls(this.credentials.tls));
+  }
+
+  #makeNode(address: string, stateMachine: StateMachine): RaftNode {
     const { id, name, config, join = [] } = this.options;
-    const { store, stateMachine, logger } = this.foundation;
+    const { store, logger } = this;
     const node = new RaftNode({
       id,
       name,
@@ -301,12 +165,12 @@ class RunningDaemon implements Daemon {
       defer: (run) => setImmediate(run),
       random: Math.random,
       logger,
-      metrics: this.#metrics,
+      metrics: this.#prometheus ?? noMetrics,
       cpuMs: processorTimeMs,
       memoryBytes: processMemoryBytes,
-      certificate: this.foundation.credentials.certificate,
+      certificate: this.credentials.certificate,
       trace: this.#trace?.tracer,
-      credentials: () => this.foundation.credentials.status(),
+      credentials: () => this.credentials.status(),
     });
     node.onFatal((reason) => this.#failure.reject(reason));
     this.#node = node;
@@ -316,7 +180,7 @@ class RunningDaemon implements Daemon {
   #startAnnouncing(address: string): void {
     const { id, name, join = [] } = this.options;
     if (join.length === 0) return;
-    const { store } = this.foundation;
+    const { store } = this;
     this.#announcer = new Announcer({
       announcement: () => ({
         member: { id, name, address, addedIndex: 0, instance: store.identity.instance },
@@ -325,12 +189,12 @@ class RunningDaemon implements Daemon {
         incarnation: store.identity.incarnation,
         diskFreeBytes: store.status().diskFreeBytes,
         wallClockMs: Date.now(),
-        abilities: selfAbilities({ certificate: this.foundation.credentials.certificate }),
+        abilities: selfAbilities({ certificate: this.credentials.certificate }),
       }),
       seeds: join,
       onMembers: (told) => this.#node?.hearMembers(told),
-      credentials: () => channelCredentials(peerTls(this.foundation.credentials.tls)),
-      logger: this.foundation.logger,
+      credentials: () => this.#channelCredentials(),
+      logger: this.logger,
     });
     this.#announcer.start();
   }
@@ -340,25 +204,18 @@ class RunningDaemon implements Daemon {
    * the next from being done.
    */
   async #stop(): Promise<void> {
-    const { logger, store } = this.foundation;
+    const { logger, store } = this;
     logger.info('stopping');
-    this.foundation.credentials.stop();
+    this.#server.drain();
+    this.credentials.stop();
     this.#announcer?.stop();
-    const connectionsEnded = deferred<void>();
-    this.#listener.close(() => connectionsEnded.resolve());
-    // Tells every connection to go away: a call that comes too late is not begun, and gRPC makes it elsewhere.
-    this.#injector.drain(drainMs);
     this.#control?.endWatches();
-    await this.#admission.untilAnswered(answerMs);
+    await this.#server.admission.untilAnswered(answerMs);
     await this.#step('node', () => this.#node?.stop());
     this.#control?.endStreams();
     await this.#step('transport', () => this.#transport.close());
-    // Connections end with their last calls; one that does not is cut off.
-    await Promise.race([connectionsEnded.promise, pause(shutdownMs, undefined, { ref: false })]);
-    this.#admission.stop();
-    this.#server.forceShutdown();
-    this.#listener.destroy();
-    this.#metricsServer?.close();
+    await this.#server.close(shutdownMs);
+    this.#metricsServer?.close().closeAllConnections();
     await this.#step('store', () => store.close());
     await this.#step('trace', () => this.#trace?.close());
     logger.info('stopped');
@@ -368,7 +225,7 @@ class RunningDaemon implements Daemon {
     try {
       await close();
     } catch (error) {
-      this.foundation.logger.error('could not be closed', { part, error: messageOf(error) });
+      this.logger.error('could not be closed', { part, error: messageOf(error) });
     }
   }
 }
@@ -381,10 +238,4 @@ function checkCluster(tls: TlsMaterial | undefined, { identity }: LogStore): voi
     `the certificate is for cluster ${tls.identity.clusterId}, and the data directory belongs to cluster ${identity.clusterId}`,
     { hint: `raftctl certs create --cluster-id ${identity.clusterId}` },
   );
-}
-
-function withPort(text: string, port: number): string {
-  const address = parseAddress(text);
-  assert(address !== undefined, 'the address is checked before');
-  return formatAddress({ host: address.host, port });
 }

@@ -1,22 +1,16 @@
 /**
- * The composition root: the one place that knows what a node is really made of.
+ * Builds a real node from its parts, and takes it apart again.
  *
- *     options ─► checkOptions ─► readTlsFiles, loadStateMachine
- *                                     │
- *                  openStore (lock) ──┤          stop, in the other order:
- *                  Listener (port) ───┤          refuse calls, hand over, end streams,
- *                  RaftNode.start ────┤          close the port, and the store last
- *                  "listening on" ────┘
+ *     start   check options ─► read credentials ─► open the store ─► listen ─► start the node
+ *     stop    GOAWAY ─► answer open calls ─► hand over leadership ─► end streams ─► close the store
  *
- *     Listener ─► grpc.Server ─► Admission ─┬─ transport service (peers)
- *     (limits, TLS)     ▲        (refusals) └─ control services, health, reflection (clients)
- *                  ReadPacer: what callers may have of the event loop (docs/overload.md)
+ *     Listener ─► ReadPacer ─► grpc-js ─► Dispatcher ─┬─ transport service (peers)
+ *     (limits, TLS)                                   └─ control services, health, reflection (clients)
  *
- * What comes from outside the process lives here and nowhere else: files, flags, signals, clocks, chance, ports and the log.
+ * Everything from outside the process enters here: files, flags, signals, clocks, randomness and ports.
+ * This folder never decides anything about Raft, and never imports the client or the command line.
  *
- * Must never: decide anything about Raft, the cluster or a command; import the client or the command line.
- *
- * Read next: daemon.ts (order of start and stop), daemon-options.ts (what is refused before anything is opened), listener.ts, read-pacer.ts.
+ * Read next: daemon.ts, then connections/grpc-server.ts and docs/overload.md.
  */
 export { type Daemon, startDaemon } from './daemon.js';
 export { type DaemonOptions, type LogLevel, logLevels, type TlsFiles } from './daemon-options.js';

@@ -4,7 +4,7 @@ import { messageOf, RaftctlError } from '../base/errors.js';
 import type { StateMachine } from '../node/ports.js';
 import { KvMachine, RegisterMachine } from '../state-machine/index.js';
 
-const ownMachines: ReadonlyMap<string, () => StateMachine> = new Map<string, () => StateMachine>([
+const builtInMachines = new Map<string, () => StateMachine>([
   ['kv', () => new KvMachine()],
   ['register', () => new RegisterMachine()],
 ]);
@@ -18,10 +18,10 @@ const METHODS = ['apply', 'read', 'describe'] as const;
  * @throws RaftctlError E_USAGE naming what cannot be loaded, or what is missing
  */
 export async function loadStateMachine(nameOrPath: string): Promise<StateMachine> {
-  const own = ownMachines.get(nameOrPath);
+  const own = builtInMachines.get(nameOrPath);
   if (own !== undefined) return own();
   const machine = await makeMachine(nameOrPath, await importDefault(nameOrPath));
-  if (ownMachines.has(machine.name)) {
+  if (builtInMachines.has(machine.name)) {
     throw refusal(nameOrPath, `it calls itself "${machine.name}", which is the name of a machine of raftctl's own`);
   }
   return machine;
@@ -42,7 +42,7 @@ async function makeMachine(path: string, exported: unknown): Promise<StateMachin
   let made = exported;
   try {
     if (typeof exported === 'function') {
-      made = isClass(exported) ? Reflect.construct(exported, []) : await exported();
+      made = isClass(exported) ? new exported() : await exported();
     }
   } catch (cause) {
     throw refusal(path, `making it failed: ${messageOf(cause)}`, cause);
@@ -55,16 +55,15 @@ function assertMachine(path: string, made: unknown): asserts made is StateMachin
   if (typeof made !== 'object' || made === null) {
     throw refusal(path, `its default export gives ${made === null ? 'null' : `a ${typeof made}`}, not a state machine`);
   }
-  const missing: string[] = METHODS.filter((method) => typeof Reflect.get(made, method) !== 'function').map(
-    (method) => `${method}()`,
-  );
-  const name: unknown = Reflect.get(made, 'name');
+  const machine: Partial<StateMachine> = made;
+  const { name } = machine;
+  const missing = METHODS.filter((method) => typeof machine[method] !== 'function').map((method) => `${method}()`);
   if (typeof name !== 'string' || name === '') missing.unshift('a name');
-  if (missing.length > 0) throw refusal(path, `it has not ${missing.join(', ')}`);
+  if (missing.length > 0) throw refusal(path, `it lacks ${missing.join(', ')}`);
 }
 
 /** Classes cannot be called and functions may not be made with `new`; only their text tells them apart. */
-function isClass(made: object): boolean {
+function isClass(made: object): made is new () => unknown {
   return /^class\b/.test(Function.prototype.toString.call(made));
 }
 

@@ -100,36 +100,25 @@ export interface TraceFile {
  * @throws RaftctlError E_USAGE where the file cannot be opened
  */
 export function openTraceFile(path: string, logger: Logger): TraceFile {
+  let fd: number;
   try {
-    return new AppendedTrace(path, openSync(path, O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK, 0o600), logger);
+    fd = openSync(path, O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK, 0o600);
   } catch (cause) {
     throw new RaftctlError('E_USAGE', `--trace ${path}: cannot be written: ${messageOf(cause)}`, { cause });
   }
-}
-
-class AppendedTrace implements TraceFile {
-  readonly #output: LineOutput;
-  #ended = false;
-  #closing: Promise<void> | undefined;
-
-  constructor(
-    private readonly path: string,
-    private readonly fd: number,
-    private readonly logger: Logger,
-  ) {
-    this.#output = new LineOutput(fd, traceBytesMax);
-  }
-
-  readonly tracer: Tracer = (event) => {
-    if (this.#ended || this.#output.write(traceLine(event))) return;
-    this.#ended = true;
-    const { problem = 'the disk does not keep up' } = this.#output;
-    this.logger.error('the trace ends here', { file: this.path, reason: problem });
+  const output = new LineOutput(fd, traceBytesMax);
+  let hasEnded = false;
+  let closing: Promise<void> | undefined;
+  return {
+    tracer(event) {
+      if (hasEnded || output.write(traceLine(event))) return;
+      hasEnded = true;
+      logger.error('the trace ends here', { file: path, reason: output.problem ?? 'the disk does not keep up' });
+    },
+    close() {
+      hasEnded = true;
+      closing ??= output.close().then(() => closeSync(fd));
+      return closing;
+    },
   };
-
-  close(): Promise<void> {
-    this.#ended = true;
-    this.#closing ??= this.#output.close().then(() => closeSync(this.fd));
-    return this.#closing;
-  }
 }

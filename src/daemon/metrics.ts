@@ -1,15 +1,13 @@
 import { createServer, type Server } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
-import { parseAddress } from '../base/address.js';
-import { assert } from '../base/assert.js';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { QuietLog } from '../base/quiet-log.js';
 import { type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { Metrics } from '../node/ports.js';
-import { ConnectionBook, type ConnectionLimits } from './connections/connection-book.js';
-import { bindError } from './connections/listener.js';
+import { type ConnectionLimits, ConnectionTable } from './connections/connection-table.js';
+import { monotonicClock } from './host.js';
 
 /** Upper bounds of the buckets of a time, in seconds. */
 const secondsBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
@@ -18,7 +16,7 @@ const secondsBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.
 export class PrometheusMetrics implements Metrics {
   readonly registry = new Registry();
   readonly #proposalSeconds = this.#histogram('proposal_seconds', 'From taking a proposal to its answer.');
-  readonly #refusedTotal: Counter<'code'>;
+  readonly #refusedTotal = this.#counter('refused_total', 'Calls that were refused, by error code.', ['code']);
   readonly #flushSeconds = this.#histogram('flush_seconds', 'Until the writes of a turn are flushed.');
   readonly #flushedEntries = this.#counter('flushed_entries_total', 'Log entries written and flushed.');
   readonly #flushedBytes = this.#counter('flushed_bytes_total', 'Bytes of log entries written and flushed.');
@@ -31,25 +29,19 @@ export class PrometheusMetrics implements Metrics {
   readonly #snapshotSentBytes = this.#counter('snapshot_sent_bytes_total', 'Bytes of snapshots sent to peers.');
   readonly #snapshotsInstalled = this.#counter('snapshots_installed_total', 'Snapshots of others installed here.');
 
-  constructor() {
-    const name = 'raftctl_refused_total';
-    const help = 'Calls that were refused, by error code.';
-    this.#refusedTotal = new Counter({ name, help, labelNames: ['code'], registers: [this.registry] });
-  }
-
   /**
    * Adds what the node's status says, which is asked at each scrape, and what Node says of the process. That measures the event loop by waking
    * it a hundred times a second: only for somebody who reads it.
    * @param droppedLogLines since the process started
    */
-  observe(status: () => NodeStatus, droppedLogLines: () => number): void {
+  observe(status: () => NodeStatus, logger: Logger): void {
     const dropped: Counter = new Counter({
       name: 'raftctl_log_lines_dropped_total',
       help: 'Log lines that were dropped because they could not be written.',
       registers: [this.registry],
       collect() {
         dropped.reset();
-        dropped.inc(droppedLogLines());
+        dropped.inc(logger.droppedLines ?? 0);
       },
     });
     collectDefaultMetrics({ register: this.registry });
@@ -57,7 +49,7 @@ export class PrometheusMetrics implements Metrics {
   }
 
   proposalApplied(elapsedMs: number, count: number): void {
-    for (let told = 0; told < count; told++) this.#proposalSeconds.observe(elapsedMs / 1000);
+    for (let done = 0; done < count; done++) this.#proposalSeconds.observe(elapsedMs / 1000);
   }
   refused(code: string): void {
     this.#refusedTotal.inc({ code });
@@ -90,8 +82,8 @@ export class PrometheusMetrics implements Metrics {
     this.#snapshotsInstalled.inc();
   }
 
-  #counter(name: string, help: string): Counter {
-    return new Counter({ name: `raftctl_${name}`, help, registers: [this.registry] });
+  #counter(name: string, help: string, labelNames: string[] = []): Counter {
+    return new Counter({ name: `raftctl_${name}`, help, labelNames, registers: [this.registry] });
   }
 
   #histogram(name: string, help: string): Histogram {
@@ -99,55 +91,37 @@ export class PrometheusMetrics implements Metrics {
   }
 }
 
-type Reader = (status: NodeStatus) => number;
-
 /** Gauges of the node as a whole: name, what it is, and where the status says it. */
-const plainGauges: readonly [string, string, Reader][] = [
-  ['term', 'Current term.', ({ hardState }) => hardState?.term ?? 0],
-  ['leader', 'Id of the known leader; 0 where there is none.', ({ leader }) => leader],
-  ['is_leader', 'Whether this node is the leader.', ({ role }) => Number(role === Role.LEADER)],
+const nodeGauges: readonly [string, string, (status: NodeStatus) => number | boolean | undefined][] = [
+  ['term', 'Current term.', ({ hardState }) => hardState?.term],
+  ['leader', 'Id of the known leader; 0 if there is none.', ({ leader }) => leader],
+  ['is_leader', 'Whether this node is the leader.', ({ role }) => role === Role.LEADER],
   ['config_index', 'Index of the last applied change of the members.', ({ configIndex }) => configIndex],
-  ['voters', 'Voters of the applied configuration.', ({ confState }) => confState?.voters.length ?? 0],
-  ['learners', 'Learners of the applied configuration.', ({ confState }) => confState?.learners.length ?? 0],
-  [
-    'joint',
-    'Whether the configuration is joint.',
-    ({ confState }) => Number((confState?.votersOutgoing.length ?? 0) > 0),
-  ],
-  ['log_first_index', 'First index of the log.', ({ log }) => log?.first ?? 0],
-  ['log_last_index', 'Last index of the log.', ({ log }) => log?.last ?? 0],
-  ['log_bytes', 'Bytes of the entries in the log, about.', ({ log }) => log?.bytes ?? 0],
-  ['commit_index', 'Highest index known to be committed.', ({ log }) => log?.commit ?? 0],
-  ['applied_index', 'Highest index that is applied.', ({ log }) => log?.applied ?? 0],
-  ['persisted_index', 'Highest index that is flushed.', ({ log }) => log?.persisted ?? 0],
-  ['snapshot_index', 'Index of the newest snapshot.', ({ snapshots }) => snapshots[0]?.index ?? 0],
-  ['db_bytes', 'Bytes of the data file.', ({ storage }) => storage?.dbBytes ?? 0],
-  ['disk_free_bytes', 'Bytes that are free beside the data file.', ({ storage }) => storage?.diskFreeBytes ?? 0],
+  ['voters', 'Voters of the applied configuration.', ({ confState }) => confState?.voters.length],
+  ['learners', 'Learners of the applied configuration.', ({ confState }) => confState?.learners.length],
+  ['joint', 'Whether the configuration is joint.', ({ confState }) => Boolean(confState?.votersOutgoing.length)],
+  ['log_first_index', 'First index of the log.', ({ log }) => log?.first],
+  ['log_last_index', 'Last index of the log.', ({ log }) => log?.last],
+  ['log_bytes', 'Bytes of the entries in the log, about.', ({ log }) => log?.bytes],
+  ['commit_index', 'Highest index known to be committed.', ({ log }) => log?.commit],
+  ['applied_index', 'Highest index that is applied.', ({ log }) => log?.applied],
+  ['persisted_index', 'Highest index that is flushed.', ({ log }) => log?.persisted],
+  ['snapshot_index', 'Index of the newest snapshot.', ({ snapshots }) => snapshots[0]?.index],
+  ['db_bytes', 'Bytes of the data file.', ({ storage }) => storage?.dbBytes],
+  ['disk_free_bytes', 'Bytes that are free beside the data file.', ({ storage }) => storage?.diskFreeBytes],
   [
     'certificate_ends_timestamp_seconds',
-    'When the certificate ends, in seconds since 1970-01-01 UTC; 0 without TLS.',
+    'Expiry of the certificate as Unix time; 0 without TLS.',
     ({ certificateEndsMs }) => (certificateEndsMs ?? 0) / 1000,
   ],
   [
     'credentials_stale',
-    'Whether what the certificate, key or token files hold now cannot be used.',
-    ({ credentialsProblem }) => Number(credentialsProblem !== undefined),
+    'Whether the current certificate, key or token files are unusable.',
+    ({ credentialsProblem }) => credentialsProblem !== undefined,
   ],
-  [
-    'lost_entries',
-    'Entries that this node has lost, so that it must be replaced.',
-    ({ lost }) => (lost === undefined ? 0 : lost.last - lost.first + 1),
-  ],
-  [
-    'space_level',
-    'Room on the disk: 1 ample, 2 too little for writes, 3 for entries too.',
-    ({ space }) => space?.level ?? 0,
-  ],
-  [
-    'memory_bytes',
-    'Memory that the process uses, without the pages of files, which the kernel can take back (on Linux).',
-    ({ load }) => load?.memoryBytes ?? 0,
-  ],
+  ['lost_entries', 'Lost entries; if any, replace this node.', ({ lost }) => lost && lost.last - lost.first + 1],
+  ['space_level', 'Disk space: 1 ample, 2 too low for writes, 3 too low for entries.', ({ space }) => space?.level],
+  ['memory_bytes', 'Memory of the process; on Linux without mapped files.', ({ load }) => load?.memoryBytes],
   ['uptime_seconds', 'Time since the node started.', ({ uptimeMs }) => uptimeMs / 1000],
 ];
 
@@ -158,7 +132,7 @@ const peerGauges: readonly [string, string, (status: NodeStatus) => [peer: numbe
     'Highest index known to be on the peer; absent until it has told a new leader.',
     ({ progress }) => progress.flatMap(({ id, match }) => (match === undefined ? [] : [[id, match]])),
   ],
-  ['peer_inflight', 'Appends on their way to the peer.', ({ progress }) => progress.map((p) => [p.id, p.inflight])],
+  ['peer_inflight', 'Appends in flight to the peer.', ({ progress }) => progress.map((p) => [p.id, p.inflight])],
   ['peer_connected', 'Whether the peer is connected.', ({ links }) => links.map((l) => [l.id, Number(l.connected)])],
   [
     'peer_rtt_seconds',
@@ -168,92 +142,54 @@ const peerGauges: readonly [string, string, (status: NodeStatus) => [peer: numbe
 ];
 
 /** Adds gauges that ask for the status when they are read. */
-export function addStatusGauges(registry: Registry, status: () => NodeStatus): void {
-  const registers = [registry];
-  for (const [name, help, read] of plainGauges) {
-    const gauge: Gauge = new Gauge({
-      name: `raftctl_${name}`,
-      help,
-      registers,
-      collect: () => gauge.set(read(status())),
-    });
-  }
+function addStatusGauges(registry: Registry, status: () => NodeStatus): void {
+  const add = (name: string, help: string, labelNames: string[], update: (gauge: Gauge) => void) => {
+    const collect = () => {
+      gauge.reset();
+      update(gauge);
+    };
+    const gauge: Gauge = new Gauge({ name: `raftctl_${name}`, help, labelNames, registers: [registry], collect });
+  };
+  for (const [name, help, read] of nodeGauges) add(name, help, [], (gauge) => gauge.set(Number(read(status()) ?? 0)));
   for (const [name, help, read] of peerGauges) {
-    const gauge = new Gauge({
-      name: `raftctl_${name}`,
-      help,
-      labelNames: ['peer'],
-      registers,
-      collect() {
-        gauge.reset();
-        for (const [peer, value] of read(status())) gauge.set({ peer: String(peer) }, value);
-      },
+    add(name, help, ['peer'], (gauge) => {
+      for (const [peer, value] of read(status())) gauge.set({ peer: String(peer) }, value);
     });
   }
-  const help = 'Version and identity of this node.';
-  const build = new Gauge({
-    name: 'raftctl_build_info',
-    help,
-    labelNames: ['version', 'node', 'cluster', 'state_machine'],
-    registers,
-    collect() {
-      const { version, id, clusterId, stateMachine } = status();
-      build.reset();
-      build.set({ version, node: String(id), cluster: clusterId, state_machine: stateMachine }, 1);
-    },
+  add('build_info', 'Version and identity of this node.', ['version', 'node', 'cluster', 'state_machine'], (gauge) => {
+    const { version, id, clusterId, stateMachine } = status();
+    gauge.set({ version, node: String(id), cluster: clusterId, state_machine: stateMachine }, 1);
   });
 }
 
-const clock = () => performance.now();
-
 /** Connections that ask for nothing make room for others. */
 const connectionLimits: ConnectionLimits = {
-  keptMax: 0,
+  reservedMax: 0,
   connectionsMax: 50,
   connectionsPerAddressMax: 50,
-  silentMs: 2000,
+  idleMs: 2000,
   extraMax: 10,
   extraMs: 5000,
 };
 
 /** `GET /metrics` on a port of its own, for Prometheus. */
-export class MetricsServer {
-  readonly #server: Server;
-
-  constructor(registry: Registry, logger: Logger) {
-    this.#server = createServer({ requestTimeout: 10_000 }, (request, response) => {
-      if (request.url !== '/metrics' || request.method !== 'GET') {
-        response.writeHead(request.url === '/metrics' ? 405 : 404).end();
-        return;
-      }
-      registry.metrics().then(
-        (text) => response.writeHead(200, { 'content-type': registry.contentType }).end(text),
-        (error) => {
-          logger.error('the metrics cannot be read', { error: messageOf(error) });
-          response.writeHead(500).end();
-        },
-      );
-    });
-    const quietLog = new QuietLog(logger, clock);
-    const book = new ConnectionBook(connectionLimits, clock, (from, reason) =>
-      quietLog.warn(reason, 'connection for metrics refused', { from, reason }),
+export function metricsServer(registry: Registry, logger: Logger): Server {
+  const server = createServer({ requestTimeout: 10_000 }, (request, response) => {
+    if (request.url !== '/metrics' || request.method !== 'GET') {
+      response.writeHead(request.url === '/metrics' ? 405 : 404).end();
+      return;
+    }
+    registry.metrics().then(
+      (text) => response.writeHead(200, { 'content-type': registry.contentType }).end(text),
+      (error) => {
+        logger.error('the metrics cannot be read', { error: messageOf(error) });
+        response.writeHead(500).end();
+      },
     );
-    this.#server.on('connection', (socket: Socket) => book.enter(socket));
-  }
-
-  /** @returns the port, which the system chose where 0 was asked for */
-  async listen(text: string): Promise<number> {
-    const address = parseAddress(text);
-    assert(address !== undefined, 'the address is checked before');
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', (cause) => reject(bindError(text, cause)));
-      this.#server.listen(address.port, address.host, resolve);
-    });
-    return (this.#server.address() as AddressInfo).port;
-  }
-
-  close(): void {
-    this.#server.close();
-    this.#server.closeAllConnections();
-  }
+  });
+  const quietLog = new QuietLog(logger, monotonicClock);
+  const connections = new ConnectionTable(connectionLimits, monotonicClock, (from, reason) =>
+    quietLog.warn(reason, 'connection for metrics refused', { from, reason }),
+  );
+  return server.on('connection', (socket: Socket) => connections.add(socket));
 }

@@ -15,7 +15,7 @@ import { nodeChannelOptions, type PeerTls } from '../transport/index.js';
 import type { TlsMaterial } from './tls-files.js';
 
 /** What an announcer is made of. */
-export interface AnnouncerOptions {
+interface AnnouncerOptions {
   /** Who announces itself, and what it says of itself now. */
   readonly announcement: () => AnnounceRequest;
   /** Any nodes of the cluster, HOST:PORT each. */
@@ -32,7 +32,7 @@ export interface AnnouncerOptions {
 }
 
 /** How long one node may take to answer. */
-const callMs = 2000;
+const announceTimeoutMs = 2000;
 
 /**
  * Tells a cluster, through any of its nodes, that this node is there and where, so that a change of the members may name it by its id
@@ -44,7 +44,7 @@ export class Announcer {
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
   /** What was logged last, so that the same is not said every two seconds. */
-  #told = '';
+  #lastLogged = '';
 
   constructor(private readonly options: AnnouncerOptions) {}
 
@@ -75,19 +75,19 @@ export class Announcer {
       for (let hop = 0; hop < 3 && address !== '' && !this.#stopped; hop++) {
         const answer = await this.#ask(address);
         if ('isMember' in answer) {
-          this.#tell(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
+          this.#logOnce(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
           return answer;
         }
         failure = `${address}: ${answer.details}`;
         address = leaderAddress(answer);
       }
     }
-    if (!this.#stopped) this.#tell('no node of the cluster takes the announcement', { error: failure });
+    if (!this.#stopped) this.#logOnce('no node of the cluster takes the announcement', { error: failure });
     return undefined;
   }
 
   #ask(address: string): Promise<AnnounceResponse | ServiceError> {
-    const deadline = Date.now() + callMs;
+    const deadline = Date.now() + announceTimeoutMs;
     const client = new MemberServiceClient(address, this.options.credentials(), nodeChannelOptions);
     this.#client = client;
     return new Promise((resolve) => {
@@ -98,10 +98,10 @@ export class Announcer {
     });
   }
 
-  #tell(message: string, fields: Record<string, string>): void {
+  #logOnce(message: string, fields: Record<string, string>): void {
     const text = `${message} ${JSON.stringify(fields)}`;
-    if (text !== this.#told) this.options.logger.info(message, fields);
-    this.#told = text;
+    if (text !== this.#lastLogged) this.options.logger.info(message, fields);
+    this.#lastLogged = text;
   }
 }
 
@@ -143,21 +143,13 @@ function checkNode(
 }
 
 /** How long the leader may take to write a record down, in milliseconds. */
-const auditCallMs = 5000;
+const auditTimeoutMs = 5000;
 
 /** Has the leader at `address` write an audit record down; resolves when it is applied there, and rejects where it is not known to be. */
-export async function forwardAudit(
-  address: string,
-  event: HistoryEvent,
-  credentials: ChannelCredentials,
-): Promise<void> {
+export function forwardAudit(address: string, event: HistoryEvent, credentials: ChannelCredentials): Promise<void> {
   const client = new HistoryServiceClient(address, credentials, nodeChannelOptions);
-  try {
-    await new Promise<void>((resolve, reject) => {
-      const deadline = Date.now() + auditCallMs;
-      client.recordAudit({ event }, new Metadata(), { deadline }, (error) => (error ? reject(error) : resolve()));
-    });
-  } finally {
-    client.close();
-  }
+  return new Promise<void>((resolve, reject) => {
+    const deadline = Date.now() + auditTimeoutMs;
+    client.recordAudit({ event }, new Metadata(), { deadline }, (error) => (error ? reject(error) : resolve()));
+  }).finally(() => client.close());
 }

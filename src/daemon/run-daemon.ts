@@ -1,10 +1,10 @@
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { deferred } from '../base/deferred.js';
 import { type Daemon, startDaemon } from './daemon.js';
 import type { DaemonOptions } from './daemon-options.js';
 import { LineOutput, unblocked } from './line-output.js';
 import { stderrLogger } from './log.js';
-import { settleV8 } from './v8-settings.js';
 
 const signalExit = { SIGINT: 130, SIGTERM: 143 } as const;
 type StopSignal = keyof typeof signalExit;
@@ -13,7 +13,7 @@ type StopSignal = keyof typeof signalExit;
  * Half of what malloc may keep of memory that is free, in bytes. By itself it gives back what LMDB frees behind each transaction, and the next one has the
  * kernel map and clear every page anew. glibc takes the measure from the largest block that it has mapped and got back: mallopt(3), M_MMAP_THRESHOLD.
  */
-const measureBytes = 8 * 1024 * 1024;
+const mallocThresholdBytes = 8 * 1024 * 1024;
 
 /** Room for the one line on stdout. */
 const lineBytesMax = 1024;
@@ -48,9 +48,8 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   // Without a listener this signal ends the process.
   process.on('SIGUSR2', () => {});
   daemon = await startDaemon(options, logger);
-  settleV8();
   // Nobody touches it, so that it takes no memory; and it is garbage at once.
-  Buffer.allocUnsafeSlow(measureBytes);
+  Buffer.allocUnsafeSlow(mallocThresholdBytes);
   new LineOutput(unblocked(process.stdout), lineBytesMax).write(`node ${id} listening on ${daemon.address}\n`);
   try {
     await Promise.race([stop.requested, daemon.failed]);
@@ -59,7 +58,8 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
     process.exitCode = 1;
     throw thrown;
   } finally {
-    await close(daemon);
+    exitSoon();
+    await daemon.stop();
     stop.release();
   }
 }
@@ -73,11 +73,6 @@ function onUnhandledRejection(reason: unknown): void {
   reason.commitError.catch(() => undefined);
 }
 
-async function close(daemon: Daemon): Promise<void> {
-  exitSoon();
-  await daemon.stop();
-}
-
 function exitSoon(): void {
   setTimeout(() => process.exit(), lingerMs).unref();
 }
@@ -89,10 +84,7 @@ function closeLostTerminals(): void {
 
 /** Resolves at the first signal to stop, or when a parent that watches this process closes its channel. */
 function stopRequested(): { requested: Promise<void>; release(): void } {
-  let request = () => {};
-  const requested = new Promise<void>((resolve) => {
-    request = resolve;
-  });
+  const { promise: requested, resolve: request } = deferred<void>();
   let seen = false;
   const onSignal = (signal: StopSignal) => {
     if (seen) process.exit(signalExit[signal]);

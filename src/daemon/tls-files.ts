@@ -10,7 +10,7 @@ import type { NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 
 /** What a node's certificate says of it. */
-export type NodeIdentityOfCertificate = Extract<CertificateIdentity, { kind: 'node' }>;
+type NodeIdentityOfCertificate = Extract<CertificateIdentity, { kind: 'node' }>;
 
 /** What the files hold, checked to fit together. */
 export interface TlsMaterial extends SecureContextOptions {
@@ -18,8 +18,6 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly cert: Buffer;
   readonly key: Buffer;
   readonly identity: NodeIdentityOfCertificate;
-  /** When the certificate ends, in milliseconds since 1970-01-01 UTC. */
-  readonly expiresMs: number;
   /** What others are to know of it. */
   readonly shown: NodeCertificate;
 }
@@ -30,7 +28,9 @@ export interface TlsMaterial extends SecureContextOptions {
  * @throws RaftctlError E_TLS naming the file: not there, open to others than its owner, or not what it should be
  */
 export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<TlsMaterial> {
-  await checkKeyAccess(files.key);
+  // If the key file is missing, reading it reports that.
+  const keyStats = await stat(files.key).catch(() => undefined);
+  if (keyStats !== undefined) refuseOpenFile(files.key, keyStats, process, { code: 'E_TLS', isSecret: true });
   const [ca, cert, key] = await Promise.all([readPem(files.ca), readPem(files.cert), readPem(files.key)]);
   checkAuthorities({ name: files.ca, bytes: ca });
   const certificate = checkCertifiedKey({ name: files.cert, bytes: cert }, { name: files.key, bytes: key }, Date.now());
@@ -42,14 +42,7 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
       cause,
     });
   }
-  return {
-    ca,
-    cert,
-    key,
-    identity: checkIdentity(files.cert, certificate, nodeId),
-    expiresMs: Date.parse(certificate.validTo),
-    shown: nodeCertificate({ cert }),
-  };
+  return { ca, cert, key, identity: checkIdentity(files.cert, certificate, nodeId), shown: nodeCertificate({ cert }) };
 }
 
 /** What others are to know of a node's certificate, and how they hold it against an address: just as TLS does. */
@@ -83,19 +76,13 @@ function readPem(path: string): Promise<Buffer> {
   });
 }
 
-/** If there is no such file, reading it tells why. */
-async function checkKeyAccess(path: string): Promise<void> {
-  const found = await stat(path).catch(() => undefined);
-  if (found !== undefined) refuseOpenFile(path, found, process, { code: 'E_TLS', isSecret: true });
-}
-
 function checkIdentity(path: string, { subjectAltName }: X509Certificate, nodeId: number): NodeIdentityOfCertificate {
   const identity = identityIn(subjectAltName);
   if (identity?.kind !== 'node') {
     throw new RaftctlError('E_TLS', `the certificate ${path} is not that of a node`, {
       facts: [
         `its names are ${subjectAltName ?? 'none'}`,
-        'wanted is a URI spiffe://raftctl/<cluster id>/node/<node id>',
+        'expected a URI spiffe://raftctl/<cluster id>/node/<node id>',
       ],
       hint: 'raftctl certs create',
     });

@@ -7,7 +7,7 @@ import AuthToken from '../../commands/auth/token.js';
 import AuthWhoami from '../../commands/auth/whoami.js';
 import { permissionOf } from '../../src/base/permissions.js';
 import { allVerbs, verbMethods } from '../../src/cli/access/permissions.js';
-import { TokenBook } from '../../src/control/index.js';
+import { TokenTable } from '../../src/control/index.js';
 import { FakeNode } from '../client/fake-node.js';
 import { readSourceTree } from '../tidy/source-tree.js';
 import { documentOf, runCommand } from './run-command.js';
@@ -124,7 +124,7 @@ describe('auth token', () => {
     const token = readFileSync(file, 'utf8').trim();
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(stdout).not.toContain(token);
-    expect(TokenBook.parse(stdout, 'stdout').ownerOf(token)).toMatchObject({ name: 'ci', role: 'operator' });
+    expect(TokenTable.parse(stdout, 'stdout').ownerOf(token)).toMatchObject({ name: 'ci', role: 'operator' });
 
     const again = await runCommand(AuthToken, 'auth:token', argv);
     expect(again.exitCode).toBe(10);

@@ -20,11 +20,10 @@ import { FakeNode } from './fake-node.js';
 
 const ops: Caller = {
   name: 'ops',
-  standing: 'admin',
+  role: 'admin',
   via: 'certificate',
   identity: 'spiffe://raftctl/…/admin/ops',
   from: '10.0.0.9:5000',
-  expiresMs: undefined,
 };
 const asked = { verb: 'node drain', target: 'node 2' };
 

@@ -10,21 +10,16 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import type { LogFields, Logger } from '../../src/base/logger.js';
-import { QuietLog } from '../../src/base/quiet-log.js';
-import type { CallGate } from '../../src/control/direct-call.js';
+import type { AuditTrailOptions } from '../../src/control/callers/audit-trail.js';
 import {
-  type AuthorizationOptions,
+  Admission,
+  AuditTrail,
   addControlServices,
   Callers,
-  type ControlOptions,
   type ControlServices,
-  DirectCalls,
+  Dispatcher,
   errorDetailKey,
-  guarding,
-  untilDeadline,
 } from '../../src/control/index.js';
-import { messageBytesMax } from '../../src/daemon/connections/admission.js';
-import { splitStreams } from '../../src/daemon/http2-servers.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import type { NodeApi } from '../../src/node/api.js';
 
@@ -48,66 +43,56 @@ type ClientConstructor<C extends Client> = new (
   options?: ClientOptions,
 ) => C;
 
-/** Lets everybody in. */
-export const openGate: CallGate = {
-  work() {},
-  enter: () => undefined,
-  awaitMessage() {},
-  hasArrived() {},
-  isAnswered() {},
-  leave() {},
+/** Surroundings of an `Admission` without any load. */
+export const unloaded = {
+  pacer: { isRefusing: false, spend() {} },
+  messageMemory: () => 0,
+  onCall: () => undefined,
+  strangerBytes: () => undefined,
+  disconnect() {},
+  onRefused() {},
 };
+
+interface ControlOptions {
+  readonly callers?: Callers;
+  readonly limits?: Dispatcher['limits'];
+  readonly forwardAudit?: AuditTrailOptions['forward'];
+}
 
 /** The control plane of a node on a loopback port, and clients of it. */
 export class ControlServer {
   readonly logger = new RecordingLogger();
   readonly #clients: Client[] = [];
-  readonly #server: Server;
-  readonly #authorization: AuthorizationOptions;
+  readonly #server = new Server();
+  readonly admission = new Admission(unloaded);
+  readonly dispatcher: Dispatcher;
   readonly services: ControlServices;
   /** Codes of the calls that were refused to their callers. */
   readonly denied: string[] = [];
   port = 0;
 
-  private constructor(
-    node: NodeApi,
-    options: Partial<ControlOptions>,
-    private readonly gate: CallGate,
-  ) {
-    const { callers = new Callers({ wallClock: Date.now }) } = options;
-    const log = new QuietLog(this.logger, () => performance.now());
+  private constructor(node: NodeApi, options: ControlOptions) {
+    const { callers = new Callers({ wallClock: Date.now }), limits, forwardAudit: forward } = options;
+    const { logger, admission } = this;
     const onDenied = (code: string) => void this.denied.push(code);
-    this.#authorization = { callers, log, onDenied };
-    this.#server = new Server({ interceptors: [guarding(openGate, this.#authorization), untilDeadline] });
-    this.services = addControlServices(this.#server, node, { logger: this.logger, callers, ...options });
+    this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, onDenied }, limits);
+    const trail = new AuditTrail({ node, logger, wallClock: Date.now, ...(forward && { forward }) });
+    this.services = addControlServices(this.dispatcher, node, trail, callers.clusterId);
   }
 
   static async start(
     node: NodeApi,
-    options: Partial<ControlOptions> = {},
-    addMore: (server: Server) => void = () => {},
-    gate: CallGate = openGate,
+    options: ControlOptions = {},
+    addMore?: (dispatcher: Dispatcher) => void,
   ): Promise<ControlServer> {
-    const control = new ControlServer(node, options, gate);
-    addMore(control.#server);
+    const control = new ControlServer(node, options);
+    addMore?.(control.dispatcher);
     control.port = await new Promise<number>((resolve, reject) => {
       control.#server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, port) =>
         error === null ? resolve(port) : reject(error),
       );
     });
-    control.#answerDirectly();
     return control;
-  }
-
-  /** As a daemon does. */
-  #answerDirectly(): void {
-    const direct = new DirectCalls({
-      methods: this.services.directMethods,
-      gate: this.gate,
-      authorization: this.#authorization,
-      messageBytesMax,
-    });
-    splitStreams(this.#server, (...told) => direct.take(...told));
   }
 
   client<C extends Client>(Service: ClientConstructor<C>): C {

@@ -1,7 +1,7 @@
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { service as healthService } from 'grpc-health-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { healthWatchersMax } from '../../src/control/health.js';
+import { healthWatchersMax } from '../../src/control/services/health.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { ControlServer, failure, unary } from './control-server.js';
 import { FakeNode } from './fake-node.js';
@@ -66,7 +66,7 @@ test('a service that is not there is NOT_FOUND', async () => {
 });
 
 test('a name that somebody makes up is told of no more than that it is unknown', async () => {
-  const { error, detail } = await failure(unary(client, Check, { service: 'x'.repeat(100_000) }));
+  const { error, detail } = await failure(unary(client, Check, { service: 'x'.repeat(1000) }));
   expect([error.code, detail?.code]).toEqual([status.NOT_FOUND, 'E_NOT_FOUND']);
   expect(error.details).not.toContain('x'.repeat(10));
   const watch = client.makeServerStreamRequest(Watch.path, Watch.requestSerialize, Watch.responseDeserialize, {

@@ -2,7 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { defaultCallLimits } from '../../src/control/call-runner.js';
+import { defaultCallLimits } from '../../src/control/server/dispatcher.js';
 import {
   AuditRecord,
   EventType,
@@ -118,7 +118,7 @@ describe('the history', () => {
     expect(refusal).toMatchObject({
       code: 'E_OVERLOADED',
       retryable: true,
-      message: expect.stringContaining('2 streams'),
+      message: expect.stringContaining('2 open streams'),
     });
     const snapshot = control.client(SnapshotServiceClient).saveSnapshot({ stale: true, reason: '' });
     const saving = await new Promise<Parameters<typeof detailOf>[0]>((resolve) => snapshot.on('error', resolve));

@@ -1,6 +1,6 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
-import { Callers, TokenBook } from '../../src/control/index.js';
+import { Callers, TokenTable } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
 import { ControlServer } from './control-server.js';
@@ -26,7 +26,7 @@ async function askedBy(callers: Callers, metadata = new Metadata()): Promise<str
 
 test('a change is asked for by whom the token names, whatever the request says', async () => {
   const token = newToken();
-  const book = TokenBook.parse(tokenLine('admin', 'ops', token), 'tokens');
+  const book = TokenTable.parse(tokenLine('admin', 'ops', token), 'tokens');
   const metadata = new Metadata();
   metadata.set('authorization', `Bearer ${token}`);
   expect(await askedBy(new Callers({ wallClock: Date.now, tokens: () => book }), metadata)).toBe('ops');

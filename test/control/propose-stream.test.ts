@@ -1,8 +1,8 @@
 import { type ClientDuplexStream, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { defaultCallLimits } from '../../src/control/call-runner.js';
-import { outstandingMax, untakenBytesMax } from '../../src/control/services/propose-stream.js';
+import { defaultCallLimits } from '../../src/control/server/dispatcher.js';
+import { outstandingMax, unreadBytesMax } from '../../src/control/services/propose-stream.js';
 import { Changed } from '../../src/gen/raftctl/v1/errors.js';
 import {
   type Command,
@@ -183,7 +183,7 @@ test('no more are read from a caller that takes no answers', async () => {
 
 test('results that nobody takes are not held without bound: what would be too much is answered without them', async () => {
   const result = new Uint8Array(1024 * 1024);
-  const count = (3 * untakenBytesMax) / result.length;
+  const count = (3 * unreadBytesMax) / result.length;
   stream.write({ firstTag: 1, commands: Array.from({ length: count }, () => command(1)) });
   await until(() => asked.length === count);
   for (const [at, { answer }] of asked.entries()) answer({ ...applied(at + 1), result });
@@ -193,7 +193,7 @@ test('results that nobody takes are not held without bound: what would be too mu
   expect(await end).toBe(status.OK);
   const given = answers.flatMap((answer) => answer.applied.flatMap(({ results }) => results));
   const failures = answers.flatMap((answer) => answer.failed);
-  expect(given.length * result.length).toBeLessThanOrEqual(untakenBytesMax);
+  expect(given.length * result.length).toBeLessThanOrEqual(unreadBytesMax);
   expect(failures).toMatchObject([{ count: count - given.length, error: { code: 'E_OUTCOME_UNKNOWN' } }]);
 });
 

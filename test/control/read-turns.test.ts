@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { ReadTurns, type RefusalOfRead } from '../../src/control/read-turns.js';
+import { ReadTurns, type RefusalOfRead } from '../../src/control/server/read-turns.js';
 
 /** So many reads that one round confirms, each of which finds so many bytes. */
 function startReads(count: number, bytes: number, refusal: RefusalOfRead = () => undefined) {

@@ -4,7 +4,7 @@ import { type FileDescriptorProto, FileDescriptorProtoSchema, FileDescriptorSetS
 import { Client, credentials, status } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 import { afterEach, expect, test } from 'vitest';
-import { addReflection } from '../../src/control/reflection.js';
+import { addReflection } from '../../src/control/services/reflection.js';
 import { ControlServer } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 

@@ -8,11 +8,11 @@ import {
   wrongTokensMax,
   wrongTokensWindowMs,
 } from '../../src/control/callers/tokens.js';
-import { Callers, TokenBook } from '../../src/control/index.js';
+import { Callers, TokenTable } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 
 const right = newToken();
-const book = TokenBook.parse(tokenLine('admin', 'ops', right), 'tokens');
+const book = TokenTable.parse(tokenLine('admin', 'ops', right), 'tokens');
 
 /** A node that takes tokens, on a clock that stands still. */
 function node() {

@@ -36,7 +36,7 @@ describe('credentials', () => {
   test('are read again when their files change, and not else', async () => {
     const credentials = await open();
     const given: unknown[] = [];
-    credentials.watch({ onTls: (now) => given.push(now), onLook: () => {} });
+    credentials.watch({ onTls: (now) => given.push(now), onPoll: () => {} });
     const before = credentials.tls;
     await credentials.refresh();
     expect(credentials.tls).toBe(before);

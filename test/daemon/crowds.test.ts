@@ -91,6 +91,13 @@ test('a message to the health service that is larger than it needs is refused be
   await expectAnswerFor('admin');
 });
 
+test('a stranger that sends a large request is disconnected before the request is complete', async () => {
+  const session = await nameless();
+  begin(session, healthCheck).write(Buffer.concat([Buffer.from([0, 0, 0x40, 0, 0]), Buffer.alloc(1024 * 1024)]));
+  await new Promise((resolve) => session.once('close', resolve));
+  expect(running.logger.warnings.map(({ fields }) => fields['reason'])).toContain('its request is too large');
+});
+
 test('an administrator is answered beside more connections than there are places, which never end their handshake', async () => {
   const [host = '', port] = daemon.address.split(':');
   for (let count = 0; count < defaultListenerLimits.connectionsMax + 10; count++) {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { advertisedAddress, checkOptions, type DaemonOptions } from '../../src/daemon/daemon-options.js';
+import { checkOptions, type DaemonOptions, withPort } from '../../src/daemon/daemon-options.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
 
 const plain: DaemonOptions = { id: 1, dataDir: 'd', listen: '127.0.0.1:7401' };
@@ -17,9 +17,8 @@ test('what is left out has a default', () => {
   const checked = checkOptions({ ...plain, config: { tickMs: 50, electionTicks: undefined } });
   expect(checked.name).toBe('n1');
   expect(checked.config).toEqual({ ...defaultNodeConfig, tickMs: 50 });
-  expect(advertisedAddress(checked, 7401)).toBe('127.0.0.1:7401');
-  expect(advertisedAddress(checkOptions({ ...plain, listen: '[::1]:0' }), 4711)).toBe('[::1]:4711');
-  expect(advertisedAddress(checkOptions({ ...plain, advertise: 'localhost:9' }), 7401)).toBe('localhost:9');
+  expect(withPort(checked.listen, 7401)).toBe('127.0.0.1:7401');
+  expect(withPort('[::1]:0', 4711)).toBe('[::1]:4711');
 });
 
 describe('plain text', () => {

@@ -153,7 +153,7 @@ describe('with TLS', () => {
     const asClient = await speak(first, admin, 2);
     expect(asClient).toMatchObject({
       code: status.PERMISSION_DENIED,
-      details: 'raftctl.v1.TransportService/Connect is for the nodes of the cluster alone',
+      details: 'raftctl.v1.TransportService/Connect is only for the nodes of the cluster',
     });
     const other = await speak(
       first,
@@ -229,7 +229,7 @@ describe('with TLS', () => {
     const authority = new TestAuthority();
     const tls = [1, 2].map((id) => authority.issueNode(join(folder, `tls-${id}`), id));
     const nodes = await Promise.all(
-      tls.map((files, at) => start(at + 1, { tls: files, credentialsLookMs: 20, config: calm })),
+      tls.map((files, at) => start(at + 1, { tls: files, credentialsPollMs: 20, config: calm })),
     );
     const operator = credentialsOf(authority, clientIdentity('operator'));
     await bootstrap(nodes, credentialsOf(authority, clientIdentity('admin')), testClusterId);

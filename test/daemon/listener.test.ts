@@ -41,7 +41,7 @@ async function start(limits: Partial<typeof defaultListenerLimits>, security?: L
 }
 
 test('a connection that says nothing is cut, one that has begun is not', async () => {
-  const { dial, taken } = await start({ greetingMs: 50 });
+  const { dial, taken } = await start({ handshakeMs: 50 });
   const silent = await dial();
   const greeting = await dial();
   greeting.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
@@ -56,7 +56,7 @@ test('a connection over the limit takes the place of the oldest that has not sho
   const { dial, refused } = await start({ connectionsMax: 2 });
   const [oldest, ...others] = [await dial(), await dial(), await dial()];
   if (oldest !== undefined) await once(oldest, 'close');
-  expect(refused).toEqual([expect.stringContaining('it had not shown who it is')]);
+  expect(refused).toEqual([expect.stringContaining('it was not authenticated')]);
   expect(others.map((socket) => socket.closed)).toEqual([false, false]);
 });
 
@@ -79,7 +79,7 @@ test('a member has a place of its own, which its certificate gives it', async ()
   const stranger = await dialAs({});
   await Promise.all([new Promise((resolve) => stranger.once('close', resolve)), dialAs({})]);
   expect(member.destroyed).toBe(false);
-  expect(refused).toEqual([expect.stringContaining('it had not shown who it is')]);
+  expect(refused).toEqual([expect.stringContaining('it was not authenticated')]);
 });
 
 test('who does not trust the certificate is named by his address, who only looks whether somebody listens is not', async () => {

@@ -150,7 +150,7 @@ describe('an announcement', () => {
       const { detail } = await failure(announce(id));
       expect(detail).toMatchObject({
         code: 'E_PERMISSION',
-        message: `node 9 cannot announce node ${id}: a node announces itself alone`,
+        message: `node 9 cannot announce node ${id}, only itself`,
       });
     }
     expect(await announce(9)).toMatchObject({ isMember: false, members: { members: [{ id: 1 }] } });

@@ -11,14 +11,13 @@ import {
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
 import { type ClientRole, clientRoles, isAllowed, permissionOf, permissions } from '../../src/base/permissions.js';
-import { QuietLog } from '../../src/base/quiet-log.js';
-import { Callers, guarding, TokenBook } from '../../src/control/index.js';
+import { Admission, Callers, Dispatcher, TokenTable } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { Listener } from '../../src/daemon/connections/listener.js';
-import { openGate, RecordingLogger } from '../control/control-server.js';
+import { RecordingLogger, unloaded } from '../control/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 /** Every service of our own that the proto files define, as the table names it: nothing of it is written by hand. */
@@ -63,7 +62,7 @@ describe('a server asks of each method what the table says', () => {
   const logger = new RecordingLogger();
   const tokens = clientRoles.map((role) => ({ role, token: newToken() }));
   const lines = tokens.map(({ role, token }) => tokenLine(role, `t-${role}`, token));
-  const book = TokenBook.parse(lines.join('\n'), 'tokens');
+  const book = TokenTable.parse(lines.join('\n'), 'tokens');
   const called: string[] = [];
   const clients: Client[] = [];
   let server: Server;
@@ -78,18 +77,17 @@ describe('a server asks of each method what the table says', () => {
 
   beforeAll(async () => {
     const callers = new Callers({ clusterId: testClusterId, tokens: () => book, wallClock: Date.now });
-    let hours = 0;
-    const log = new QuietLog(logger, () => 3_600_000 * hours++);
-    server = new Server({ interceptors: [guarding(openGate, { callers, log, onDenied: () => {} })] });
-    for (const service of services) {
-      server.addService(service, Object.fromEntries(Object.keys(service).map((name) => [name, answer])));
-    }
+    server = new Server();
+    const dispatcher = new Dispatcher(server, { logger, callers, admission: new Admission(unloaded), onDenied() {} });
+    const add = (method: ServiceDefinition[string]) =>
+      dispatcher.addService({ method: { ...method, requestStream: true } }, { method: answer });
+    for (const service of services) Object.values(service).forEach(add);
     const [like] = services;
     const method = Object.values(like ?? {}).find(
       ({ requestStream, responseStream }) => !requestStream && !responseStream,
     );
     if (method === undefined) throw new Error('no unary method');
-    server.addService({ forgotten: { ...method, path: forgotten } }, { forgotten: answer });
+    add({ ...method, path: forgotten });
 
     const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
     const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 });
@@ -194,11 +192,16 @@ describe('a server asks of each method what the table says', () => {
       // A wrong token is not made good by a certificate.
       expect(await call(viewer, get, authorization)).toBe(status.UNAUTHENTICATED);
     }
+    // The log holds back repeated warnings for a while.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 3_600_000);
+    onTestFinished(() => clock.mockRestore());
     const ofOther = dial({ kind: 'client', clusterId: 'ff'.repeat(16), role: 'admin', name: 'a' });
     expect(await call(ofOther, get)).toBe(status.UNAUTHENTICATED);
     expect(logger.warnings.map(({ fields }) => fields['reason'])).toContain(
       `the certificate is for cluster ${'ff'.repeat(16)}, and this node is of cluster ${testClusterId}`,
     );
+    clock.mockReturnValue(performance.now() + 3_600_000);
+    await call(bare, get, `Bearer ${stranger}`);
     expect(JSON.stringify(logger.warnings)).not.toContain(stranger);
   });
 });

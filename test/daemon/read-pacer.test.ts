@@ -126,14 +126,14 @@ test('new connections wait for a turn with time, in the order in which they came
   pacer.spend();
   clockMs += limits.turnMs;
   pacer.spend();
-  for (let number = 1; number <= 5; number++) pacer.whenThereIsTime(take(number));
+  for (let number = 1; number <= 5; number++) pacer.schedule(take(number));
   expect(taken).toEqual([]);
   await nextTurn();
   expect(taken).toEqual([1, 2, 3]);
   await until(() => taken.length === 5);
   expect(taken).toEqual([1, 2, 3, 4, 5]);
   await nextTurn();
-  pacer.whenThereIsTime(take(6));
+  pacer.schedule(take(6));
   expect(taken).toHaveLength(6);
 });
 

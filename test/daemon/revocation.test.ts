@@ -40,7 +40,7 @@ test('a stream ends when its token is taken out of the file', async () => {
   const others = tokenLine('admin', 'ops', newToken());
   writeFileSync(clientTokens, `${others}\n${tokenLine('viewer', 'v', token)}\n`, { mode: 0o600 });
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-  const daemon = await running.start(1, { tls, clientTokens, credentialsLookMs: 20 });
+  const daemon = await running.start(1, { tls, clientTokens, credentialsPollMs: 20 });
   const shown = new Metadata();
   shown.set('authorization', `Bearer ${token}`);
   const { ended } = await watchStatus(daemon, ChannelCredentials.createSsl(Buffer.from(authority.cert)), shown);
@@ -53,7 +53,7 @@ test('a stream ends when its token is taken out of the file', async () => {
 
 test('a connection is cut when its certificate ends', async () => {
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
-  const daemon = await running.start(1, { tls, credentialsLookMs: 20 });
+  const daemon = await running.start(1, { tls, credentialsPollMs: 20 });
   const threeSeconds = 3 / 86_400;
   const { ended } = await watchStatus(daemon, viewer(threeSeconds));
   expect((await ended).code).not.toBe(status.OK);
@@ -63,7 +63,7 @@ test('a connection is cut when its authority is replaced, and others stay', asyn
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
   const next = new TestAuthority();
   writeFileSync(tls.ca, authority.cert + next.cert);
-  const daemon = await running.start(1, { tls, credentialsLookMs: 20 });
+  const daemon = await running.start(1, { tls, credentialsPollMs: 20 });
   const { ended } = await watchStatus(daemon, viewer());
   const { cert, key } = next.certify({ kind: 'client', clusterId: testClusterId, role: 'viewer', name: 'w' });
   const ofNext = ChannelCredentials.createSsl(Buffer.from(authority.cert), Buffer.from(key), Buffer.from(cert));

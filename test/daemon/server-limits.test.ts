@@ -3,13 +3,13 @@ import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { strangerStreamsMax, streamsPerConnectionMax } from '../../src/daemon/connections/admission.js';
 import { defaultListenerLimits, Listener } from '../../src/daemon/connections/listener.js';
+import { strangerStreamsMax, streamsPerConnectionMax } from '../../src/daemon/connections/receive-window.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { TransportServiceService } from '../../src/gen/raftctl/v1/transport.js';
-import { SNAPSHOT_WINDOW_BYTES } from '../../src/transport/transport-config.js';
+import { FLOW_CONTROL_WINDOW_BYTES, SNAPSHOT_WINDOW_BYTES } from '../../src/transport/transport-config.js';
 import { unary } from '../control/control-server.js';
 import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
@@ -64,6 +64,7 @@ describe('a node bears callers that mean it no good', () => {
     const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' };
     session.request(headers).end(Buffer.alloc(5));
     await expect.poll(() => session.remoteSettings.maxConcurrentStreams).toBe(streamsPerConnectionMax);
+    expect(session.remoteSettings.initialWindowSize).toBe(FLOW_CONTROL_WINDOW_BYTES);
     session.destroy();
   });
 
@@ -136,7 +137,7 @@ describe('the TLS port', () => {
       { tls, withoutCertificate: false },
       () => expect.unreachable(),
       (_, reason) => refused.push(reason),
-      { ...defaultListenerLimits, greetingMs: 50 },
+      { ...defaultListenerLimits, handshakeMs: 50 },
     );
     const port = await listener.listen('127.0.0.1:0');
     const silent = await dial(`127.0.0.1:${port}`);

@@ -10,7 +10,7 @@ import { toChangeData } from '../../src/cli/member/change-data.js';
 import { parseSpec, specText } from '../../src/cli/member/member-file.js';
 import { parsePlanFile, toPlanFile } from '../../src/cli/member/plan.js';
 import { nodeFlags, settingsArguments } from '../../src/cli/node/start-flags.js';
-import { TokenBook } from '../../src/control/index.js';
+import { TokenTable } from '../../src/control/index.js';
 import { CertificateAuthority, checkCertifiedKey, newToken, tokenLine } from '../../src/credentials/index.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
@@ -78,7 +78,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
     batch: of('{"a":1}\r\n\n[1,2]\n"x"', async (_, path) => {
       for await (const line of readJsonLines(path)) JSON.parse(line);
     }),
-    tokens: of(tokenLine('admin', 'ops', newToken()), (bytes) => TokenBook.parse(text(bytes), 'tokens')),
+    tokens: of(tokenLine('admin', 'ops', newToken()), (bytes) => TokenTable.parse(text(bytes), 'tokens')),
     certificate: of(cert, (bytes) => checkCertifiedKey(pem(bytes, 'cert'), pem(key, 'key'), Date.now())),
     key: of(key, (bytes) => checkCertifiedKey(pem(cert, 'cert'), pem(bytes, 'key'), Date.now())),
     snapshot: { sound: Buffer.from(snapshotFile({ index: 50, term: 2 }, [])), read: (_, path) => readSnapshotAt(path) },

@@ -2,7 +2,6 @@ import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import {
   Client,
   type ClientDuplexStream,
-  type ClientOptions,
   credentials,
   Server,
   ServerCredentials,
@@ -39,11 +38,8 @@ class RawPeer {
   private readonly call: ClientDuplexStream<Buffer, Buffer>;
   readonly ended: Promise<StatusObject>;
 
-  constructor(
-    readonly node: TestNode,
-    options: ClientOptions = {},
-  ) {
-    const client = new Client(`127.0.0.1:${node.port}`, credentials.createInsecure(), options);
+  constructor(readonly node: TestNode) {
+    const client = new Client(`127.0.0.1:${node.port}`, credentials.createInsecure());
     clients.push(client);
     this.call = client.makeBidiStreamRequest(path, asIs, asIs);
     this.call.on('error', () => {});
@@ -131,7 +127,7 @@ describe('a peer that does not keep to the protocol', () => {
       'sends more than fits a frame',
       (peer) => peer.hello().write(Buffer.alloc(5 << 20)),
       status.RESOURCE_EXHAUSTED,
-      `a frame of ${5 << 20} bytes is larger than`,
+      'larger than max',
     ],
   ];
   it.each(cases)('and %s loses its stream, and nobody else does', async (_, act, code, text) => {

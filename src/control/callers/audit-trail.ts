@@ -2,8 +2,9 @@ import { randomUUID } from 'node:crypto';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import { AuditRecord, EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
+import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import type { NodeApi } from '../../node/api.js';
+import type { Call } from '../server/call.js';
 import type { Caller } from './callers.js';
 
 /** Records of one caller that wait for a leader. */
@@ -16,7 +17,7 @@ const targetCharactersMax = 300;
 const reasonCharactersMax = 1000;
 
 /** What a caller asked for, as the trail remembers it. Never a key or a value of the state machine. */
-export interface AskedChange {
+interface AuditedRequest {
   /** The command that asks for it, as `member change`. */
   readonly verb: string;
   readonly target: string;
@@ -24,7 +25,7 @@ export interface AskedChange {
   /** By which the caller knows it; left out, it gets one of its own. */
   readonly requestId?: string;
   /** What came of it where the call itself went well. */
-  readonly outcome?: ErrorCode | undefined;
+  readonly outcome?: () => ErrorCode | undefined;
 }
 
 /** What a trail needs of the rest. */
@@ -51,6 +52,13 @@ export class AuditTrail {
 
   constructor(private readonly options: AuditTrailOptions) {}
 
+  /** Records a call when it finishes. @throws RaftctlError as `admit` does */
+  record(call: Call, request: AuditedRequest): void {
+    this.admit(call.caller);
+    call.onFinish = (result) =>
+      this.note(call.caller, request, result === 'ok' ? (request.outcome?.() ?? result) : result);
+  }
+
   /**
    * Lets a caller make a change. None can pass unrecorded, nor make the trail forget another one's.
    * @throws RaftctlError E_OVERLOADED while too many of his records wait
@@ -65,39 +73,24 @@ export class AuditTrail {
   }
 
   /** A call has ended. @param result `ok` or an error code */
-  note(caller: Caller, asked: AskedChange, result: 'ok' | ErrorCode): void {
+  note({ name, identity, role, from }: Caller, request: AuditedRequest, result: 'ok' | ErrorCode): void {
     if (nothingTried.has(result)) return;
-    const { verb } = asked;
-    const target = asked.target.slice(0, targetCharactersMax);
-    const reason = (asked.reason ?? '').slice(0, reasonCharactersMax);
+    const { verb } = request;
+    const target = request.target.slice(0, targetCharactersMax);
+    const reason = (request.reason ?? '').slice(0, reasonCharactersMax);
     const { node, logger, wallClock } = this.options;
     const event = HistoryEvent.create({
       atMs: wallClock(),
       type: EventType.AUDIT,
       node: node.id,
       cause: verb,
-      text: `${caller.name} asked for ${verb} ${target}: ${result}`,
-      by: caller.name,
+      text: `${name} asked for ${verb} ${target}: ${result}`,
+      by: name,
       reason,
-      audit: AuditRecord.create({
-        identity: caller.identity,
-        role: caller.standing ?? '',
-        from: caller.from,
-        target,
-        result,
-        requestId: asked.requestId || randomUUID(),
-      }),
+      audit: { identity, role: role ?? '', from, target, result, requestId: request.requestId || randomUUID() },
     });
-    logger.info('audit', {
-      verb,
-      target,
-      who: caller.name,
-      identity: caller.identity,
-      from: caller.from,
-      result,
-      reason,
-    });
-    if (!this.#join(event)) this.#pending.push(event);
+    logger.info('audit', { verb, target, who: name, identity, from, result, reason });
+    if (!this.#merge(event)) this.#pending.push(event);
     void this.#write();
   }
 
@@ -105,12 +98,13 @@ export class AuditTrail {
   stop(): void {
     this.#stopped = true;
     clearTimeout(this.#timer);
-    for (const event of this.#pending.splice(0)) this.#drop(event);
+    for (const { text } of this.#pending.splice(0))
+      this.options.logger.warn('an audit record is in this log alone', { text });
   }
 
   /** Counts a request with an equal one whose record waits. The first record may be on its way. */
-  #join(event: HistoryEvent): boolean {
-    const equal = this.#pending.findLast((other, at) => at > 0 && isSameRequest(other, event));
+  #merge(event: HistoryEvent): boolean {
+    const equal = this.#pending.findLast((other, at) => at > 0 && keyOf(other) === keyOf(event));
     if (equal?.audit === undefined) return false;
     equal.audit.times = (equal.audit.times || 1) + 1;
     return true;
@@ -122,7 +116,7 @@ export class AuditTrail {
     clearTimeout(this.#timer);
     try {
       for (let [next] = this.#pending; next !== undefined && !this.#stopped; [next] = this.#pending) {
-        await this.#give(next);
+        await this.#submit(next);
         if (this.#pending[0] === next) this.#pending.shift();
       }
     } catch (thrown) {
@@ -133,7 +127,7 @@ export class AuditTrail {
     }
   }
 
-  async #give(event: HistoryEvent): Promise<void> {
+  async #submit(event: HistoryEvent): Promise<void> {
     const { node, forward } = this.options;
     try {
       await node.recordAudit(event);
@@ -143,19 +137,9 @@ export class AuditTrail {
       await forward(leader, event);
     }
   }
-
-  #drop(event: HistoryEvent): void {
-    this.options.logger.warn('an audit record is in this log alone', { text: event.text });
-  }
 }
 
-function isSameRequest(one: HistoryEvent, other: HistoryEvent): boolean {
-  const facts = ({ cause, reason, audit }: HistoryEvent) => [
-    cause,
-    reason,
-    audit?.identity,
-    audit?.target,
-    audit?.result,
-  ];
-  return facts(one).join('\n') === facts(other).join('\n');
+/** Equal for repetitions of one request with the same result. */
+function keyOf({ cause, reason, audit }: HistoryEvent): string {
+  return [cause, reason, audit?.identity, audit?.target, audit?.result].join('\n');
 }

@@ -1,138 +1,103 @@
-import type { Metadata, ServerInterceptingCallInterface } from '@grpc/grpc-js';
+import type { PeerCertificate } from 'node:tls';
+import type { ServerUnaryCall } from '@grpc/grpc-js';
 import { formatIdentity, identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
-import type { Standing } from '../../base/permissions.js';
-import { type TokenBook, type TokenOwner, WrongTokens } from './tokens.js';
+import type { ClientRole } from '../../base/permissions.js';
+import { type TokenTable, WrongTokens } from './tokens.js';
 
-/** What the connection of a call shows of its other end. */
-export type AuthContext = ReturnType<ServerInterceptingCallInterface['getAuthContext']>;
-
-/** Who makes a call. */
+/** The sender of a call. */
 export interface Caller {
-  /** For people, and for the audit trail. */
+  /** For messages and the audit trail. */
   readonly name: string;
-  readonly standing: Standing;
-  /** What it has shown. */
+  /** Undefined if the caller is not authenticated. */
+  readonly role: ClientRole | 'node' | undefined;
   readonly via: 'certificate' | 'token' | 'nothing';
-  /** What that says, in full: the URI of a certificate, or whose token it is. */
+  /** The URI of the certificate, or the owner of the token. */
   readonly identity: string;
-  /** HOST:PORT of the other end of the connection. */
+  /** HOST:PORT of the remote end. */
   readonly from: string;
-  /** When its certificate ends, in milliseconds since 1970-01-01 UTC; undefined where it has none. */
-  readonly expiresMs: number | undefined;
+  /** Expiry of the certificate, in Unix milliseconds. */
+  readonly expiresMs?: number;
+  /** The id in a node certificate. */
+  readonly nodeId?: number;
 }
 
-/** The part of a call by which its caller is known. */
-export interface IncomingCall {
-  readonly metadata: Pick<Metadata, 'get'>;
-  getPeer(): string;
-  getAuthContext(): AuthContext;
-}
+/** The parts of a call that identify its caller. */
+export type IncomingCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getPeer' | 'getAuthContext'>;
 
-/** How a node knows its callers. */
-export interface CallersOptions {
-  /** Cluster of the node's own certificate; undefined where there is no TLS. */
+interface CallersOptions {
+  /** The cluster in this node's certificate; undefined without TLS. */
   readonly clusterId?: string | undefined;
-  /** The tokens that it takes, now; undefined where it takes none. */
-  readonly tokens?: () => TokenBook | undefined;
-  /** Milliseconds since 1970-01-01 UTC. */
+  /** The current tokens; undefined if the node accepts none. */
+  readonly tokens?: () => TokenTable | undefined;
+  /** Unix milliseconds. */
   readonly wallClock: () => number;
 }
 
-type Shown = Omit<Caller, 'from'>;
-type PeerCertificate = NonNullable<AuthContext['sslPeerCertificate']>;
-
-/**
- * Tells who makes a call. A token counts before a certificate: it is what the caller has shown for this call. Without TLS and without tokens
- * everybody who reaches the port may do everything.
- */
+/** Authenticates callers. A token overrides a certificate. Without TLS and tokens, every caller may do everything. */
 export class Callers {
-  /** gRPC asks at each call, and each connection gives the same object: nothing is read twice. */
-  readonly #certificates = new WeakMap<PeerCertificate, Shown>();
-
+  readonly clusterId: string | undefined;
+  /** All calls of a connection share one certificate object, so it is parsed once. */
+  readonly #byCertificate = new WeakMap<PeerCertificate, Caller>();
   readonly #wrongTokens: WrongTokens;
 
   constructor(private readonly options: CallersOptions) {
+    this.clusterId = options.clusterId;
     this.#wrongTokens = new WrongTokens(options.wallClock);
   }
 
-  /** Cluster of the node's own certificate; undefined where there is no TLS. */
-  get clusterId(): string | undefined {
-    return this.options.clusterId;
-  }
-
-  /** @throws RaftctlError E_PERMISSION for an unknown token or certificate. For a token, `lateMs` of the error says by how much to delay the answer. */
+  /** @throws RaftctlError E_PERMISSION for an invalid certificate or token; for a token it has a `delayMs` */
   of(call: IncomingCall): Caller {
-    // Field by field: V8 takes its time to spread an object, and each call has one.
-    const { name, standing, via, identity, expiresMs } = this.#shownBy(call);
-    return { from: call.getPeer(), name, standing, via, identity, expiresMs };
-  }
-
-  #shownBy(call: IncomingCall): Shown {
-    const { clusterId, tokens } = this.options;
+    const from = call.getPeer();
     const authorizations = call.metadata.get('authorization');
-    if (authorizations.length > 0) return this.#tokenIn(authorizations, call.getPeer());
-    if (clusterId !== undefined) return this.#certificateOf(call.getAuthContext().sslPeerCertificate, clusterId);
-    if (tokens?.() !== undefined) return nobody;
-    return anybody;
+    if (authorizations.length > 0) return this.#ofToken(authorizations, from);
+    if (this.clusterId !== undefined) return this.#ofCertificate(call.getAuthContext().sslPeerCertificate, from);
+    if (this.options.tokens?.() !== undefined) return unauthenticated(from);
+    return { name: 'anybody', role: 'breakglass', via: 'nothing', identity: 'plain text without a token', from };
   }
 
-  #tokenIn(authorizations: readonly (string | Buffer)[], from: string): Shown {
-    const book = this.options.tokens?.();
-    if (book === undefined) throw refused('this node takes no tokens', 'show a certificate: --cert FILE --key FILE');
-    const owner = ownerOf(authorizations.map(String), book);
-    if (typeof owner === 'string') throw Object.assign(refused(owner), { lateMs: this.#wrongTokens.note(from) });
-    const { name, role } = owner;
-    return { name, standing: role, via: 'token', identity: `token of ${role} ${name}`, expiresMs: undefined };
-  }
-
-  #certificateOf(certificate: PeerCertificate | undefined, clusterId: string): Shown {
-    if (certificate === undefined) return nobody;
-    const known = this.#certificates.get(certificate) ?? readCertificate(certificate, clusterId);
-    this.#certificates.set(certificate, known);
-    // A connection may outlive the certificate that it began with.
-    if (known.expiresMs !== undefined && known.expiresMs < this.options.wallClock()) {
-      throw refused(`the certificate of ${known.name} has expired`);
+  #ofToken([authorization, ...more]: readonly (string | Buffer)[], from: string): Caller {
+    const tokens = this.options.tokens?.();
+    if (tokens === undefined) throw refused('this node takes no tokens', 'use a certificate: --cert FILE --key FILE');
+    const owner = tokens.ownerOf(/^Bearer (.*)$/.exec(String(authorization))?.[1] ?? '');
+    if (owner === undefined || more.length > 0) {
+      const why = more.length > 0 ? 'a call may carry only one token' : 'the token is not one that this node knows';
+      throw Object.assign(refused(why), { delayMs: this.#wrongTokens.note(from) });
     }
-    return known;
+    const { name, role } = owner;
+    return { name, role, via: 'token', identity: `token of ${role} ${name}`, from };
+  }
+
+  #ofCertificate(certificate: PeerCertificate | undefined, from: string): Caller {
+    if (certificate === undefined) return unauthenticated(from);
+    const caller = this.#byCertificate.get(certificate) ?? this.#parse(certificate, from);
+    this.#byCertificate.set(certificate, caller);
+    // A connection can outlive its certificate.
+    if ((caller.expiresMs ?? 0) < this.options.wallClock())
+      throw refused(`the certificate of ${caller.name} has expired`);
+    return caller;
+  }
+
+  #parse({ subjectaltname, valid_to }: PeerCertificate, from: string): Caller {
+    const identity = identityIn(subjectaltname);
+    if (identity === undefined) {
+      throw refused('the certificate does not name its holder', 'raftctl certs create makes certificates that do');
+    }
+    if (identity.clusterId !== this.clusterId) {
+      throw refused(
+        `the certificate is for cluster ${identity.clusterId}, and this node is of cluster ${this.clusterId}`,
+      );
+    }
+    const common = { identity: formatIdentity(identity), from, expiresMs: Date.parse(valid_to) };
+    return identity.kind === 'node'
+      ? { name: `node ${identity.nodeId}`, role: 'node', via: 'certificate', nodeId: identity.nodeId, ...common }
+      : { name: identity.name, role: identity.role, via: 'certificate', ...common };
   }
 }
 
-/** Whose token it is that a call carries, or why it is nobody's. */
-function ownerOf([authorization = '', ...more]: readonly string[], book: TokenBook): TokenOwner | string {
-  if (more.length > 0) return 'a call carries one token, and no more';
-  const token = /^Bearer (.*)$/.exec(authorization)?.[1];
-  return (token === undefined ? undefined : book.ownerOf(token)) ?? 'the token is not one that this node knows';
-}
-
-/** Whoever reaches the port of a node that asks for nothing. */
-const anybody: Shown = {
-  name: 'anybody',
-  standing: 'breakglass',
-  via: 'nothing',
-  identity: 'plain text without a token',
-  expiresMs: undefined,
-};
-
-/** Whoever has shown nothing to a node that asks for something. */
-const nobody: Shown = { ...anybody, name: 'nobody', standing: undefined, identity: 'neither certificate nor token' };
-
-function readCertificate({ subjectaltname, valid_to }: PeerCertificate, clusterId: string): Shown {
-  const identity = identityIn(subjectaltname);
-  if (identity === undefined) {
-    throw refused('the certificate does not say who its holder is', 'raftctl certs create makes certificates that do');
-  }
-  if (identity.clusterId !== clusterId) {
-    throw refused(`the certificate is for cluster ${identity.clusterId}, and this node is of cluster ${clusterId}`);
-  }
-  const isNode = identity.kind === 'node';
-  return {
-    name: isNode ? `node ${identity.nodeId}` : identity.name,
-    standing: isNode ? 'node' : identity.role,
-    via: 'certificate',
-    identity: formatIdentity(identity),
-    expiresMs: Date.parse(valid_to),
-  };
+/** A caller without credentials, on a node that requires them. */
+export function unauthenticated(from: string): Caller {
+  return { name: 'nobody', role: undefined, via: 'nothing', identity: 'neither certificate nor token', from };
 }
 
 function refused(message: string, hint?: string): RaftctlError {

@@ -5,10 +5,10 @@ import { type ClientRole, clientRoles, isClientRole } from '../../base/permissio
 import { isToken, tokenHash } from '../../credentials/index.js';
 
 /** Tokens that a node may know. */
-export const tokensMax = 1000;
+const tokensMax = 1000;
 
 /** Whose a token is. */
-export interface TokenOwner {
+interface TokenOwner {
   readonly name: string;
   readonly role: ClientRole;
 }
@@ -17,7 +17,7 @@ export interface TokenOwner {
  * The tokens that a node takes, each as its hash: who reads the file cannot make a call with it. A plain hash is enough, because a token is random
  * and not a password that can be guessed.
  */
-export class TokenBook {
+export class TokenTable {
   /** @param owners by the hash of the token, in hex */
   private constructor(private readonly owners: ReadonlyMap<string, TokenOwner>) {}
 
@@ -26,7 +26,7 @@ export class TokenBook {
    * @param file named in errors
    * @throws RaftctlError E_USAGE with the number of the line
    */
-  static parse(text: string, file: string): TokenBook {
+  static parse(text: string, file: string): TokenTable {
     const owners = new Map<string, TokenOwner>();
     for (const [at, line] of text.split('\n').entries()) {
       if (line.trim() === '' || line.startsWith('#')) continue;
@@ -40,7 +40,7 @@ export class TokenBook {
       owners.set(hash, { role, name });
     }
     if (owners.size > tokensMax) throw new RaftctlError('E_USAGE', `${file} has more than ${tokensMax} tokens`);
-    return new TokenBook(owners);
+    return new TokenTable(owners);
   }
 
   /** Owner of a token; undefined if the token is unknown. Hashes are compared, so the time that it takes tells nothing about the tokens. */

@@ -1,78 +1,56 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseIdentity } from '../../base/certificate-identity.js';
+import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import type {
-  BeginStateHashRequest,
-  BeginStateHashResponse,
   BootstrapRequest,
-  BootstrapResponse,
   BootstrapSpec,
-  ClusterServiceServer,
-  GetStateHashRequest,
-  GetStateHashResponse,
-  GetStatusRequest,
-  GetStatusResponse,
-  PrepareBootstrapRequest,
-  PrepareBootstrapResponse,
-  WatchStatusRequest,
+  ClusterServiceService,
   WatchStatusResponse,
 } from '../../gen/raftctl/v1/cluster.js';
-import {
-  HistoryEvent,
-  type HistoryServiceServer,
-  type ListEventsRequest,
-  type ListEventsResponse,
-  type RecordAuditRequest,
-  type RecordAuditResponse,
-  type WatchEventsRequest,
-} from '../../gen/raftctl/v1/history.js';
+import { HistoryEvent, type HistoryServiceService } from '../../gen/raftctl/v1/history.js';
 import type { NodeApi } from '../../node/api.js';
-import type { CallRunner } from '../call-runner.js';
+import type { AuditTrail } from '../callers/audit-trail.js';
 import type { Caller } from '../callers/callers.js';
 import { badField, checkMembers, checkName, checkNodeId, checkNodeIds, requirePresent } from '../request-checks.js';
+import { type Handlers, read, unary, watch } from '../server/handler.js';
 
 /**
  * Bootstrap and the node's own view of things; needs no leader.
  * @param certifiedId cluster for which the node's certificate is; undefined where there is no TLS
  */
-export function clusterService(node: NodeApi, runner: CallRunner, certifiedId?: string): ClusterServiceServer {
+export function clusterService(
+  node: NodeApi,
+  trail: AuditTrail,
+  certifiedId?: string,
+): Handlers<ClusterServiceService> {
   const slots = new AnswerSlots();
   return {
-    prepareBootstrap: runner.unary('reads', (request: PrepareBootstrapRequest): PrepareBootstrapResponse => {
-      const spec = checkSpec(request.spec, certifiedId);
-      checkNodeId('node_id', request.nodeId);
-      node.prepareBootstrap(spec, request.nodeId);
+    prepareBootstrap: unary('reads', (request) => {
+      node.prepareBootstrap(checkBootstrap(request, certifiedId), request.nodeId);
       return { nodeId: node.id, existing: node.bootstrapSpec(), stateMachine: node.stateMachine };
     }),
-    bootstrap: runner.unary(
-      'changes',
-      async (request: BootstrapRequest): Promise<BootstrapResponse> => {
-        const spec = checkSpec(request.spec, certifiedId);
-        checkNodeId('node_id', request.nodeId);
-        const changed = await node.bootstrap(spec, request.nodeId);
-        return { configIndex: node.listMembers().configIndex, changed };
-      },
-      ({ nodeId, spec }) => ({
-        verb: 'cluster bootstrap',
-        target: `node ${nodeId} of cluster ${spec?.clusterId ?? ''}`,
-      }),
+    bootstrap: unary('changes', async (request, call) => {
+      const { nodeId, spec } = request;
+      trail.record(call, { verb: 'cluster bootstrap', target: `node ${nodeId} of cluster ${spec?.clusterId ?? ''}` });
+      const changed = await node.bootstrap(checkBootstrap(request, certifiedId), nodeId);
+      return { configIndex: node.listMembers().configIndex, changed };
+    }),
+    getStatus: read(() => ({ status: node.status() })),
+    beginStateHash: unary('changes', ({ at, bytesPerSecond }, { signal }) =>
+      node.stateHashes.begin({ at, bytesPerSecond }, { signal }),
     ),
-    getStatus: runner.read((_: GetStatusRequest): GetStatusResponse => ({ status: node.status() })),
-    beginStateHash: runner.unary(
-      'changes',
-      ({ at, bytesPerSecond }: BeginStateHashRequest, { signal }): Promise<BeginStateHashResponse> =>
-        node.stateHashes.begin({ at, bytesPerSecond }, { signal }),
-    ),
-    getStateHash: runner.read(({ index }: GetStateHashRequest): GetStateHashResponse => {
+    getStateHash: read(({ index }) => {
       if (index === 0) throw badField('index', 'must be the index of an entry');
       return node.stateHashes.result(index);
     }),
-    watchStatus: runner.watch((_: WatchStatusRequest, { signal }) => watchStatus(node, slots, signal)),
+    watchStatus: watch(async (_, call) => {
+      for await (const response of watchStatus(node, slots, call.signal)) await call.send(response);
+    }),
   };
 }
 
-function checkSpec(given: BootstrapSpec | undefined, certifiedId: string | undefined): BootstrapSpec {
-  const spec = requirePresent('spec', given);
+function checkBootstrap(request: BootstrapRequest, certifiedId: string | undefined): BootstrapSpec {
+  const spec = requirePresent('spec', request.spec);
   if (!/^[0-9a-f]{32}$/.test(spec.clusterId)) throw badField('spec.cluster_id', 'must be 32 lower-case hex digits');
   if (certifiedId !== undefined && spec.clusterId !== certifiedId) {
     throw new RaftctlError(
@@ -90,6 +68,7 @@ function checkSpec(given: BootstrapSpec | undefined, certifiedId: string | undef
   if (members.size !== placed.length || !placed.every((id) => members.has(id))) {
     throw badField('spec.members', 'must be the nodes of spec.voters and spec.learners, no more and no fewer');
   }
+  checkNodeId('node_id', request.nodeId);
   return spec;
 }
 
@@ -120,30 +99,20 @@ export async function* watchStatus(
   slots: AnswerSlots,
   signal: AbortSignal,
 ): AsyncGenerator<WatchStatusResponse> {
-  let changed = true;
-  let wake = () => {};
-  const onChange = () => {
-    changed = true;
-    wake();
-  };
+  let changed = deferred<void>();
+  const onChange = () => changed.resolve();
   const unsubscribe = node.onStatusChange(onChange);
   signal.addEventListener('abort', onChange, { once: true });
   try {
     while (!signal.aborted) {
-      if (changed) {
-        const waitMs = slots.take(performance.now());
-        if (waitMs > 0) await pause(waitMs, undefined, { signal });
-        changed = false;
-        yield { status: node.status() };
-        await pause(watchIntervalMs, undefined, { signal });
-      } else {
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-        });
-      }
+      const waitMs = slots.take(performance.now());
+      if (waitMs > 0) await pause(waitMs, undefined, { signal });
+      changed = deferred();
+      yield { status: node.status() };
+      await pause(watchIntervalMs, undefined, { signal });
+      await changed.promise;
     }
   } finally {
-    signal.removeEventListener('abort', onChange);
     unsubscribe();
   }
 }
@@ -152,35 +121,26 @@ export async function* watchStatus(
 const auditBytesMax = 16 * 1024;
 
 /** What happened to the cluster, from its log. */
-export function historyService(node: NodeApi, runner: CallRunner): HistoryServiceServer {
+export function historyService(node: NodeApi): Handlers<HistoryServiceService> {
   return {
-    listEvents: runner.read((request: ListEventsRequest): ListEventsResponse => node.listEvents(request)),
-    watchEvents: runner.watch(async function* (request: WatchEventsRequest, context) {
-      for await (const event of node.watchEvents(request, context)) yield { event };
+    listEvents: read((request) => node.listEvents(request)),
+    watchEvents: watch(async (request, call) => {
+      for await (const event of node.watchEvents(request, call)) await call.send({ event });
     }),
-    recordAudit: runner.unary(
-      'changes',
-      async (request: RecordAuditRequest, { signal, caller }): Promise<RecordAuditResponse> => {
-        const event = byItsNode(requirePresent('event', request.event), caller, node);
-        const bytes = HistoryEvent.encode(event).finish().length;
-        if (event.audit === undefined || bytes > auditBytesMax) {
-          throw badField('event', `must be an audit record of at most ${auditBytesMax} bytes`);
-        }
-        await node.recordAudit(event, { signal });
-        return {};
-      },
-    ),
+    recordAudit: unary('changes', async (request, { signal, caller }) => {
+      const event = attributed(requirePresent('event', request.event), caller, node);
+      if (event.audit === undefined || HistoryEvent.encode(event).finish().length > auditBytesMax) {
+        throw badField('event', `must be an audit record of at most ${auditBytesMax} bytes`);
+      }
+      await node.recordAudit(event, { signal });
+      return {};
+    }),
   };
 }
 
-/**
- * A record as the node has made it that gives it here. With TLS its certificate says which one that is, and only members are believed.
- * @throws RaftctlError E_PERMISSION
- */
-function byItsNode(event: HistoryEvent, { identity, via }: Caller, node: NodeApi): HistoryEvent {
+/** Attributes a forwarded record to the node in the caller's certificate, which must be a member. */
+function attributed(event: HistoryEvent, { nodeId = 0, via }: Caller, node: NodeApi): HistoryEvent {
   if (via === 'nothing') return event;
-  const holder = parseIdentity(identity);
-  const nodeId = holder?.kind === 'node' ? holder.nodeId : 0;
   if (node.listMembers().members.some(({ id }) => id === nodeId)) return { ...event, node: nodeId };
-  throw new RaftctlError('E_PERMISSION', `node ${nodeId} is no member: its audit records are not taken`);
+  throw new RaftctlError('E_PERMISSION', `node ${nodeId} is not a member: its audit records are refused`);
 }

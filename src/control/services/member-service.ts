@@ -1,38 +1,21 @@
-import { parseIdentity } from '../../base/certificate-identity.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import {
-  type AbortChangeRequest,
-  type AbortChangeResponse,
-  type AnnounceRequest,
-  type AnnounceResponse,
   type ChangeMembersRequest,
   type ChangeMembersResponse,
   ChangePhase,
-  type GetChangeRequest,
-  type GetChangeResponse,
-  type LeaveJointRequest,
-  type LeaveJointResponse,
-  type ListChangesRequest,
-  type ListChangesResponse,
-  type ListMembersRequest,
-  type ListMembersResponse,
-  type MemberServiceServer,
+  type MemberServiceService,
   type NodeAbilities,
-  type PromoteChangeRequest,
-  type PromoteChangeResponse,
   PromoteWhen,
   type Promotion,
   type UpdateMemberRequest,
-  type UpdateMemberResponse,
-  type WatchChangeRequest,
 } from '../../gen/raftctl/v1/member.js';
 import type { NodeApi } from '../../node/api.js';
-import type { CallRunner } from '../call-runner.js';
-import type { AskedChange } from '../callers/audit-trail.js';
+import type { AuditTrail } from '../callers/audit-trail.js';
 import type { Caller } from '../callers/callers.js';
 import {
   badField,
+  checkBytes,
   checkDialAddress,
   checkMember,
   checkMembers,
@@ -41,6 +24,7 @@ import {
   checkNodeIds,
   requirePresent,
 } from '../request-checks.js';
+import { type Handlers, read, stream, unary, watch } from '../server/handler.js';
 
 const requestIdBytesMax = 64;
 const reasonBytesMax = 1024;
@@ -48,101 +32,65 @@ const abilitiesMax = 256;
 const certificateNameBytesMax = 512;
 
 /** Who belongs to the cluster, and changes of that. */
-export function memberService(node: NodeApi, runner: CallRunner): MemberServiceServer {
+export function memberService(node: NodeApi, trail: AuditTrail): Handlers<MemberServiceService> {
   return {
-    listMembers: runner.read((_: ListMembersRequest): ListMembersResponse => {
-      return { clusterId: node.status().clusterId, ...node.listMembers() };
+    listMembers: read(() => ({ clusterId: node.status().clusterId, ...node.listMembers() })),
+    changeMembers: stream('changes', async (request, call) => {
+      const { dryRun, reason, requestId, explicitLeave } = request;
+      let last: ChangeMembersResponse | undefined;
+      const outcome = () => outcomeOf(last, explicitLeave);
+      if (!dryRun) trail.record(call, { verb: 'member change', target: targetOf(request), reason, requestId, outcome });
+      checkChange(request);
+      for await (last of node.changeMembers(signed(request, call.caller), call)) await call.send(last);
     }),
-    changeMembers: runner.serverStream(
-      'changes',
-      (request: ChangeMembersRequest, { signal, caller }) => {
-        checkChange(request);
-        return node.changeMembers(askedBy(caller, request), { signal });
-      },
-      askedOfChange,
-    ),
-    leaveJoint: runner.unary(
-      'changes',
-      ({ changeId }: LeaveJointRequest, { signal }): Promise<LeaveJointResponse> => {
-        return node.leaveJoint(changeId, { signal });
-      },
-      ({ changeId, requestId }) => ({ verb: 'member change leave', target: changeOf(changeId), requestId }),
-    ),
-    listChanges: runner.read(({ limit }: ListChangesRequest): ListChangesResponse => {
-      return { changes: node.listChanges(limit) };
+    leaveJoint: unary('changes', ({ changeId, requestId }, call) => {
+      trail.record(call, { verb: 'member change leave', target: changeOf(changeId), requestId });
+      return node.leaveJoint(changeId, call);
     }),
-    getChange: runner.read(({ id }: GetChangeRequest): GetChangeResponse => node.getChange(id)),
-    watchChange: runner.watch(async function* ({ id }: WatchChangeRequest, { signal }) {
-      for await (const event of node.watchChange(id, { signal })) yield { event };
+    listChanges: read(({ limit }) => ({ changes: node.listChanges(limit) })),
+    getChange: read(({ id }) => node.getChange(id)),
+    watchChange: watch(async ({ id }, call) => {
+      for await (const event of node.watchChange(id, call)) await call.send({ event });
     }),
-    abortChange: runner.unary(
-      'changes',
-      (request: AbortChangeRequest, { signal, caller }): Promise<AbortChangeResponse> => {
-        checkBytes('reason', request.reason, reasonBytesMax);
-        checkName('by', request.by);
-        return node.abortChange(askedBy(caller, request), { signal });
-      },
-      ({ id, reason }) => ({ verb: 'member change abort', target: changeOf(id), reason }),
-    ),
-    promoteChange: runner.unary(
-      'changes',
-      (request: PromoteChangeRequest, { signal, caller }): Promise<PromoteChangeResponse> => {
-        checkBytes('reason', request.reason, reasonBytesMax);
-        checkName('by', request.by);
-        return node.promoteChange(askedBy(caller, request), { signal });
-      },
-      ({ id, reason }) => ({ verb: 'member change promote', target: changeOf(id), reason }),
-    ),
-    updateMember: runner.unary(
-      'changes',
-      (request: UpdateMemberRequest, { signal, caller }): Promise<UpdateMemberResponse> => {
-        checkUpdate(request);
-        return node.updateMember(askedBy(caller, request), { signal });
-      },
-      ({ id, reason }) => ({ verb: 'member update', target: `node ${id}`, reason }),
-    ),
-    announce: runner.unary('changes', (request: AnnounceRequest, { caller }): AnnounceResponse => {
+    abortChange: unary('changes', (request, call) => {
+      trail.record(call, { verb: 'member change abort', target: changeOf(request.id), reason: request.reason });
+      checkReason(request);
+      return node.abortChange(signed(request, call.caller), call);
+    }),
+    promoteChange: unary('changes', (request, call) => {
+      trail.record(call, { verb: 'member change promote', target: changeOf(request.id), reason: request.reason });
+      checkReason(request);
+      return node.promoteChange(signed(request, call.caller), call);
+    }),
+    updateMember: unary('changes', (request, call) => {
+      trail.record(call, { verb: 'member update', target: `node ${request.id}`, reason: request.reason });
+      checkUpdate(request);
+      checkReason(request);
+      return node.updateMember(signed(request, call.caller), call);
+    }),
+    announce: unary('changes', (request, { caller }) => {
       const member = requirePresent('member', request.member);
       checkMember('member', member);
-      checkAnnouncer(caller, member.id);
+      if (caller.via === 'certificate' && caller.nodeId !== member.id) {
+        throw new RaftctlError('E_PERMISSION', `${caller.name} cannot announce node ${member.id}, only itself`);
+      }
       checkAbilities(request.abilities);
       return node.announce(request);
     }),
   };
 }
 
-/** A node announces itself and no other. Without TLS it cannot show who it is. */
-function checkAnnouncer({ via, identity, name }: Caller, id: number): void {
-  if (via !== 'certificate') return;
-  const shown = parseIdentity(identity);
-  if (shown?.kind === 'node' && shown.nodeId === id) return;
-  throw new RaftctlError('E_PERMISSION', `${name} cannot announce node ${id}: a node announces itself alone`);
-}
-
-/** The request with the name that its caller has shown, where he has: what he says himself is no proof. */
-function askedBy<Request extends { by?: string | undefined }>({ via, name }: Caller, request: Request): Request {
+/** Replaces the name that the request claims with the authenticated one, if there is one. */
+function signed<Request extends { by?: string | undefined }>(request: Request, { via, name }: Caller): Request {
   return via === 'nothing' ? request : { ...request, by: name };
 }
 
 const changeOf = (id: string) => (id === '' ? 'the change that runs' : `change ${id}`);
 
-/** What the audit trail remembers of a change; one that is only planned changes nothing. */
-function askedOfChange(
-  { voters, learners, dryRun, requestId, reason, explicitLeave }: ChangeMembersRequest,
-  last?: ChangeMembersResponse,
-): AskedChange | undefined {
-  if (dryRun) return undefined;
-  const sets = { voters, learners };
-  const target = Object.entries(sets).flatMap(([name, set]) =>
-    set === undefined ? [] : `${name} ${set.ids.join(',') || 'none'}`,
-  );
-  return {
-    verb: 'member change',
-    target: target.join(' '),
-    reason,
-    requestId,
-    outcome: outcomeOf(last, explicitLeave),
-  };
+function targetOf({ voters, learners }: ChangeMembersRequest): string {
+  return Object.entries({ voters, learners })
+    .flatMap(([name, set]) => (set === undefined ? [] : `${name} ${set.ids.join(',') || 'none'}`))
+    .join(' ');
 }
 
 /** What came of a change whose events have ended well: they do so, too, when their reader leaves while it goes on. */
@@ -201,15 +149,14 @@ function checkAbilities(abilities: NodeAbilities | undefined): void {
 }
 
 /** What a member may be given another of; absent fields stay. */
-function checkUpdate({ id, address, name, zone, reason, by }: UpdateMemberRequest): void {
+function checkUpdate({ id, address, name, zone }: UpdateMemberRequest): void {
   checkNodeId('id', id);
   if (address !== undefined) checkDialAddress('address', address);
   if (name !== undefined) checkName('name', name);
   if (zone !== undefined) checkName('zone', zone);
-  checkName('by', by);
-  checkBytes('reason', reason, reasonBytesMax);
 }
 
-function checkBytes(field: string, text: string, bytesMax: number): void {
-  if (Buffer.byteLength(text) > bytesMax) throw badField(field, `must be at most ${bytesMax} bytes`);
+function checkReason({ reason, by }: { reason: string; by: string }): void {
+  checkBytes('reason', reason, reasonBytesMax);
+  checkName('by', by);
 }

@@ -59,34 +59,28 @@ export function checkProposal({ kind, session }: Proposal): void {
 }
 
 /** Field numbers with wire types, as they stand in an encoded command and in its session. */
-const CommandTag = {
-  kind: 0x08,
-  session: 0x12,
-  payload: 0x1a,
-  clientId: 0x0a,
-  sequence: 0x10,
-  lowestPending: 0x18,
-} as const;
+const CommandTag = { kind: 0x08, session: 0x12, payload: 0x1a } as const;
+const SessionTag = { clientId: 0x0a, sequence: 0x10, lowestPending: 0x18 } as const;
 
-const NOTHING = new Uint8Array();
+const noBytes = new Uint8Array();
 
 /**
  * Reads commands that come together. Nearly all are written in one way, and by one client: then there is little to do for each, where the decoder for
  * everything would be the dearest part of a proposal.
  */
-export class CommandReader {
+class CommandReader {
   /** The client of the last command, as it is written. */
-  #client: Uint8Array = NOTHING;
+  #client: Uint8Array = noBytes;
   #clientId = '';
-  #data: Uint8Array = NOTHING;
+  #data: Uint8Array = noBytes;
   #at = 0;
 
   /** @throws Error for bytes that are no command */
   read(data: Uint8Array): Proposal {
     this.#data = data;
     this.#at = 0;
-    const usual = this.#usual();
-    if (usual !== undefined) return usual;
+    const canonical = this.#readCanonical();
+    if (canonical !== undefined) return canonical;
     const command = decodeStrictly(() => Command.decode(data));
     this.#clientId = command.session?.clientId ?? '';
     this.#client = Buffer.from(this.#clientId);
@@ -94,7 +88,7 @@ export class CommandReader {
   }
 
   /** What every encoder makes of a command: its fields in their order, each once, and no others. Undefined where it is not that. */
-  #usual(): Proposal | undefined {
+  #readCanonical(): Proposal | undefined {
     const data = this.#data;
     const kind = data[1];
     if (data[0] !== CommandTag.kind || (kind !== CommandKind.RAW && kind !== CommandKind.MACHINE)) return undefined;
@@ -105,7 +99,7 @@ export class CommandReader {
       session = this.#session(this.#varint());
       if (session === undefined) return undefined;
     }
-    if (this.#at === data.length) return { kind, session, payload: NOTHING };
+    if (this.#at === data.length) return { kind, session, payload: noBytes };
     if (data[this.#at++] !== CommandTag.payload) return undefined;
     const bytes = this.#varint();
     return this.#at + bytes === data.length ? { kind, session, payload: data.subarray(this.#at) } : undefined;
@@ -114,12 +108,12 @@ export class CommandReader {
   /** Undefined where it is of another client than the last one. */
   #session(bytes: number): Session | undefined {
     const end = this.#at + bytes;
-    if (this.#data[this.#at++] !== CommandTag.clientId || !this.#isSameClient(this.#varint())) return undefined;
-    if (this.#data[this.#at++] !== CommandTag.sequence) return undefined;
+    if (this.#data[this.#at++] !== SessionTag.clientId || !this.#isSameClient(this.#varint())) return undefined;
+    if (this.#data[this.#at++] !== SessionTag.sequence) return undefined;
     const sequence = this.#varint();
     let lowestPending = 0;
     if (this.#at < end) {
-      if (this.#data[this.#at++] !== CommandTag.lowestPending) return undefined;
+      if (this.#data[this.#at++] !== SessionTag.lowestPending) return undefined;
       lowestPending = this.#varint();
     }
     const isWhole = this.#at === end && Number.isSafeInteger(sequence) && Number.isSafeInteger(lowestPending);

@@ -1,17 +1,13 @@
 import type { Socket } from 'node:net';
 import type { MonotonicClock } from '../../node/ports.js';
 
-/** How much of the event loop callers may have. */
-export interface PaceLimits {
-  /** Of one turn of the event loop, for what callers send, in milliseconds: a small part of the shortest sensible tick. */
-  readonly turnMs: number;
-  /** A caller who has waited so long to be read, in milliseconds, is refused: what he waits for is worth less and less to him. */
-  readonly waitMaxMs: number;
-  /** Refusals go on until callers wait no longer than this, in milliseconds. */
-  readonly waitCalmMs: number;
-}
-
-export const defaultPaceLimits: PaceLimits = { turnMs: 10, waitMaxMs: 5000, waitCalmMs: 1000 };
+const defaultPaceLimits = {
+  /** The callers' share of one turn of the event loop: a small part of a tick. */
+  turnMs: 10,
+  /** Load is refused once a connection has been paused this long, and until the wait is below `waitCalmMs`. */
+  waitMaxMs: 5000,
+  waitCalmMs: 1000,
+};
 
 /**
  * Reading of a socket as Node's HTTP/2 does it, underneath the stream: `pause()` of the socket does not reach it. There is no public way, and a
@@ -19,24 +15,24 @@ export const defaultPaceLimits: PaceLimits = { turnMs: 10, waitMaxMs: 5000, wait
  * letting such a socket on lets in no more than the calls that one connection may have open.
  */
 interface ReadHandle {
-  readStart(): number;
-  readStop(): number;
+  readStart?(): number;
+  readStop?(): number;
 }
 
 /** A connection whose reading is paced. */
 interface Paced {
   readonly socket: Socket;
-  /** When it was last held. */
-  heldAtMs: number;
+  /** When it was last paused. */
+  pausedAtMs: number;
   /** The last turn in which something of it was worked on, and how long that took, in milliseconds. */
   turn: number;
   usedMs: number;
 }
 
-/** Connections that are held. */
+/** Connections that are paused. */
 interface Queue {
   /** In the order in which they are let on. */
-  readonly held: Set<Paced>;
+  readonly paused: Set<Paced>;
   /** How many are let on in a turn: twice as many after one that had time left, half as many after one that had not. */
   batch: number;
 }
@@ -50,19 +46,19 @@ const quietMs = 2;
  *
  * What callers send is counted in time. When it has used up its share of a turn, no more of their sockets are read in it; timers and the node's
  * own turn come next, and then those who have waited longest. Busy and quiet connections take turns: an administrator does not wait until the calls of a
- * crowd are answered. The sockets of peers are never held. What is not read waits at the other end of the line, and costs this node nothing.
+ * crowd are answered. The sockets of peers are never paused. What is not read waits at the other end of the line, and costs this node nothing.
  */
 export class ReadPacer {
   readonly #byName = new Map<string, Paced>();
   readonly #flowing = new Set<Paced>();
-  readonly #busy: Queue = { held: new Set(), batch: 1 };
-  readonly #quiet: Queue = { held: new Set(), batch: 1 };
+  readonly #busy: Queue = { paused: new Set(), batch: 1 };
+  readonly #quiet: Queue = { paused: new Set(), batch: 1 };
   /** Of which connections were let on last. */
   #last = this.#busy;
   /** Number of the turn, and what was worked on last in it. */
   #turn = 0;
-  #worked: Paced | undefined;
-  #workedSinceMs = 0;
+  #current: Paced | undefined;
+  #currentSinceMs = 0;
   #waiting: (() => void)[] = [];
   #turnEndsMs: number | undefined;
   #awaitsEndOfTurn = false;
@@ -71,7 +67,7 @@ export class ReadPacer {
 
   constructor(
     private readonly clock: MonotonicClock,
-    private readonly limits: PaceLimits = defaultPaceLimits,
+    private readonly limits = defaultPaceLimits,
   ) {}
 
   /** Whether callers have waited so long for being read that they are better told to come back. */
@@ -82,7 +78,7 @@ export class ReadPacer {
   /** Paces this connection from now on, until it is closed. */
   add(socket: Socket): void {
     const name = nameOf(socket);
-    const paced = { socket, heldAtMs: 0, turn: 0, usedMs: 0 };
+    const paced = { socket, pausedAtMs: 0, turn: 0, usedMs: 0 };
     this.#byName.set(name, paced);
     this.#flowing.add(paced);
     socket.once('close', () => {
@@ -96,11 +92,11 @@ export class ReadPacer {
     const paced = this.#byName.get(name);
     if (paced === undefined) return;
     this.#drop(paced);
-    readHandleOf(paced.socket)?.readStart();
+    readHandleOf(paced.socket)?.readStart?.();
   }
 
   /** Cuts this connection. @param name HOST:PORT of its other end */
-  cutOff(name: string): void {
+  disconnect(name: string): void {
     this.#byName.get(name)?.socket.destroy();
   }
 
@@ -120,7 +116,7 @@ export class ReadPacer {
   }
 
   /** Runs this now where the turn has time for it, and otherwise in a later one, in the order of asking. */
-  whenThereIsTime(run: () => void): void {
+  schedule(run: () => void): void {
     if (this.#isExhausted || this.#waiting.length > 0) {
       this.#waiting.push(run);
       return;
@@ -131,9 +127,9 @@ export class ReadPacer {
 
   /** What was worked on last has taken until now. */
   #attribute(next: Paced | undefined, now: number): void {
-    if (this.#worked !== undefined) this.#worked.usedMs += now - this.#workedSinceMs;
-    this.#worked = next;
-    this.#workedSinceMs = now;
+    if (this.#current !== undefined) this.#current.usedMs += now - this.#currentSinceMs;
+    this.#current = next;
+    this.#currentSinceMs = now;
     if (next === undefined || next.turn === this.#turn) return;
     next.turn = this.#turn;
     next.usedMs = 0;
@@ -149,50 +145,50 @@ export class ReadPacer {
     this.#isExhausted = true;
     const served: Paced[] = [];
     for (const paced of this.#flowing) {
-      readHandleOf(paced.socket)?.readStop();
-      paced.heldAtMs = now;
+      readHandleOf(paced.socket)?.readStop?.();
+      paced.pausedAtMs = now;
       if (paced.turn === this.#turn) served.push(paced);
-      else this.#quiet.held.add(paced);
+      else this.#quiet.paused.add(paced);
     }
     // They come after those that were not read in this turn.
-    for (const paced of served) (paced.usedMs > quietMs ? this.#busy : this.#quiet).held.add(paced);
+    for (const paced of served) (paced.usedMs > quietMs ? this.#busy : this.#quiet).paused.add(paced);
     this.#flowing.clear();
   }
 
   /** The node's own turn comes in the same phase, and timers in the next one; then the sockets that are let on here are read. */
   #endTurn(): void {
     this.#awaitsEndOfTurn = false;
-    const { held, batch } = this.#last;
-    this.#last.batch = this.#isExhausted ? Math.max(1, batch >> 1) : Math.min(batch * 2, held.size + 1);
+    const { paused, batch } = this.#last;
+    this.#last.batch = this.#isExhausted ? Math.max(1, batch >> 1) : Math.min(batch * 2, paused.size + 1);
     this.#turn++;
-    this.#worked = undefined;
+    this.#current = undefined;
     this.#turnEndsMs = undefined;
     this.#isExhausted = false;
     const now = this.clock();
-    this.#judge(now);
-    this.#letOn();
+    this.#updateRefusing(now);
+    this.#resumeBatch();
     this.#runWaiting(now);
-    if (this.#busy.held.size + this.#quiet.held.size + this.#waiting.length > 0) this.#awaitEndOfTurn();
+    if (this.#busy.paused.size + this.#quiet.paused.size + this.#waiting.length > 0) this.#awaitEndOfTurn();
   }
 
-  #judge(now: number): void {
+  #updateRefusing(now: number): void {
     const { waitMaxMs, waitCalmMs } = this.limits;
-    const [busy] = this.#busy.held;
-    const [quiet] = this.#quiet.held;
-    const waitedMs = now - Math.min(busy?.heldAtMs ?? now, quiet?.heldAtMs ?? now);
+    const [busy] = this.#busy.paused;
+    const [quiet] = this.#quiet.paused;
+    const waitedMs = now - Math.min(busy?.pausedAtMs ?? now, quiet?.pausedAtMs ?? now);
     this.#isRefusing = waitedMs > (this.#isRefusing ? waitCalmMs : waitMaxMs);
   }
 
-  #letOn(): void {
+  #resumeBatch(): void {
     const next = this.#last === this.#busy ? this.#quiet : this.#busy;
-    if (next.held.size > 0) this.#last = next;
-    const { held, batch } = this.#last;
+    if (next.paused.size > 0) this.#last = next;
+    const { paused, batch } = this.#last;
     let left = batch;
-    for (const paced of held) {
+    for (const paced of paused) {
       if (left-- === 0) return;
-      held.delete(paced);
+      paused.delete(paced);
       this.#flowing.add(paced);
-      readHandleOf(paced.socket)?.readStart();
+      readHandleOf(paced.socket)?.readStart?.();
     }
   }
 
@@ -204,8 +200,8 @@ export class ReadPacer {
 
   #drop(paced: Paced): void {
     this.#flowing.delete(paced);
-    this.#busy.held.delete(paced);
-    this.#quiet.held.delete(paced);
+    this.#busy.paused.delete(paced);
+    this.#quiet.paused.delete(paced);
   }
 }
 
@@ -213,10 +209,5 @@ export class ReadPacer {
 export const nameOf = ({ remoteAddress, remotePort }: Socket) => `${remoteAddress}:${remotePort}`;
 
 function readHandleOf(socket: Socket): ReadHandle | undefined {
-  const handle: unknown = Reflect.get(socket, '_handle');
-  return isReadHandle(handle) ? handle : undefined;
-}
-
-function isReadHandle(handle: unknown): handle is ReadHandle {
-  return typeof handle === 'object' && handle !== null && 'readStart' in handle && 'readStop' in handle;
+  return Reflect.get(socket, '_handle') ?? undefined;
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { Logger } from '../../../src/base/logger.js';
 import { programVersion } from '../../../src/daemon/daemon-options.js';
-import { IntervalTicker } from '../../../src/daemon/interval-ticker.js';
+import { IntervalTicker } from '../../../src/daemon/host.js';
 import type { BootstrapSpec } from '../../../src/gen/raftctl/v1/cluster.js';
 import { defaultNodeConfig, type LogStore, RaftNode } from '../../../src/node/index.js';
 import { noMetrics } from '../../../src/node/options.js';

@@ -1,4 +1,5 @@
-import type { RaftctlError } from '../base/errors.js';
+import type { RaftctlError } from '../../base/errors.js';
+import type { ReadPermits } from '../../node/api.js';
 
 /** Bytes of answers that are made in one turn of the event loop; the last one may have more. */
 const bytesPerTurn = 256 * 1024;
@@ -24,6 +25,11 @@ export class ReadTurns {
     private readonly refusal: RefusalOfRead,
     private readonly clock = () => performance.now(),
   ) {}
+
+  /** The view of one caller. */
+  permitsOf(caller: string): ReadPermits {
+    return { ask: () => this.ask(caller), found: (bytes) => this.found(bytes) };
+  }
 
   /** @returns undefined if the caller may read at once; otherwise when it may, and rejects where it may not */
   ask(caller: string): Promise<void> | undefined {

@@ -3,12 +3,8 @@ import { connect as connectSocket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { RaftctlError } from '../../src/base/errors.js';
 import { Callers } from '../../src/control/callers/callers.js';
-import { TokenBook } from '../../src/control/callers/tokens.js';
-import type { CallGate, GatedCall } from '../../src/control/direct-call.js';
-import { toStatus } from '../../src/control/error-status.js';
-import { messageBytesMax } from '../../src/daemon/connections/admission.js';
+import { TokenTable } from '../../src/control/callers/tokens.js';
 import { CommandKind, ProposeRequest, ProposeResponse } from '../../src/gen/raftctl/v1/proposal.js';
 import { ControlServer } from './control-server.js';
 import { FakeNode } from './fake-node.js';
@@ -16,28 +12,11 @@ import { FakeNode } from './fake-node.js';
 const path = '/raftctl.v1.ProposalService/Propose';
 const request = ProposeRequest.encode({ kind: CommandKind.RAW, payload: Buffer.of(7), session: undefined }).finish();
 
-/** What the gate was told, in order. */
-let told: string[];
-let refusal: ReturnType<CallGate['enter']>;
 let node: FakeNode;
 let control: ControlServer;
 let session: ClientHttp2Session;
 
-const gate: CallGate = {
-  work: () => void told.push('work'),
-  enter: (_: GatedCall, called: string) => {
-    told.push(`enter ${called}`);
-    return refusal;
-  },
-  awaitMessage: () => void told.push('await message'),
-  hasArrived: () => void told.push('has arrived'),
-  isAnswered: () => void told.push('is answered'),
-  leave: () => void told.push('leave'),
-};
-
 beforeEach(async () => {
-  told = [];
-  refusal = undefined;
   node = new FakeNode();
   node.propose = async ({ payload }) => ({ index: 5, term: 2, result: payload, duplicate: false });
   await start();
@@ -45,7 +24,7 @@ beforeEach(async () => {
 afterEach(stop);
 
 async function start(callers?: Callers): Promise<void> {
-  control = await ControlServer.start(node, callers === undefined ? {} : { callers }, undefined, gate);
+  control = await ControlServer.start(node, callers === undefined ? {} : { callers });
   session = connect(`http://127.0.0.1:${control.port}`);
 }
 
@@ -68,10 +47,8 @@ function begin(more: Record<string, string> = {}): ClientHttp2Stream {
 /** How a call ended, and whether grpc-js has answered it, which says what compression it takes. */
 async function ending(stream: ClientHttp2Stream) {
   let ended: Record<string, unknown> = {};
-  let byGrpc = false;
   const chunks: Buffer[] = [];
   stream.on('response', (headers) => {
-    byGrpc = 'grpc-accept-encoding' in headers;
     ended = headers;
   });
   stream.on('trailers', (trailers) => {
@@ -83,7 +60,7 @@ async function ending(stream: ClientHttp2Stream) {
   await new Promise((resolve) => stream.on('close', resolve));
   const bytes = Buffer.concat(chunks);
   const response = bytes.length === 0 ? undefined : ProposeResponse.decode(bytes.subarray(5));
-  return { code: Number(ended['grpc-status']), details: String(ended['grpc-message']), byGrpc, response };
+  return { code: Number(ended['grpc-status']), details: String(ended['grpc-message']), response };
 }
 
 function call(bytes: Buffer = framed(request), more?: Record<string, string>) {
@@ -94,20 +71,12 @@ function call(bytes: Buffer = framed(request), more?: Record<string, string>) {
 
 const answer = { index: 5, term: 2, result: Buffer.of(7), duplicate: false };
 
-test('are answered without grpc-js, but for one now and then, so that it does not hold the connection for idle', async () => {
-  expect(await call()).toMatchObject({ code: status.OK, details: 'OK', byGrpc: false, response: answer });
-  const enter = `enter ${path}`;
-  expect(told.slice(0, 7)).toEqual(['work', enter, 'await message', 'has arrived', 'work', 'is answered', 'leave']);
-  expect(await call()).toMatchObject({ code: status.OK, byGrpc: true, response: answer });
-  for (let i = 0; i < 3; i++) expect(await call()).toMatchObject({ byGrpc: false, response: answer });
-});
-
 test('may come in any number of pieces', async () => {
   const stream = begin();
   const end = ending(stream);
   for (const byte of framed(request)) await new Promise((resolve) => stream.write(Buffer.of(byte), resolve));
   stream.end();
-  expect(await end).toMatchObject({ code: status.OK, byGrpc: false, response: answer });
+  expect(await end).toMatchObject({ code: status.OK, response: answer });
 });
 
 test('are left to grpc-js where they are out of the ordinary', async () => {
@@ -116,8 +85,7 @@ test('are left to grpc-js where they are out of the ordinary', async () => {
   const timeless = await call(undefined, { 'grpc-timeout': 'soon' });
   expect(timeless).toMatchObject({ code: status.INTERNAL, details: expect.stringContaining('grpc-timeout') });
   const talkative = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`key-${at}`, 'x']));
-  expect(await call(undefined, talkative)).toMatchObject({ code: status.OK, byGrpc: true });
-  expect(told, 'nobody has entered here').toEqual([]);
+  expect(await call(undefined, talkative)).toMatchObject({ code: status.OK });
 });
 
 test.each([
@@ -130,28 +98,16 @@ test.each([
     status.INVALID_ARGUMENT,
   ],
   ['bytes that are no request', framed(Buffer.of(0xff)), status.INVALID_ARGUMENT],
-  ['more than the largest message', framed(Buffer.alloc(messageBytesMax + 1)), status.RESOURCE_EXHAUSTED],
+  ['more than the largest message', framed(Buffer.alloc(4 * 1024 * 1024 + 1)), status.RESOURCE_EXHAUSTED],
 ])('are refused with %s', async (_, bytes, code) => {
-  expect(await call(bytes)).toMatchObject({ code, byGrpc: false, response: undefined });
-  expect(told).toContain('leave');
+  expect(await call(bytes)).toMatchObject({ code, response: undefined });
+  await expect.poll(() => control.admission.openCalls).toBe(0);
 });
 
 test('are refused before they come to an end where it is seen that they are too large', async () => {
   const stream = begin();
   stream.write(Buffer.from([0, 0xff, 0, 0, 0]));
-  expect(await ending(stream)).toMatchObject({ code: status.RESOURCE_EXHAUSTED, byGrpc: false });
-});
-
-test('are refused where the gate says so, before anything is read', async () => {
-  const {
-    code = status.UNKNOWN,
-    details = '',
-    metadata = null,
-  } = toStatus(new RaftctlError('E_OVERLOADED', 'too many'));
-  refusal = { code, details, metadata };
-  const stream = begin();
-  expect(await ending(stream.end())).toMatchObject({ code: status.RESOURCE_EXHAUSTED, details: 'too%20many' });
-  expect(told).not.toContain('await message');
+  expect(await ending(stream)).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
 });
 
 /** A frame of HTTP/2 on stream 1, or on none. */
@@ -174,22 +130,23 @@ test.each([
   const [settings, headers] = [frame(4, 0, undefined, 0), frame(1, 4, Buffer.concat(head))];
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
   const socket = connectSocket(control.port, '127.0.0.1').on('error', () => {});
+  const release = vi.spyOn(control.admission, 'release');
   // In one piece, so that the reset is there before anybody has seen the message.
   socket.write(Buffer.concat([preface, settings, headers, frame(0, 0, bytes), frame(3, 0, Buffer.alloc(4))]));
-  await vi.waitUntil(() => told.includes('leave'), { interval: 2, timeout: 20_000 });
+  await vi.waitUntil(() => release.mock.calls.length > 0, { interval: 2, timeout: 20_000 });
   socket.destroy();
   expect(await call()).toMatchObject({ code: status.OK, response: answer });
 });
 
 test('say so where an answer cannot be encoded', async () => {
   node.propose = async () => ({ index: Number.NaN, term: 2, result: new Uint8Array(), duplicate: false });
-  expect(await call()).toMatchObject({ code: status.INTERNAL, byGrpc: false });
+  expect(await call()).toMatchObject({ code: status.INTERNAL });
 });
 
 test('are for those alone who may make them', async () => {
   stop();
-  await start(new Callers({ wallClock: Date.now, tokens: () => TokenBook.parse('', 'tokens') }));
-  expect(await call()).toMatchObject({ code: status.UNAUTHENTICATED, byGrpc: false });
+  await start(new Callers({ wallClock: Date.now, tokens: () => TokenTable.parse('', 'tokens') }));
+  expect(await call()).toMatchObject({ code: status.UNAUTHENTICATED });
   expect(control.denied).toEqual(['E_PERMISSION']);
   expect((await call(undefined, { authorization: 'Bearer x' })).code).toBe(status.UNAUTHENTICATED);
 });
@@ -198,12 +155,9 @@ test('end at their deadline, and when their caller goes', async () => {
   const signals: AbortSignal[] = [];
   node.propose = () => new Promise(() => {});
   expect(await call(undefined, { 'grpc-timeout': '20m' })).toMatchObject({ code: status.DEADLINE_EXCEEDED });
-  // The second one of a connection is for grpc-js.
-  await call(undefined, { 'grpc-timeout': '1m' });
   const halting = begin({ 'grpc-timeout': '20m' });
   halting.write(framed(request));
-  const { code, details } = await ending(halting);
-  expect([code, decodeURI(details)]).toEqual([status.DEADLINE_EXCEEDED, expect.stringContaining('not complete')]);
+  expect(await ending(halting)).toMatchObject({ code: status.DEADLINE_EXCEEDED });
   node.query = (_query, _consistency, options) => {
     if (options?.signal) signals.push(options.signal);
     return new Promise(() => {});
@@ -211,8 +165,7 @@ test('end at their deadline, and when their caller goes', async () => {
   const stream = begin({ ':path': '/raftctl.v1.ProposalService/Query' });
   stream.end(framed(Buffer.alloc(0)));
   await vi.waitUntil(() => signals.length === 1, { interval: 2, timeout: 20_000 });
-  told = [];
   stream.close();
   await vi.waitUntil(() => signals[0]?.aborted, { interval: 2, timeout: 20_000 });
-  expect(told).toContain('leave');
+  await expect.poll(() => control.admission.openCalls).toBe(0);
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type { MonotonicClock, Ticker } from '../node/ports.js';
 
 /**
@@ -35,4 +36,24 @@ export class IntervalTicker implements Ticker {
     clearTimeout(this.#timer);
     this.#timer = undefined;
   }
+}
+
+/** Milliseconds that never go back. */
+export const monotonicClock = () => performance.now();
+
+/** CPU time of this process. */
+export function processorTimeMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+/** Linux tells the memory of a process apart from the pages of files, such as the database. Node's own figure includes both. */
+export function processMemoryBytes(): number {
+  try {
+    const kibibytes = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
+    if (kibibytes !== undefined) return Number(kibibytes) * 1024;
+  } catch {
+    // Another system.
+  }
+  return process.memoryUsage.rss();
 }

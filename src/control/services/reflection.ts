@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
@@ -11,29 +12,13 @@ import {
 } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 
-const protoFiles = [
-  'auth',
-  'cluster',
-  'errors',
-  'history',
-  'kv',
-  'leader',
-  'log',
-  'member',
-  'node',
-  'proposal',
-  'register',
-  'snapshot',
-];
-
 /** Offers gRPC reflection of the control plane, from the proto files that come with the package. */
-export function addReflection(server: Server): void {
-  const packageRoot = dirname(createRequire(import.meta.url).resolve('raftctl/package.json'));
-  const definition = loadSync(
-    protoFiles.map((name) => `raftctl/v1/${name}.proto`),
-    { includeDirs: [join(packageRoot, 'proto')], keepCase: true },
-  );
-  new ReflectionService(withLinkedDescriptors(definition)).addToServer(server);
+export function addReflection(server: Pick<Server, 'addService'>): void {
+  const root = join(dirname(createRequire(import.meta.url).resolve('raftctl/package.json')), 'proto');
+  const files = readdirSync(join(root, 'raftctl/v1')).map((name) => `raftctl/v1/${name}`);
+  const definition = loadSync(files, { includeDirs: [root], keepCase: true });
+  const services = Object.keys(definition).filter((name) => name !== 'raftctl.v1.TransportService');
+  new ReflectionService(withLinkedDescriptors(definition), { services }).addToServer(server);
 }
 
 /**

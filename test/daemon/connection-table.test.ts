@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Rank } from '../../src/control/index.js';
-import { ConnectionBook } from '../../src/daemon/connections/connection-book.js';
+import { ConnectionTable } from '../../src/daemon/connections/connection-table.js';
 
-const limits = { connectionsMax: 4, keptMax: 1, connectionsPerAddressMax: 2, silentMs: 20, extraMax: 2, extraMs: 50 };
+const limits = { connectionsMax: 4, reservedMax: 1, connectionsPerAddressMax: 2, idleMs: 20, extraMax: 2, extraMs: 50 };
 
 let server: Server;
 let open: Socket[];
@@ -31,11 +31,11 @@ async function connection(): Promise<{ near: Socket; far: Socket }> {
   return { near, far };
 }
 
-/** A book on a clock that its test moves, together with its timers. */
-function newBook() {
+/** A table on a clock that its test moves, together with its timers. */
+function newTable() {
   vi.useFakeTimers({ toFake: ['setTimeout', 'setInterval', 'clearInterval', 'performance'] });
   const refused: string[] = [];
-  const book = new ConnectionBook(
+  const table = new ConnectionTable(
     limits,
     () => performance.now(),
     (from, reason) => refused.push(`${from} ${reason}`),
@@ -44,14 +44,14 @@ function newBook() {
   const enterStranger = async (address = '127.0.0.1') => {
     const { near, far } = await connection();
     Object.defineProperty(near, 'remoteAddress', { value: address });
-    book.enter(near);
+    table.add(near);
     const name = `${address}:${near.remotePort}`;
-    return { near, far, name, refusal: (rank: Rank = 'stranger') => book.refusalOf(name, rank) };
+    return { near, far, name, refusal: (rank: Rank = 'stranger') => table.refusalOf(name, rank) };
   };
   /** Enters a new connection that shows at once who it is. */
   const enter = async (address?: string) => {
     const entered = await enterStranger(address);
-    book.hasShownName(entered.name);
+    table.markAuthenticated(entered.name);
     return entered;
   };
   const enterMany = async (count: number, address?: string) => {
@@ -59,11 +59,11 @@ function newBook() {
     while (entered.length < count) entered.push(await enter(address));
     return entered;
   };
-  return { book, enter, enterStranger, enterMany, refused };
+  return { table, enter, enterStranger, enterMany, refused };
 }
 
 test('when all places are taken, a new connection gets the place of the one that has been silent for longest', async () => {
-  const { book, enter } = newBook();
+  const { table, enter } = newTable();
   const taken: Awaited<ReturnType<typeof enter>>[] = [];
   while (taken.length < limits.connectionsMax) {
     taken.push(await enter());
@@ -72,26 +72,26 @@ test('when all places are taken, a new connection gets the place of the one that
   const [first, second, ...later] = taken;
   first?.far.write('x');
   if (first !== undefined) await once(first.near, 'data');
-  vi.advanceTimersByTime(limits.silentMs);
+  vi.advanceTimersByTime(limits.idleMs);
   expect((await enter()).refusal()).toBeUndefined();
   expect(second?.near.destroyed).toBe(true);
   expect([first, ...later].map((other) => other?.near.destroyed)).toEqual([false, false, false]);
-  expect(book.sockets()).toHaveLength(limits.connectionsMax);
+  expect(table.sockets()).toHaveLength(limits.connectionsMax);
 });
 
 test('a connection without a place is told why, and closed a moment later', async () => {
-  const { enter, enterMany, refused } = newBook();
+  const { enter, enterMany, refused } = newTable();
   const taken = await enterMany(limits.connectionsMax);
   const extra = await enter();
-  expect(extra.refusal()).toBe('this node has 4 connections, as many as it takes');
+  expect(extra.refusal()).toBe('this node is at its limit of 4 connections');
   expect(taken.map(({ refusal }) => refusal())).toEqual([undefined, undefined, undefined, undefined]);
   vi.advanceTimersByTime(limits.extraMs);
   expect(extra.near.destroyed).toBe(true);
-  expect(refused).toEqual([`${extra.name} this node has 4 connections, as many as it takes`]);
+  expect(refused).toEqual([`${extra.name} this node is at its limit of 4 connections`]);
 });
 
 test('a connection that ends makes room', async () => {
-  const { enter, enterMany } = newBook();
+  const { enter, enterMany } = newTable();
   const [first] = await enterMany(limits.connectionsMax);
   first?.near.destroy();
   if (first !== undefined) await once(first.near, 'close');
@@ -99,20 +99,20 @@ test('a connection that ends makes room', async () => {
 });
 
 test('one address has no more than its share; this machine may have all', async () => {
-  const { enter, enterMany } = newBook();
+  const { enter, enterMany } = newTable();
   const refusals = (await enterMany(3, '192.0.2.1')).map(({ refusal }) => refusal());
-  const reason = '192.0.2.1 has 2 connections to this node, as many as one address may have';
+  const reason = '192.0.2.1 has 2 connections to this node, the limit for one address';
   expect(refusals).toEqual([undefined, undefined, reason]);
   expect((await enter('192.0.2.2')).refusal()).toBeUndefined();
   expect((await enter()).refusal()).toBeUndefined();
 });
 
 test('a member keeps its connections, however many others come from its machine', async () => {
-  const { book, enter, enterMany } = newBook();
+  const { table, enter, enterMany } = newTable();
   await enterMany(limits.connectionsMax, '192.0.2.1');
   const member = await enter('192.0.2.1');
   expect(member.refusal()).toBeDefined();
-  book.recognise(member.name);
+  table.markMember(member.name);
   expect(member.refusal()).toBeUndefined();
   await enterMany(limits.extraMax + 1, '192.0.2.1');
   vi.advanceTimersByTime(limits.extraMs);
@@ -120,7 +120,7 @@ test('a member keeps its connections, however many others come from its machine'
 });
 
 test('of too many connections without a place the oldest is closed, so that a member can come', async () => {
-  const { enter, enterMany } = newBook();
+  const { enter, enterMany } = newTable();
   await enterMany(2, '192.0.2.1');
   const [oldest] = await enterMany(limits.extraMax, '192.0.2.1');
   const newest = await enter('192.0.2.1');
@@ -129,7 +129,7 @@ test('of too many connections without a place the oldest is closed, so that a me
 });
 
 test('who has not shown a name is the first to go, and of those the oldest from where most come', async () => {
-  const { book, enter, enterStranger } = newBook();
+  const { table, enter, enterStranger } = newTable();
   const named = await enter();
   const elsewhere = await enterStranger('192.0.2.1');
   const crowd = [await enterStranger(), await enterStranger()];
@@ -145,20 +145,20 @@ test('who has not shown a name is the first to go, and of those the oldest from 
   expect(crowd[1]?.refusal('client')).toBeUndefined();
   await enter();
   expect([elsewhere, crowd[1]].map((other) => other?.near.destroyed)).toEqual([true, false]);
-  expect(book.sockets()).toHaveLength(limits.connectionsMax);
+  expect(table.sockets()).toHaveLength(limits.connectionsMax);
 });
 
 test('a /64 network of IPv6 counts as one address', async () => {
-  const { enter } = newBook();
+  const { enter } = newTable();
   await enter('2001:db8::2');
   await enter('2001:db8::3');
-  const reason = '2001:db8:0:0::/64 has 2 connections to this node, as many as one address may have';
+  const reason = '2001:db8:0:0::/64 has 2 connections to this node, the limit for one address';
   expect((await enter('2001:db8::4')).refusal()).toBe(reason);
   expect((await enter('2001:db8:0:1::4')).refusal()).toBeUndefined();
 });
 
 test('when all places are taken, an admin gets one that is kept', async () => {
-  const { enter, enterMany } = newBook();
+  const { enter, enterMany } = newTable();
   await enterMany(limits.connectionsMax);
   const [first, second] = [await enter(), await enter()];
   expect(first.refusal('client')).toBeDefined();

@@ -3,11 +3,11 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:h
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
-import { QuietLog } from '../../src/base/quiet-log.js';
-import { Callers, defaultShares, guarding, type Rank, type Share } from '../../src/control/index.js';
-import { Admission, defaultAdmissionLimits } from '../../src/daemon/connections/admission.js';
+import { Callers, Dispatcher } from '../../src/control/index.js';
+import { Admission, defaultAdmissionLimits } from '../../src/control/server/admission.js';
+import { unary } from '../../src/control/server/handler.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
-import { RecordingLogger } from '../control/control-server.js';
+import { RecordingLogger } from './control-server.js';
 
 /** Services of a node, of which nothing but the names count here. Their calls wait until a test answers them. */
 const paths = {
@@ -32,43 +32,35 @@ const method = (path: string) => ({
 let close = () => {};
 afterEach(() => close());
 
-/** The shares of a node, with those of a rank changed. */
-function sharesWith(rank: Rank, changed: Partial<Share>) {
-  return { shares: { ...defaultShares, [rank]: { ...defaultShares[rank], ...changed } } };
-}
-
 async function start(limits: Partial<typeof defaultAdmissionLimits> = {}) {
   const pacer = { isRefusing: false, spent: 0, spend: () => void pacer.spent++ };
   const refused: string[] = [];
   const memory = { bytes: 0 };
   const cut: string[] = [];
   const crowd: { reason?: string } = {};
-  const admission = new Admission({
-    pacer,
-    clock: () => performance.now(),
-    messageMemory: () => memory.bytes,
-    refusalOfConnection: () => crowd.reason,
-    cutOff: (from) => cut.push(from),
-    onRefused: (code) => refused.push(code),
-    limits: { ...defaultAdmissionLimits, ...limits },
-  });
-  const authorization = {
-    callers: new Callers({ wallClock: Date.now }),
-    log: new QuietLog(new RecordingLogger(), () => performance.now()),
-    onDenied: () => {},
-  };
-  const server = new Server({ interceptors: [guarding(admission, authorization)] });
+  const socket: { bytesRead?: number } = {};
+  const admission = new Admission(
+    {
+      pacer,
+      messageMemory: () => memory.bytes,
+      onCall: () => crowd.reason,
+      strangerBytes: () => socket.bytesRead,
+      disconnect: (from) => cut.push(from),
+      onRefused: (reason) => refused.push(reason),
+    },
+    { ...defaultAdmissionLimits, ...limits },
+  );
+  const server = new Server();
+  const callers = new Callers({ wallClock: Date.now });
+  const dispatcher = new Dispatcher(server, { logger: new RecordingLogger(), callers, admission, onDenied() {} });
   const waiting: ((bytes?: number) => void)[] = [];
-  for (const path of Object.values(paths)) {
-    server.addService(
-      { call: method(path) },
-      {
-        call: (_: unknown, answer: (error: null, value: Buffer) => void) => {
-          waiting.push((bytes = 0) => answer(null, Buffer.alloc(bytes)));
-        },
-      },
-    );
-  }
+  const wait = () => new Promise<Buffer>((resolve) => waiting.push((bytes = 0) => resolve(Buffer.alloc(bytes))));
+  const { connect: peerPath, ...clientPaths } = paths;
+  for (const path of Object.values(clientPaths)) dispatcher.add({ call: method(path) }, { call: unary('reads', wait) });
+  dispatcher.addService(
+    { call: { ...method(peerPath), requestStream: true } },
+    { call: async (_: unknown, respond: (error: null, value: Buffer) => void) => respond(null, await wait()) },
+  );
   const port = await new Promise<number>((resolve, reject) =>
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
       error === null ? resolve(bound) : reject(error),
@@ -78,10 +70,9 @@ async function start(limits: Partial<typeof defaultAdmissionLimits> = {}) {
   const session = connect(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 1024 } });
   close = () => {
     session.destroy();
-    admission.stop();
     server.forceShutdown();
   };
-  return { admission, crowd, cut, memory, pacer, refused, session, waiting };
+  return { admission, crowd, cut, memory, pacer, refused, session, socket, waiting };
 }
 
 function begin(session: ClientHttp2Session, path: string, more: Record<string, string> = {}): ClientHttp2Stream {
@@ -117,11 +108,11 @@ const overloaded = { code: status.RESOURCE_EXHAUSTED, error: 'E_OVERLOADED' };
 const ok = { code: status.OK, error: undefined };
 
 test('takes so many calls at once, refuses the next by name, and takes more when some have ended', async () => {
-  const { admission, session, waiting, refused } = await start(sharesWith('client', { callsMax: 2 }));
+  const { admission, session, waiting, refused } = await start({ callsMax: 2 });
   const taken = [call(session, paths.put), call(session, paths.put)];
   await until(() => waiting.length === 2);
   expect(await call(session, paths.put)).toEqual(overloaded);
-  expect(refused).toEqual(['E_OVERLOADED']);
+  expect(refused).toEqual(['this node is at its limit of 2 open calls']);
   for (const answer of waiting.splice(0)) answer();
   expect(await Promise.all(taken)).toEqual([ok, ok]);
   await until(() => admission.openCalls === 0);
@@ -142,7 +133,7 @@ test('on a connection without a place, calls are refused with the reason, but fo
 });
 
 test('places are kept for who looks after the cluster, however much load there is', async () => {
-  const { session, waiting } = await start(sharesWith('client', { callsMax: 1 }));
+  const { session, waiting } = await start({ callsMax: 1 });
   const load = call(session, paths.put);
   await until(() => waiting.length === 1);
   const asked = call(session, paths.status);
@@ -153,7 +144,8 @@ test('places are kept for who looks after the cluster, however much load there i
 
 test('calls that are open to anyone take no place of others, and an old one makes room for a new one', async () => {
   const { admission, cut, session, waiting } = await start({
-    shares: { ...sharesWith('client', { callsMax: 1 }).shares, stranger: { ...defaultShares.stranger, callsMax: 2 } },
+    callsMax: 1,
+    strangerCallsMax: 2,
   });
   const halting = Array.from({ length: 3 }, () => begin(session, paths.health));
   for (const stream of halting) stream.write(emptyMessage.subarray(0, 2));
@@ -166,14 +158,14 @@ test('calls that are open to anyone take no place of others, and an old one make
 });
 
 test('a call that is open to anyone has little time to send its message', async () => {
-  const { session } = await start(sharesWith('stranger', { requestMs: 50 }));
+  const { session } = await start({ strangerRequestMs: 50 });
   const halting = begin(session, paths.health);
   halting.write(emptyMessage.subarray(0, 2));
   expect(await ending(halting)).toEqual({ code: status.DEADLINE_EXCEEDED, error: 'E_CONN_TIMEOUT' });
 });
 
 test('a caller who goes away makes room', async () => {
-  const { admission, session, waiting } = await start(sharesWith('client', { callsMax: 1 }));
+  const { admission, session, waiting } = await start({ callsMax: 1 });
   const stream = begin(session, paths.put);
   stream.end(emptyMessage);
   await until(() => waiting.length === 1);
@@ -182,7 +174,7 @@ test('a caller who goes away makes room', async () => {
 });
 
 test('peers do not count, and are never refused', async () => {
-  const { admission, pacer, session, waiting } = await start(sharesWith('admin', { callsMax: 0 }));
+  const { admission, pacer, session, waiting } = await start({ callsMax: 0, adminCalls: 0 });
   pacer.isRefusing = true;
   const peer = call(session, paths.connect);
   await until(() => waiting.length === 1);
@@ -204,7 +196,7 @@ test('while callers wait too long, load is refused, and who asks how the node is
 });
 
 test('a call whose message never comes to its end is ended', async () => {
-  const { admission, session, waiting } = await start(sharesWith('client', { requestMs: 50 }));
+  const { admission, session, waiting } = await start({ requestMs: 50 });
   const halting = begin(session, paths.put);
   halting.write(Buffer.from([0, 0, 0, 0, 14, 1, 2, 3]));
   const whole = call(session, paths.status);
@@ -246,7 +238,7 @@ test('the connection of a caller who does not take his answer is cut; sooner whe
   const { admission, cut, memory, session, waiting } = await start({
     messageMemoryMax: 1000,
     harmlessCallsMax: 0,
-    takeWhenFullMs: 50,
+    shortUnreadMs: 50,
   });
   // More than HTTP/2 sends to who does not read.
   const unread = begin(session, paths.status);
@@ -262,7 +254,7 @@ test('the connection of a caller who does not take his answer is cut; sooner whe
   memory.bytes = 1001;
   await until(() => cut.length > 0);
   expect(cut).toEqual([`127.0.0.1:${session.socket.localPort}`]);
-  expect(admission.openCalls).toBe(1);
+  expect(admission.openCalls).toBe(0);
 });
 
 test.each([
@@ -272,4 +264,16 @@ test.each([
   const { session } = await start();
   await once(session, 'remoteSettings');
   expect(await call(session, paths.put, metadata)).toEqual({ code: status.RESOURCE_EXHAUSTED, error: undefined });
+});
+
+test('a call is refused before its request arrives', async () => {
+  const { session } = await start({ callsMax: 0 });
+  expect(await ending(begin(session, paths.put))).toEqual(overloaded);
+});
+
+test('a stranger is disconnected if its call ends with an incomplete request', async () => {
+  const { cut, session, socket } = await start();
+  socket.bytesRead = 0;
+  begin(session, paths.health, { 'grpc-timeout': '5m' }).write(emptyMessage.subarray(0, 2));
+  await until(() => cut.length === 1);
 });

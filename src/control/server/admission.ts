@@ -1,0 +1,232 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Metadata, status } from '@grpc/grpc-js';
+import { hostOf } from '../../base/address.js';
+import { RaftctlError } from '../../base/errors.js';
+import { FairShare } from '../../base/fair-share.js';
+import { permissionOf } from '../../base/permissions.js';
+import type { Caller } from '../callers/callers.js';
+import { overloaded } from '../error-status.js';
+import type { Call, Rank } from './call.js';
+
+export const defaultAdmissionLimits = {
+  /** Open calls of clients. Each costs about 20 KiB. */
+  callsMax: 8192,
+  /** Further calls that only admins get. */
+  adminCalls: 256,
+  /** Open calls of strangers. They do not count against the others. */
+  strangerCallsMax: 128,
+  /** Time for a request to arrive. */
+  requestMs: 30_000,
+  strangerRequestMs: 1000,
+  /** Time for the caller to read a finished response. The short one is for strangers, and while memory is full. */
+  unreadMs: 60_000,
+  shortUnreadMs: 5000,
+  /** Memory is full if buffers take more bytes than this. */
+  messageMemoryMax: 192 * 1024 * 1024,
+  /** This few calls cannot fill the memory. The rest is garbage, which V8 collects only if new calls are admitted. */
+  harmlessCallsMax: 16,
+  /** Requests that may go on arriving while memory is full. */
+  arrivalsWhenFullMax: 32,
+};
+
+const metadataKeysMax = 64;
+const metadataBytesMax = 8 * 1024;
+/** Size of a request to a method that is open to anyone. */
+const openRequestBytesMax = 1024;
+/** Bytes that an unauthenticated connection may send while one of its requests is incomplete. */
+const strangerBytesMax = 32 * 1024;
+/** Intervals at which all open calls, and the incomplete requests of strangers, are checked. */
+const sweepMs = 100;
+const strangerCheckMs = 10;
+
+/** The connections under the calls. `from` is the HOST:PORT of the remote end. */
+interface AdmissionOptions {
+  readonly pacer: { readonly isRefusing: boolean; spend(from: string): void };
+  /** Bytes of all buffers, including garbage. */
+  messageMemory(): number;
+  /** Tells the connection about a call. Returns the reason if the connection is over a limit. */
+  onCall(from: string, rank: Rank, path: string): string | undefined;
+  /** Bytes read from a connection; undefined if it is authenticated or closed. */
+  strangerBytes(from: string): number | undefined;
+  disconnect(from: string, reason: string): void;
+  /** Called for each E_OVERLOADED. */
+  onRefused(reason: string): void;
+}
+
+/** Limits the number of open calls, their time and their memory. See docs/overload.md. */
+export class Admission {
+  /** Open calls of clients and admins, oldest first. */
+  readonly #calls = new Set<Call>();
+  readonly #strangers = new FairShare<Call>();
+  /** Created once: refusing a call must be much cheaper than serving it. */
+  readonly #errors: Record<'tooMany' | 'tooFast' | 'memoryFull' | 'tooSlow', RaftctlError>;
+  #sweeper: NodeJS.Timeout | undefined;
+  #isMemoryFull = false;
+
+  constructor(
+    private readonly options: AdmissionOptions,
+    private readonly limits = defaultAdmissionLimits,
+  ) {
+    const mebibytes = Math.round(limits.messageMemoryMax / 1024 ** 2);
+    this.#errors = {
+      tooMany: overloaded(`this node is at its limit of ${limits.callsMax} open calls`),
+      tooFast: overloaded('calls come faster than this node can read them'),
+      memoryFull: overloaded(`this node is at its limit of ${mebibytes} MiB for messages`),
+      tooSlow: new RaftctlError('E_CONN_TIMEOUT', 'the request did not arrive in time', { retryable: true }),
+    };
+  }
+
+  get openCalls(): number {
+    return this.#calls.size + this.#strangers.size;
+  }
+
+  /** Counts a new call as open, or refuses it and returns false. */
+  admit(call: Call): boolean {
+    const { stream, caller, rank } = call;
+    const path = stream.getPath();
+    const overLimit = this.options.onCall(caller.from, rank, path);
+    if (rank === 'peer') return true;
+    this.options.pacer.spend(caller.from);
+    this.#sweeper ??= setInterval(() => this.#sweep(), sweepMs).unref();
+    // Without TLS, only its calls show that a connection belongs to a member.
+    const hasSlot = overLimit === undefined || permissionOf(path) === 'node';
+    const refusal = hasSlot ? this.#refusalOf(path, rank) : overloaded(overLimit);
+    if (refusal !== undefined) {
+      call.fail(this.#counted(refusal));
+    } else if (isTooLarge(stream.metadata)) {
+      const details = `the metadata of a call may have ${metadataKeysMax} keys and ${metadataBytesMax} bytes`;
+      call.refuse({ code: status.RESOURCE_EXHAUSTED, details });
+    } else {
+      if (rank === 'stranger') this.#addStranger(call);
+      else this.#calls.add(call);
+      stream.on('cancelled', () => this.release(call));
+    }
+    return !call.isFinished;
+  }
+
+  /** Starts the time limit for the request of a call. */
+  awaitRequest(call: Call): void {
+    call.enter('receiving');
+    if (call.rank === 'stranger') this.#limitBytes(call);
+  }
+
+  /** Lets a complete request run, or refuses it and returns false. */
+  admitRequest(call: Call, bytes: number): boolean {
+    this.options.pacer.spend(call.caller.from);
+    call.enter('running');
+    if (call.rank !== 'stranger' || bytes <= openRequestBytesMax) return true;
+    if (permissionOf(call.stream.getPath()) !== 'anyone') return true;
+    const details = `message larger than max: a method that is open to anyone takes ${openRequestBytesMax} bytes`;
+    call.refuse({ code: status.RESOURCE_EXHAUSTED, details });
+    return false;
+  }
+
+  /** Reports each message of a stream of requests to the pacer. */
+  meterStream(call: Call): void {
+    if (call.rank === 'peer') return;
+    call.enter('streaming');
+    call.stream.on('data', () => this.options.pacer.spend(call.caller.from));
+  }
+
+  /** Stops counting a call. */
+  release(call: Call): void {
+    if (!this.#calls.delete(call)) this.#strangers.delete(call);
+  }
+
+  /** Checked again just before a read, because many small requests can have large responses. */
+  refusalOfRead(): RaftctlError | undefined {
+    return this.#isMemoryFull ? this.#counted(this.#errors.memoryFull) : undefined;
+  }
+
+  /** Resolves when all calls except streams of requests are answered, or after the timeout. */
+  async untilAnswered(timeoutMs: number): Promise<void> {
+    const untilMs = performance.now() + timeoutMs;
+    while ([...this.#calls].some(({ phase }) => phase !== 'streaming') && performance.now() < untilMs) await pause(5);
+  }
+
+  #refusalOf(path: string, rank: Rank): RaftctlError | undefined {
+    if (rank === 'stranger') return undefined;
+    const { callsMax, adminCalls } = this.limits;
+    if (this.#calls.size >= callsMax + (rank === 'admin' ? adminCalls : 0)) return this.#errors.tooMany;
+    if (this.#isMemoryFull && isDataMethod(path)) return this.#errors.memoryFull;
+    if (this.options.pacer.isRefusing && isDataMethod(path)) return this.#errors.tooFast;
+    return undefined;
+  }
+
+  #counted(refusal: RaftctlError): RaftctlError {
+    this.options.onRefused(refusal.message);
+    return refusal;
+  }
+
+  /** At the limit an old call is evicted, so that the health check of a load balancer is always answered. */
+  #addStranger(call: Call): void {
+    const oldest = this.#strangers.size < this.limits.strangerCallsMax ? undefined : this.#strangers.next();
+    if (oldest !== undefined) this.#disconnect(oldest, 'too many unauthenticated calls are open');
+    this.#strangers.add(call, hostOf(call.caller.from));
+  }
+
+  /**
+   * grpc-js has one size limit for all methods, and keeps a partial message until the caller closes its stream. So a
+   * stranger is disconnected if its socket delivers too much, or if its call ends before the request is complete.
+   */
+  #limitBytes(call: Call): void {
+    const { stream, caller } = call;
+    const before = this.options.strangerBytes(caller.from);
+    if (before === undefined) return;
+    const timer = setTimeout(() => {
+      const bytes = this.options.strangerBytes(caller.from);
+      if (bytes === undefined || stream.readableEnded) return;
+      if (bytes - before > strangerBytesMax) this.#disconnect(call, 'its request is too large');
+      else if (stream.cancelled) this.#disconnect(call, 'its request is incomplete');
+      else timer.refresh();
+    }, strangerCheckMs).unref();
+  }
+
+  #sweep(): void {
+    const { limits } = this;
+    const isFull = this.openCalls > limits.harmlessCallsMax && this.options.messageMemory() > limits.messageMemoryMax;
+    this.#isMemoryFull = isFull;
+    for (const call of this.#strangers) this.#expire(call, limits.strangerRequestMs, limits.shortUnreadMs);
+    let arrivals = 0;
+    for (const call of this.#calls) {
+      this.#expire(call, limits.requestMs, isFull ? limits.shortUnreadMs : limits.unreadMs);
+      if (isFull && call.phase === 'receiving' && ++arrivals > limits.arrivalsWhenFullMax) {
+        call.fail(this.#counted(this.#errors.memoryFull));
+      }
+    }
+    if (this.openCalls > 0 || isFull) return;
+    clearInterval(this.#sweeper);
+    this.#sweeper = undefined;
+  }
+
+  #expire(call: Call, requestMs: number, unreadMs: number): void {
+    const ageMs = performance.now() - call.phaseSinceMs;
+    if (call.phase === 'receiving' && ageMs >= requestMs) call.fail(this.#errors.tooSlow);
+    // A status would not reach a caller that does not read.
+    else if (call.isFinished && ageMs >= unreadMs) this.#disconnect(call, 'it does not read its responses');
+  }
+
+  #disconnect(call: Call, reason: string): void {
+    this.release(call);
+    this.options.disconnect(call.caller.from, reason);
+  }
+}
+
+/** The rank of a call. @param path such as `/raftctl.v1.KvService/Get` */
+export function rankOf(path: string, { role }: Caller, isAuthorized: boolean): Rank {
+  if (isAuthorized && path.startsWith('/raftctl.v1.TransportService/')) return 'peer';
+  if (role === undefined || permissionOf(path) === 'anyone') return 'stranger';
+  return role === 'viewer' || role === 'operator' || isDataMethod(path) ? 'client' : 'admin';
+}
+
+/** Only these methods are shed under load. Operators need the others to see what is going on. */
+function isDataMethod(path: string): boolean {
+  return /^\/raftctl\.v1\.(?:Kv|Register|Proposal)Service\//.test(path);
+}
+
+function isTooLarge(metadata: Metadata): boolean {
+  const keys = Object.keys(metadata.getMap());
+  let bytes = 0;
+  for (const key of keys) for (const value of metadata.get(key)) bytes += key.length + value.length;
+  return keys.length > metadataKeysMax || bytes > metadataBytesMax;
+}

@@ -1,0 +1,140 @@
+import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
+import { deferred } from '../../base/deferred.js';
+import type { ErrorCode } from '../../base/error-codes.js';
+import { RaftctlError } from '../../base/errors.js';
+import type { ReadPermits } from '../../node/api.js';
+import type { Caller } from '../callers/callers.js';
+import { type Status, toStatus } from '../error-status.js';
+
+/**
+ * Decides which share of the node a call gets.
+ *
+ * - `stranger`: the caller is not authenticated, or the method is open to anyone.
+ * - `client`: viewers and operators, and all reads and writes of data.
+ * - `admin`: other calls of admins and members. Some capacity is reserved for them.
+ * - `peer`: the streams between members. They are not limited.
+ */
+export type Rank = 'stranger' | 'client' | 'admin' | 'peer';
+
+/**
+ * - `receiving`: the request has not arrived completely.
+ * - `running`: the handler works on the request.
+ * - `streaming`: the call lasts as long as the caller wants.
+ * - `finished`: the response and the status wait for the caller to read them.
+ */
+type Phase = 'receiving' | 'running' | 'streaming' | 'finished';
+
+/** A call as grpc-js hands it over. Requests are not decoded yet. */
+export type CallStream = ServerDuplexStream<Buffer, unknown>;
+
+/** The timer of grpc-js may fire this much before the deadline. */
+const timerSlackMs = 2;
+
+/** One call, from its headers to its status. Handlers pass it to the node as `CallOptions`. */
+export class Call<Response = never> {
+  phase: Phase = 'running';
+  phaseSinceMs = performance.now();
+  /** The caller's deadline by `performance.now()`; infinite if there is none. */
+  readonly deadlineMs: number;
+  /** Called once, just before the status is sent. */
+  onFinish: ((result: 'ok' | ErrorCode) => void) | undefined;
+  /** How long `send` waits for a caller that does not read. */
+  stallMs = 0;
+  #controller: AbortController | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #lastSend: Promise<void> | undefined;
+  /** The `reject` of each write in flight. */
+  #writes: Set<(reason: unknown) => void> | undefined;
+
+  /** @param respond undefined if the method has a stream of responses */
+  constructor(
+    readonly stream: CallStream,
+    private readonly respond: sendUnaryData<unknown> | undefined,
+    readonly caller: Caller,
+    readonly rank: Rank,
+    readonly permits: ReadPermits,
+  ) {
+    this.deadlineMs = this.phaseSinceMs + Number(stream.getDeadline()) - Date.now();
+  }
+
+  get isFinished(): boolean {
+    return this.phase === 'finished';
+  }
+
+  /** Aborted by `abort`. It is created on demand, because it costs a seventh of a read. */
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    return this.#controller.signal;
+  }
+
+  enter(phase: Phase): void {
+    this.phase = phase;
+    this.phaseSinceMs = performance.now();
+  }
+
+  /** Aborts the signal. The handler gets one turn of the event loop to end the call with a more precise error. */
+  abort(reason: RaftctlError): void {
+    if (this.signal.aborted) return;
+    this.#controller?.abort(reason);
+    setImmediate(() => this.fail(reason));
+  }
+
+  /** Aborts the call unless it finishes in time. */
+  abortAfter(timeoutMs: number, reason: () => RaftctlError): void {
+    this.#timer = setTimeout(() => this.abort(reason()), Math.max(0, Math.floor(timeoutMs)));
+  }
+
+  /** Sends one response of a stream. Resolves when it has left, and rejects if the call fails first. */
+  send(response: Response): Promise<void> {
+    const write = () => this.#write(response);
+    this.#lastSend = this.#lastSend && Number.isFinite(this.deadlineMs) ? this.#lastSend.then(write) : write();
+    return this.#lastSend;
+  }
+
+  /** Ends the call with OK. Like `fail` and `refuse`, it does nothing if the call is finished. */
+  succeed(response: unknown): void {
+    if (!this.#finish('ok')) return;
+    if (this.respond === undefined) this.stream.end();
+    else this.respond(null, response);
+  }
+
+  fail(error: RaftctlError): void {
+    for (const reject of this.#writes ?? []) reject(error);
+    this.refuse(toStatus(error), error.code);
+  }
+
+  refuse(status: Status, code: ErrorCode = 'E_USAGE'): void {
+    if (!this.#finish(code)) return;
+    if (this.respond === undefined) this.stream.emit('error', status);
+    else this.respond(status);
+  }
+
+  #finish(result: 'ok' | ErrorCode): boolean {
+    if (this.isFinished) return false;
+    this.enter('finished');
+    clearTimeout(this.#timer);
+    this.onFinish?.(result);
+    return true;
+  }
+
+  /**
+   * At the deadline grpc-js ends the HTTP/2 stream but goes on writing buffered messages, and then the stream never
+   * closes. So a call with a deadline writes one message at a time, and none at the deadline.
+   */
+  async #write(response: Response): Promise<void> {
+    if (this.isFinished) throw new RaftctlError('E_ABORTED', 'the call has ended');
+    const onStall = () =>
+      this.abort(new RaftctlError('E_CONN_TIMEOUT', `the caller read nothing for ${this.stallMs} ms`));
+    const timer = setTimeout(onStall, this.stallMs).unref();
+    const { promise, resolve, reject } = deferred<void>();
+    this.#writes ??= new Set();
+    this.#writes.add(reject);
+    if (performance.now() < this.deadlineMs - timerSlackMs) this.stream.write(response, () => resolve());
+    try {
+      await promise;
+    } finally {
+      clearTimeout(timer);
+      this.#writes.delete(reject);
+    }
+  }
+}

@@ -1,0 +1,202 @@
+import {
+  type MethodDefinition,
+  type Server,
+  type ServiceDefinition,
+  type sendUnaryData,
+  status,
+  type UntypedServiceImplementation,
+} from '@grpc/grpc-js';
+import { assert } from '../../base/assert.js';
+import type { ErrorCode } from '../../base/error-codes.js';
+import { RaftctlError } from '../../base/errors.js';
+import type { Logger } from '../../base/logger.js';
+import { QuietLog } from '../../base/quiet-log.js';
+import { authorize, type Denial } from '../callers/authorization.js';
+import type { Callers } from '../callers/callers.js';
+import { callerError, overloaded, stopping, toStatus } from '../error-status.js';
+import { decodeRequest } from '../request-checks.js';
+import { type Admission, rankOf } from './admission.js';
+import { Call, type CallStream } from './call.js';
+import type { Effect, Handler, Handlers } from './handler.js';
+import { ReadTurns } from './read-turns.js';
+
+export const defaultCallLimits = {
+  /** Timeout of a unary call without a deadline. */
+  unaryDefaultMs: 10_000,
+  /** Longest timeout of a unary call. */
+  unaryMaxMs: 60_000,
+  /** How long the caller of a stream may read nothing. */
+  streamStallMs: 60_000,
+  /** Open streams: watches, snapshot downloads, proposal streams. */
+  streamsMax: 1024,
+};
+
+/** Further streams for admins, so that watchers cannot block a membership change or a backup. */
+const adminStreams = 64;
+
+const notOneMessage = { code: status.UNIMPLEMENTED, details: 'the call must carry one whole message' };
+
+interface DispatcherOptions {
+  readonly logger: Logger;
+  readonly callers: Callers;
+  readonly admission: Admission;
+  /** Counts a denied call. */
+  readonly onDenied: (code: ErrorCode) => void;
+}
+
+type Method = MethodDefinition<unknown, unknown>;
+type AnyHandler = Handler<unknown, never>;
+type Respond = sendUnaryData<unknown> | undefined;
+
+/**
+ * Registers services with grpc-js, with one wrapper around every handler: authorization, admission, deadline, errors.
+ *
+ * grpc-js calls a unary handler only after it has buffered the whole request. So every method is registered as if it
+ * took a stream of requests, which is the same on the wire. The wrapper then runs when the headers arrive, and can
+ * refuse a call before its message is read. Interceptors could do the same, but they cost far more.
+ */
+export class Dispatcher {
+  /** Open streams of authenticated callers. The health service limits and ends its own. */
+  readonly #streams = new Map<Call, AnyHandler>();
+  readonly #readTurns: ReadTurns;
+  readonly #quietLog: QuietLog;
+
+  constructor(
+    private readonly server: Server,
+    private readonly options: DispatcherOptions,
+    readonly limits = defaultCallLimits,
+  ) {
+    this.#readTurns = new ReadTurns(() => options.admission.refusalOfRead());
+    this.#quietLog = new QuietLog(options.logger, () => performance.now());
+  }
+
+  /** Registers a service whose handlers are made with handler.ts. */
+  add<Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>): void {
+    for (const [name, method] of Object.entries(service)) {
+      const handler = handlers[name] as AnyHandler;
+      this.#register({ ...method, requestDeserialize: (bytes) => bytes }, (call) => {
+        if (method.requestStream) void this.#run(call, method, handler);
+        else this.#receive(call, (message) => this.#run(call, method, handler, message));
+      });
+    }
+  }
+
+  /** Registers plain grpc-js handlers for streams of requests: those of the transport and of reflection. */
+  addService(service: ServiceDefinition, implementation: UntypedServiceImplementation): void {
+    for (const [name, method] of Object.entries(service)) {
+      assert(method.requestStream, 'a plain handler reads its own requests');
+      const handle = implementation[name] as (stream: CallStream, respond: Respond) => void;
+      this.#register(method, (call, respond) => {
+        handle(call.stream, respond);
+        this.options.admission.meterStream(call);
+      });
+    }
+  }
+
+  /** Ends open streams with E_STOPPED. */
+  endStreams(which: 'watches' | 'all'): void {
+    for (const [call, { isWatch }] of this.#streams) if (isWatch || which === 'all') call.abort(stopping());
+  }
+
+  /** Ends the streams whose tokens or certificates are no longer valid. */
+  endRevoked(): void {
+    for (const call of this.#streams.keys()) {
+      const { denial } = authorize(call.stream.getPath(), call.stream, this.options.callers);
+      if (denial !== undefined) call.abort(denial.error);
+    }
+  }
+
+  #register(method: Method, serve: (call: Call, respond: Respond) => void): void {
+    const { callers, admission } = this.options;
+    const wrapper = (stream: CallStream, respond?: Respond) => {
+      const { caller, denial } = authorize(method.path, stream, callers);
+      const permits = this.#readTurns.permitsOf(caller.via === 'nothing' ? caller.from : caller.identity);
+      const rank = rankOf(method.path, caller, denial === undefined);
+      const call = new Call(stream, respond, caller, rank, permits);
+      if (!admission.admit(call)) return;
+      if (denial === undefined) serve(call, respond);
+      else this.#deny(call, denial);
+    };
+    this.server.addService({ method: { ...method, requestStream: true } }, { method: wrapper });
+  }
+
+  #deny(call: Call, { error, delayMs }: Denial): void {
+    const { name: who, from, role } = call.caller;
+    const method = call.stream.getPath();
+    this.#quietLog.warn(`${who} ${method}`, 'call denied', { method, who, from, reason: error.message });
+    this.options.onDenied(error.code);
+    const refusal = {
+      ...toStatus(error),
+      code: role === undefined ? status.UNAUTHENTICATED : status.PERMISSION_DENIED,
+    };
+    if (delayMs) setTimeout(() => call.refuse(refusal), delayMs).unref();
+    else call.refuse(refusal);
+  }
+
+  /** Reads the only message of a call. */
+  #receive(call: Call, onMessage: (message: Buffer) => void): void {
+    let message: Buffer | undefined;
+    this.options.admission.awaitRequest(call);
+    call.stream.on('data', (bytes: Buffer) => {
+      if (message === undefined) message = bytes;
+      else call.refuse(notOneMessage);
+    });
+    call.stream.on('end', () => {
+      if (call.isFinished) return;
+      if (message === undefined) call.refuse(notOneMessage);
+      else if (this.options.admission.admitRequest(call, message.length)) onMessage(message);
+      message = undefined;
+    });
+  }
+
+  /** @param message undefined if the handler reads a stream of requests */
+  async #run(call: Call, method: Method, handler: AnyHandler, message?: Buffer): Promise<void> {
+    // grpc-js emits `cancelled` at the end of every call.
+    call.stream.on('cancelled', () => {
+      if (!call.isFinished) call.abort(cutShort(handler.effect, 'the caller has gone'));
+    });
+    try {
+      if (method.responseStream) this.#startStream(call, handler);
+      else this.#startUnary(call, handler);
+      if (method.requestStream) this.options.admission.meterStream(call);
+      call.succeed(await handler.run(message && decodeRequest(method.requestDeserialize, message), call));
+    } catch (thrown) {
+      const { logger } = this.options;
+      // Node's timers and events reject with an AbortError, which says less than the reason of the signal.
+      const isAbort = thrown instanceof Error && thrown.name === 'AbortError' && call.signal.aborted;
+      const error = callerError(isAbort ? call.signal.reason : thrown, logger);
+      logger.debug('call refused', { method: method.path, code: error.code, error: error.message });
+      call.fail(error);
+    } finally {
+      if (method.responseStream) this.#streams.delete(call);
+    }
+  }
+
+  /** The timeout is 10 % shorter than the caller's (at most 100 ms), so that the caller gets our error in time. */
+  #startUnary(call: Call, { effect }: AnyHandler): void {
+    const { unaryDefaultMs, unaryMaxMs } = this.limits;
+    const leftMs = Number.isFinite(call.deadlineMs) ? call.deadlineMs - call.phaseSinceMs : unaryDefaultMs;
+    const allowedMs = Math.round(Math.max(0, Math.min(leftMs, unaryMaxMs)));
+    const timeoutMs = allowedMs - Math.min(100, allowedMs / 10);
+    call.abortAfter(timeoutMs, () => cutShort(effect, `no answer within ${allowedMs} ms`));
+  }
+
+  #startStream(call: Call, handler: AnyHandler): void {
+    call.stallMs = this.limits.streamStallMs;
+    const leftMs = call.deadlineMs - performance.now();
+    if (Number.isFinite(leftMs)) call.abortAfter(leftMs, () => cutShort(handler.effect, 'the deadline has passed'));
+    if (call.rank === 'stranger') {
+      this.options.admission.release(call);
+      return;
+    }
+    const streamsMax = this.limits.streamsMax + (call.rank === 'admin' && !handler.isWatch ? adminStreams : 0);
+    if (this.#streams.size >= streamsMax) throw overloaded(`this node is at its limit of ${streamsMax} open streams`);
+    this.#streams.set(call, handler);
+  }
+}
+
+function cutShort(effect: Effect, why: string): RaftctlError {
+  return effect === 'reads'
+    ? new RaftctlError('E_CONN_TIMEOUT', why, { retryable: true })
+    : new RaftctlError('E_OUTCOME_UNKNOWN', `${why}; the change may or may not be made`, { changed: 'unknown' });
+}

@@ -1,0 +1,101 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
+import { hostOf, networkOf } from '../../base/address.js';
+import type { Logger } from '../../base/logger.js';
+import { QuietLog } from '../../base/quiet-log.js';
+import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.js';
+import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
+import type { Metrics } from '../../node/ports.js';
+import { FLOW_CONTROL_WINDOW_BYTES, SNAPSHOT_WINDOW_BYTES, transportServerOptions } from '../../transport/index.js';
+import type { Credentials } from '../credentials.js';
+import { monotonicClock } from '../host.js';
+import { defaultListenerLimits, Listener } from './listener.js';
+import { ReadPacer } from './read-pacer.js';
+import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
+
+/** There is no maximum connection age, because peers keep their connections. */
+export const serverOptions: ServerOptions = {
+  ...transportServerOptions,
+  'grpc.max_concurrent_streams': strangerStreamsMax,
+  // In megabytes. A lower limit disconnects callers that have many large proposals in flight.
+  'grpc-node.max_session_memory': 256,
+  'grpc.max_connection_idle_ms': 5 * 60_000,
+};
+
+/** grpc-js destroys connections this long after GOAWAY. The node stops sooner. */
+const drainMs = 60_000;
+
+/** The one gRPC server of a node, for peers and clients, with the listener and the limits in front of it. */
+export class GrpcServer {
+  readonly listener: Listener;
+  readonly admission: Admission;
+  readonly dispatcher: Dispatcher;
+  readonly #server = new Server(serverOptions);
+  /** The listener does the TLS handshake. */
+  readonly #injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+  readonly #windows = new ReceiveWindows(this.#server);
+  readonly #pacer = new ReadPacer(monotonicClock);
+  #drained: Promise<void> | undefined;
+
+  constructor(credentials: Credentials, logger: Logger, metrics: Metrics) {
+    const { tls } = credentials;
+    const log = new QuietLog(logger, monotonicClock);
+    this.listener = new Listener(
+      tls && { tls, withoutCertificate: credentials.tokens !== undefined },
+      (socket) => {
+        this.#pacer.add(socket);
+        this.#injector.injectConnection(socket);
+      },
+      (from, reason, code) => {
+        log.warn(`${networkOf(hostOf(from))} ${reason}`, 'connection refused', { from, reason });
+        metrics.refused(code);
+      },
+      defaultListenerLimits,
+      (run) => this.#pacer.schedule(run),
+    );
+    const admission = new Admission({
+      pacer: this.#pacer,
+      messageMemory: () => process.memoryUsage().arrayBuffers,
+      onCall: (from, rank, path) => this.#onCall(from, rank, path),
+      strangerBytes: (from) => this.listener.connections.strangerBytes(from),
+      disconnect: (from, reason) => {
+        log.warn(reason, 'connection cut', { from, reason });
+        this.#pacer.disconnect(from);
+      },
+      onRefused: (reason) => {
+        log.warn(reason, 'call refused', { code: 'E_OVERLOADED', reason });
+        metrics.refused('E_OVERLOADED');
+      },
+    });
+    const clusterId = tls?.identity.clusterId;
+    const callers = new Callers({ clusterId, tokens: () => credentials.tokens, wallClock: Date.now });
+    const onDenied = (code: string) => metrics.refused(code);
+    this.admission = admission;
+    this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, onDenied });
+  }
+
+  /** Exempts the connection of a peer from pacing and from the limits for clients. */
+  markPeer(from: string): void {
+    this.#pacer.exempt(from);
+    this.listener.connections.markMember(from);
+  }
+
+  /** Sends GOAWAY and stops listening. Open calls go on, and clients send new ones to other nodes. */
+  drain(): void {
+    this.#injector.drain(drainMs);
+    this.#drained = new Promise((resolve) => this.listener.close(resolve));
+  }
+
+  /** Waits for drained connections to end, and destroys those that are left after the timeout. */
+  async close(timeoutMs: number): Promise<void> {
+    await Promise.race([this.#drained, pause(timeoutMs, undefined, { ref: false })]);
+    this.#server.forceShutdown();
+    this.listener.destroy();
+  }
+
+  #onCall(from: string, rank: Rank, path: string): string | undefined {
+    const isSnapshot = path === TransportServiceService.sendSnapshot.path;
+    if (rank !== 'stranger') this.#windows.widen(from, isSnapshot ? SNAPSHOT_WINDOW_BYTES : FLOW_CONTROL_WINDOW_BYTES);
+    return this.listener.connections.refusalOf(from, rank);
+  }
+}

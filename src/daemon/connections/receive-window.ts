@@ -1,0 +1,43 @@
+import type { Http2Server, ServerHttp2Session } from 'node:http2';
+import type { Server } from '@grpc/grpc-js';
+import { nameOf } from './read-pacer.js';
+
+/** Open calls on a new connection. HTTP/2 refuses further ones before they cost anything. */
+export const strangerStreamsMax = 16;
+/** Open calls on a connection after its first authenticated call. */
+export const streamsPerConnectionMax = 128;
+
+/**
+ * Lets authenticated connections have more bytes and calls in flight.
+ *
+ * A grpc-js server has no option for its receive window, which stays at 64 KiB. That costs a third of the rate of
+ * proposal streams and snapshots. So this class reads one private field to learn of new HTTP/2 sessions. If the field
+ * is missing, all connections keep the limits of new ones.
+ */
+export class ReceiveWindows {
+  /** Sessions that are not widened yet, by the HOST:PORT of the remote end. */
+  readonly #narrow = new Map<string, ServerHttp2Session>();
+
+  /** @param server its connection injector must exist already */
+  constructor(server: Server) {
+    const servers: Map<Http2Server, unknown> | undefined = Reflect.get(server, 'http2Servers');
+    for (const http2Server of servers?.keys() ?? []) http2Server.on('session', (session) => this.#add(session));
+  }
+
+  /** Widens the window of a connection. Only the first call has an effect. */
+  widen(from: string, bytes: number): void {
+    const session = this.#narrow.get(from);
+    if (session === undefined || session.closed || session.destroyed) return;
+    this.#narrow.delete(from);
+    session.settings({ initialWindowSize: bytes, maxConcurrentStreams: streamsPerConnectionMax });
+    session.setLocalWindowSize(bytes);
+  }
+
+  #add(session: ServerHttp2Session): void {
+    const from = nameOf(session.socket);
+    this.#narrow.set(from, session);
+    session.once('close', () => {
+      if (this.#narrow.get(from) === session) this.#narrow.delete(from);
+    });
+  }
+}
