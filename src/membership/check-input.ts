@@ -1,39 +1,41 @@
 import { type ChangeMembersRequest, CheckStatus, type PlanCheck, type PlanSafety } from '../gen/raftctl/v1/member.js';
 import type { PlanningFacts } from './planning-facts.js';
-import type { Target, TargetSets, Transition } from './target.js';
-import type { Phase } from './tolerance.js';
+import { except, memberIds, type Target, type TargetSets, type Transition } from './target.js';
 
-/** What a check may look at. */
+/** The input of the checks, and of the description of the steps. */
 export interface CheckInput {
   readonly facts: PlanningFacts;
   readonly request: ChangeMembersRequest;
-  /** The sets of now, once a joint configuration is left. */
+  /** The current sets; if the configuration is joint, the sets after leaving it. */
   readonly now: TargetSets;
   readonly target: Target;
-  readonly way: Transition;
-  readonly phases: readonly Phase[];
+  readonly changes: Transition;
   readonly safety: readonly PlanSafety[];
 }
 
-/** How a check comes out, with a sentence that has the numbers. */
+/** The result of a check, with a message that gives the numbers. */
 export type Verdict = Omit<PlanCheck, 'id'>;
 
-/** Nothing to worry about. */
 export function ok(message: string): Verdict {
   return { status: CheckStatus.OK, message };
 }
 
-/** A price of the change; it can be carried out. */
+/** The change may proceed, but has a cost. */
 export function warn(message: string): Verdict {
   return { status: CheckStatus.WARN, message };
 }
 
-/** The change must not be carried out, unless somebody accepts the risk. */
+/** The change must not proceed, unless the request accepts the risk. */
 export function fail(message: string): Verdict {
   return { status: CheckStatus.FAIL, message };
 }
 
-/** Entries that a caught-up node may lag behind. */
-export function maxLagOf({ facts, request }: Pick<CheckInput, 'facts' | 'request'>): number {
+/** The maximum lag of a caught-up node, in entries. */
+export function maxLagOf({ facts, request }: CheckInput): number {
   return request.maxLag || facts.maxLag;
+}
+
+/** The ids of the target that are not members yet. */
+export function addedIds({ now, target }: CheckInput): number[] {
+  return except(memberIds(target), memberIds(now));
 }

@@ -2,134 +2,91 @@ import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
 import { CheckStatus, type PlanCheck } from '../gen/raftctl/v1/member.js';
 import type { CheckInput, Verdict } from './check-input.js';
-import {
-  configIndex,
-  evenVoters,
-  incomingQuorumLive,
-  leaderRemoved,
-  leaderStable,
-  learnerReady,
-  noChangeInFlight,
-  noTransferInFlight,
-  outgoingQuorumLive,
-  promotesNothing,
-  targetKnown,
-  targetNonempty,
-  toleranceLoss,
-} from './cluster-checks.js';
-import {
-  clockSkew,
-  diskSpace,
-  diskTraffic,
-  featureCompat,
-  idReuse,
-  nodeIdentity,
-  tlsIdentity,
-  versionCompat,
-  zoneSpof,
-} from './node-checks.js';
-import type { PlanningFacts } from './planning-facts.js';
+import * as cluster from './cluster-checks.js';
+import * as nodes from './node-checks.js';
+import { ID_REUSE } from './target.js';
 import { amount } from './words.js';
 
-/** The checks by their ids, which scripts rely on, in the order in which they are shown. */
+/** The checks in display order. Scripts rely on their ids. */
 const checks = {
-  'leader-stable': leaderStable,
-  'no-change-in-flight': noChangeInFlight,
-  'no-transfer-in-flight': noTransferInFlight,
-  'config-index': configIndex,
-  'target-nonempty': targetNonempty,
-  'target-known': targetKnown,
-  'tolerance-loss': toleranceLoss,
-  'even-voters': evenVoters,
-  'incoming-quorum-live': incomingQuorumLive,
-  'outgoing-quorum-live': outgoingQuorumLive,
-  'learner-ready': learnerReady,
-  'id-reuse': idReuse,
-  'node-identity': nodeIdentity,
-  'version-compat': versionCompat,
-  'feature-compat': featureCompat,
-  'tls-identity': tlsIdentity,
-  'zone-spof': zoneSpof,
-  'disk-space': diskSpace,
-  'leader-removed': leaderRemoved,
-  'disk-traffic': diskTraffic,
-  'clock-skew': clockSkew,
+  'leader-stable': cluster.leaderStable,
+  'no-change-in-flight': cluster.noChangeInFlight,
+  'no-transfer-in-flight': cluster.noTransferInFlight,
+  'config-index': cluster.configIndex,
+  'target-nonempty': cluster.targetNonempty,
+  'target-known': cluster.targetKnown,
+  'tolerance-loss': cluster.toleranceLoss,
+  'even-voters': cluster.evenVoters,
+  'incoming-quorum-live': cluster.incomingQuorumLive,
+  'outgoing-quorum-live': cluster.outgoingQuorumLive,
+  'learner-ready': cluster.learnerReady,
+  [ID_REUSE]: nodes.idReuse,
+  'node-identity': nodes.nodeIdentity,
+  'version-compat': nodes.versionCompat,
+  'feature-compat': nodes.featureCompat,
+  'tls-identity': nodes.tlsIdentity,
+  'zone-spof': nodes.zoneSpof,
+  'disk-space': nodes.diskSpace,
+  'leader-removed': cluster.leaderRemoved,
+  'disk-traffic': nodes.diskTraffic,
+  'clock-skew': nodes.clockSkew,
 } as const satisfies Record<string, (input: CheckInput) => Verdict>;
 
-/** Id of a check. */
 export type CheckId = keyof typeof checks;
 
-/** Checks that say that this is not the moment: nobody can accept that. With what a call that fails one of them ends. */
-const notNow: ReadonlyMap<string, ErrorCode> = new Map<CheckId, ErrorCode>([
+/** Checks that cannot be accepted as a risk, and the error code if they fail. */
+const mandatory: ReadonlyMap<string, ErrorCode> = new Map<CheckId, ErrorCode>([
   ['leader-stable', 'E_NO_LEADER'],
   ['config-index', 'E_CONFLICT'],
   ['no-change-in-flight', 'E_CHANGE_RUNNING'],
   ['no-transfer-in-flight', 'E_TRANSFER_IN_PROGRESS'],
-  // Replicas that understand a log in different ways are no replicas any more.
+  // Replicas that interpret the log differently would diverge.
   ['feature-compat', 'E_REFUSED'],
 ]);
 
-/** Every check that can be judged from the facts, with its verdict. */
-export function judge(input: CheckInput): PlanCheck[] {
+export function runChecks(input: CheckInput): PlanCheck[] {
   return Object.entries(checks).map(([id, check]) => ({ id, ...check(input) }));
 }
 
-/** Checks that failed for what is no risk but a certainty. */
-export function certainties(input: CheckInput): Set<string> {
-  return new Set<CheckId>(promotesNothing(input) ? ['learner-ready'] : []);
-}
-
 /**
- * The ids that a request accepts.
- * @param unchanged nothing is to be done: a repeated request may accept what was accepted the first time
- * @throws RaftctlError E_USAGE for an id that no check has, that cannot be accepted, or whose check is fine, so that a stale script
- * does not accept more than its author knew
+ * Validates `--accept-risk`. A passing check cannot be accepted, so that a script does not accept risks in advance.
+ * @param unchanged nothing is left to do, so a repeated request may accept the risks of the first one
+ * @throws RaftctlError E_USAGE
  */
-export function acceptedRisks(ids: readonly string[], verdicts: readonly PlanCheck[], unchanged: boolean): Set<string> {
+export function checkAcceptedRisks(ids: readonly string[], verdicts: readonly PlanCheck[], unchanged: boolean): void {
   for (const id of ids) {
     const check = verdicts.find((verdict) => verdict.id === id);
     if (check === undefined) {
       throw new RaftctlError('E_USAGE', `no check has the id ${id}`, { facts: Object.keys(checks) });
     }
-    if (notNow.has(id)) throw new RaftctlError('E_USAGE', `the check ${id} cannot be accepted as a risk`);
+    if (mandatory.has(id)) throw new RaftctlError('E_USAGE', `the check ${id} cannot be accepted as a risk`);
     if (check.status === CheckStatus.OK && !unchanged) {
       throw new RaftctlError('E_USAGE', `there is no risk ${id} to accept: ${check.message}`);
     }
   }
-  return new Set(ids);
 }
 
-/**
- * Why a change must not be carried out: the checks that failed and are not accepted.
- * @param certain checks that nobody can accept
- */
-export function refusalOf(
-  facts: PlanningFacts,
-  verdicts: readonly PlanCheck[],
-  accepted: ReadonlySet<string>,
-  certain: ReadonlySet<string>,
-): RaftctlError | undefined {
-  const failed = verdicts.filter(
-    ({ id, status }) => status === CheckStatus.FAIL && (certain.has(id) || !accepted.has(id)),
-  );
-  if (failed.length === 0) return undefined;
-  const moment = failed.find(({ id }) => notNow.has(id));
-  if (moment !== undefined) {
-    const isToBeLeft = moment.id === 'no-change-in-flight' && isLeftBehind(facts);
-    const hint = isToBeLeft ? leaveHint : 'raftctl status';
-    return new RaftctlError(notNow.get(moment.id) ?? 'E_REFUSED', moment.message, { facts: factsOf(failed), hint });
+/** The error that refuses the change: a failed check that is not accepted, or an unconfirmed warning. */
+export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): RaftctlError | undefined {
+  const { acceptRisks, refuseWarnings } = input.request;
+  const isFinal = (id: string) => id === 'learner-ready' && cluster.promotesEmptyNode(input);
+  const isAccepted = (id: string) => acceptRisks.includes(id) && !isFinal(id);
+  const failed = verdicts.filter(({ id, status }) => status === CheckStatus.FAIL && !isAccepted(id));
+  if (failed.length === 0) return refuseWarnings ? warningRefusal(verdicts) : undefined;
+
+  const facts = failed.map(({ id, message }) => `${id}  ${message}`);
+  for (const { id, message } of failed) {
+    const code = mandatory.get(id);
+    if (code !== undefined) return new RaftctlError(code, message, { facts, hint: hintFor(id, input) });
   }
-  const message = `${amount(failed.length, 'check')} failed: ${failed.map(({ id }) => id).join(', ')}`;
-  return new RaftctlError('E_REFUSED', message, {
-    facts: factsOf(failed),
-    hint: failed.some(({ id }) => certain.has(id))
-      ? 'put it right: this cannot be accepted'
-      : `put it right, or accept it: --accept-risk ${failed.map(({ id }) => id).join()}`,
-  });
+  const ids = failed.map(({ id }) => id);
+  const hint = ids.some(isFinal)
+    ? 'put it right: this cannot be accepted'
+    : `put it right, or accept it: --accept-risk ${ids.join()}`;
+  return new RaftctlError('E_REFUSED', `${amount(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });
 }
 
-/** Refusal of a change that was not confirmed, if a check warns. The plan, which is sent before it, has the reasons. */
-export function warningRefusal(verdicts: readonly PlanCheck[]): RaftctlError | undefined {
+function warningRefusal(verdicts: readonly PlanCheck[]): RaftctlError | undefined {
   const warnings = verdicts.filter(({ status }) => status === CheckStatus.WARN);
   if (warnings.length === 0) return undefined;
   const ids = warnings.map(({ id }) => id).join(', ');
@@ -137,13 +94,7 @@ export function warningRefusal(verdicts: readonly PlanCheck[]): RaftctlError | u
   return new RaftctlError('E_NOT_CONFIRMED', message, { hint: 'to go on all the same, add --yes' });
 }
 
-const leaveHint = 'raftctl member change leave, or back: raftctl member change abort';
-
-/** Joint, and no change runs that would leave it. */
-function isLeftBehind({ confState, runningChange }: PlanningFacts): boolean {
-  return confState.votersOutgoing.length > 0 && runningChange === '';
-}
-
-function factsOf(failed: readonly PlanCheck[]): string[] {
-  return failed.map(({ id, message }) => `${id}  ${message}`);
+function hintFor(id: string, { facts }: CheckInput): string {
+  const isStuck = id === 'no-change-in-flight' && facts.confState.votersOutgoing.length > 0 && !facts.runningChange;
+  return isStuck ? 'raftctl member change leave, or back: raftctl member change abort' : 'raftctl status';
 }

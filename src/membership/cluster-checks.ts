@@ -1,11 +1,11 @@
+/** Checks of the quorums, the leader, and whether the cluster is ready for a change. */
 import { majority } from '../base/majority.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { successor } from './steps.js';
+import { except, memberIds } from './target.js';
 import { quorumSets, STOPPED, voterSets } from './tolerance.js';
 import { amount, braces, counted, describeCuts, listIds, nodeName } from './words.js';
-
-/** Checks of what the change does to the quorums, and of whether the nodes that it needs are there. */
 
 export function toleranceLoss({ safety }: CheckInput): Verdict {
   const [now, ...ahead] = safety;
@@ -20,7 +20,7 @@ export function toleranceLoss({ safety }: CheckInput): Verdict {
   return warn(`${drop}: ${where} the loss of ${describeCuts(worst.minimalCuts.map(({ ids }) => ids))} stops writes`);
 }
 
-/** A voter that makes the number even costs an acknowledgement and adds nothing. */
+/** An even number of voters needs one more acknowledgement, but tolerates no more failures. */
 export function evenVoters({ now, target }: CheckInput): Verdict {
   const count = target.voters.length;
   if (count % 2 === 1) return ok(`${amount(count, 'voter')}, an odd number`);
@@ -29,23 +29,15 @@ export function evenVoters({ now, target }: CheckInput): Verdict {
   return warn(`${count} voters, an even number, tolerate ${amount(lost, 'failure')}, no more than ${count - 1} do`);
 }
 
-/**
- * Whether the new voters can decide once they have to: live, and within the lag that is allowed. Nodes that are not voters yet must
- * catch up before the change needs them, so they count where nothing speaks against them.
- */
+/** Whether a majority of the new voters is live and caught up. New nodes count, as the change waits for them. */
 export function incomingQuorumLive(input: CheckInput): Verdict {
   const { facts, now, target } = input;
-  const maxLag = maxLagOf(input);
-  const isNew = (id: number) => !now.voters.includes(id) && !now.learners.includes(id);
-  const behind = (id: number) => (lagOf(facts, id) ?? 0) > maxLag;
-  const ready = target.voters.filter((id) => isNew(id) || (facts.live.has(id) && !behind(id)));
+  const awaited = except(target.voters, memberIds(now));
+  const isCaughtUp = (id: number) => facts.live.has(id) && (lagOf(facts, id) ?? 0) <= maxLagOf(input);
+  const ready = target.voters.filter((id) => awaited.includes(id) || isCaughtUp(id));
   const needed = majority(target.voters.length);
-  const missing = target.voters
-    .filter((id) => !ready.includes(id))
-    .map(
-      (id) => `${nodeName(facts, id)} ${facts.live.has(id) ? `is ${lagOf(facts, id)} entries behind` : 'is not live'}`,
-    );
-  const awaited = target.voters.filter(isNew);
+  const problem = (id: number) => (facts.live.has(id) ? `is ${lagOf(facts, id)} entries behind` : 'is not live');
+  const missing = except(target.voters, ready).map((id) => `${nodeName(facts, id)} ${problem(id)}`);
   const counts = `the new voters ${braces(target.voters)} need ${needed}, ${ready.length} are live and caught up`;
   const notes = [...missing, ...(awaited.length > 0 ? [`${listIds(awaited)} to be waited for`] : [])];
   const message = notes.length === 0 ? counts : `${counts}: ${notes.join(', ')}`;
@@ -60,35 +52,30 @@ export function outgoingQuorumLive({ facts }: CheckInput): Verdict {
   return sets.every(({ needed, live }) => live >= needed) ? ok(message) : fail(message);
 }
 
-/** Whether a learner that is to vote has nothing on its disk. */
-export function promotesNothing({ facts, now, way }: CheckInput): boolean {
-  return way.catchUp.some((id) => now.learners.includes(id) && hasNothing(facts, id));
+/** Whether the change promotes a learner with an empty log. */
+export function promotesEmptyNode({ facts, now, changes }: CheckInput): boolean {
+  return changes.catchUp.some((id) => now.learners.includes(id) && isEmpty(facts, id));
 }
 
-/**
- * Whether a member has never acknowledged anything, to this leader or to one before it. Such a node is taken in as a learner; to the others
- * a voter with an empty disk is one that has forgotten its votes, which they refuse for good.
- */
-function hasNothing(facts: PlanningFacts, id: number): boolean {
+/** Whether a member has never acknowledged an entry. As a voter, its peers would refuse it for having lost data. */
+function isEmpty(facts: PlanningFacts, id: number): boolean {
   const isKnown = facts.members.some((member) => member.id === id && member.instance !== undefined);
   const peer = facts.progress.get(id);
   return !isKnown && peer !== undefined && (peer.match ?? 0) === 0;
 }
 
-/** Learners of now that are to vote; new nodes are waited for, and learners where the request says when they are to be promoted. */
+/** Whether the learners to promote have caught up. With a promotion policy, the change waits for them instead. */
 export function learnerReady(input: CheckInput): Verdict {
-  const { facts, request, now, way } = input;
+  const { facts, request, now, changes } = input;
   const maxLag = maxLagOf(input);
-  const learners = way.catchUp.filter((id) => now.learners.includes(id));
+  const learners = changes.catchUp.filter((id) => now.learners.includes(id));
   if (learners.length === 0) return ok('no learner of now is promoted');
   const problems = learners.flatMap((id) => {
     const peer = facts.progress.get(id);
     const name = nodeName(facts, id);
-    if (!facts.live.has(id)) {
-      return hasNothing(facts, id)
-        ? `${name} has never had anything of the log, and cannot vote without`
-        : `${name} is not live`;
-    }
+    if (!facts.live.has(id) && isEmpty(facts, id))
+      return `${name} has never had anything of the log, and cannot vote without`;
+    if (!facts.live.has(id)) return `${name} is not live`;
     if (peer === undefined) return `${name} is not followed by the leader`;
     if (peer.match === undefined) return `how far ${name} is, the leader does not know yet`;
     if (peer.state !== 'replicate')
@@ -103,9 +90,7 @@ export function learnerReady(input: CheckInput): Verdict {
   return ok(`${counted('learner', learners)} replicating, within ${amount(maxLag, 'entry', 'entries')} of the leader`);
 }
 
-/** Checks whether this is the moment for a change, and of what the leader itself is in it. */
-
-/** A leader that has just been elected may be gone again soon, which delays the change but does no harm to it. */
+/** A new leader may soon be replaced. That only delays the change, so it is a warning. */
 export function leaderStable({ facts }: CheckInput): Verdict {
   const { leader, leaderForMs, electionTimeoutMs } = facts;
   if (leader === 0) return fail('there is no leader');
@@ -140,36 +125,36 @@ export function configIndex({ facts, request }: CheckInput): Verdict {
     : fail(`the configuration is that of index ${configIndex}, not ${request.ifConfigIndex}`);
 }
 
-/** A target without voters is refused before there is a plan. */
+/** Always passes: `resolveTarget` refuses a target without voters. */
 export function targetNonempty({ target }: CheckInput): Verdict {
   return ok(`${amount(target.voters.length, 'voter')}: ${listIds(target.voters)}`);
 }
 
-/** A node without an address is refused before there is a plan. */
+/** Always passes: `resolveTarget` refuses a node without an address. */
 export function targetKnown({ target }: CheckInput): Verdict {
-  const count = target.voters.length + target.learners.length;
-  return ok(`the addresses of all ${amount(count, 'node')} are known`);
+  return ok(`the addresses of all ${amount(memberIds(target).length, 'node')} are known`);
 }
 
-/**
- * A leader that leaves, or that another one is to follow, hands over; that it can is what is checked. Where all that remain have been told
- * not to campaign, nobody would lead any more.
- */
-export function leaderRemoved({ facts, request, now, target, way }: CheckInput): Verdict {
+/** Whether the leader can hand over, if it leaves the voters or the request names a successor. */
+export function leaderRemoved(input: CheckInput): Verdict {
+  const { facts, now, target, changes } = input;
   const { leader } = facts;
   if (leader === 0) return ok('there is no leader to be removed');
   const stays = target.voters.includes(leader);
   const does = `the leader, ${nodeName(facts, leader)}, ${stays ? 'stays a voter' : 'leaves the voters'}`;
-  const heir = successor({ facts, request, now, target, joint: way.joint });
-  const before = [...now.voters, ...now.learners];
-  if (heir !== undefined) {
-    const name = nodeName(facts, heir);
-    if (before.includes(heir) && !facts.live.has(heir)) return fail(`${does}; ${name}, which is to lead, is not live`);
-    if (facts.said.get(heir)?.declinesLeadership === true) {
+  const transferee = successor(input);
+  const before = memberIds(now);
+  if (transferee !== undefined) {
+    const name = nodeName(facts, transferee);
+    if (before.includes(transferee) && !facts.live.has(transferee))
+      return fail(`${does}; ${name}, which is to lead, is not live`);
+    if (facts.said.get(transferee)?.declinesLeadership === true) {
       const message = `${does}; ${name}, which is to lead, does not want to`;
       return stays ? warn(message) : fail(message);
     }
-    return ok(`${does}; it hands over to ${name} ${way.joint ? 'before the joint configuration is left' : 'first'}`);
+    return ok(
+      `${does}; it hands over to ${name} ${changes.joint ? 'before the joint configuration is left' : 'first'}`,
+    );
   }
   if (stays) return ok(does);
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);

@@ -1,5 +1,5 @@
 /**
- * Planning changes of the members: pure functions from what is and what is wanted to what to do and what it costs.
+ * Plans membership changes: pure functions from the current state and a request to steps, risks and checks.
  *
  * ```
  *   PlanningFacts ──┐                                  ┌─► steps          in words
@@ -12,17 +12,17 @@
  *           for each new node
  * ```
  *
- * A configuration takes effect when its entry is applied: entering the joint one is committed by the old voters alone, and from then on
- * every commit needs both majorities (Thesis §4.3). So a change can be accepted happily and then freeze; what can be known of that
- * beforehand is known here. The same code answers a dry run and the real one.
+ * A configuration takes effect when its entry is applied. The old voters alone commit the joint configuration, and every
+ * later commit needs both majorities (Thesis §4.3). So a change can start and then block all writes. The checks predict
+ * that, for a dry run and a real one alike.
  *
- * This room does no I/O, knows no clock, keeps no state, and never proposes anything: the node does (src/node/changes).
- * Where to read next: `planChange` in plan-change.ts, then tolerance.ts for the arithmetic.
+ * This folder has no I/O, clock or state. `src/node/changes` executes the plan, asking `next-step.ts` what to do.
+ * Start reading at `plan-change.ts`.
  */
 export type { CheckId } from './checks.js';
 export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';
 export { type PlannedChange, planChange } from './plan-change.js';
-export type { PeerFacts, PlanningFacts, SaidFacts } from './planning-facts.js';
+export type { PlanningFacts, SaidFacts } from './planning-facts.js';
 export { sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
-export { MEMBERS_MAX, sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
+export { sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
 export { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from './tolerance.js';

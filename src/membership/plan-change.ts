@@ -1,7 +1,6 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
-import type { ConfChangeV2 } from '../gen/raft/v1/raft.js';
 import type { ChangeMembersRequest, ChangePlan, Member } from '../gen/raftctl/v1/member.js';
-import { acceptedRisks, certainties, judge, refusalOf, warningRefusal } from './checks.js';
+import { checkAcceptedRisks, refusalOf, runChecks } from './checks.js';
 import type { PlanningFacts } from './planning-facts.js';
 import { checkPromotion } from './promotion.js';
 import { stepsOf } from './steps.js';
@@ -10,40 +9,28 @@ import {
   resolveTarget,
   sameSets,
   settledSets,
-  stableState,
   type Target,
   type TargetSets,
+  type Transition,
   transition,
 } from './target.js';
-import { phasesOf, safetyOf, tolerance, voterSets, worstAhead } from './tolerance.js';
+import { phasesOf, safetyOf, tolerance, voterSets } from './tolerance.js';
 
-/** A plan for people, and what to do for those who carry it out. */
-export interface PlannedChange {
+/** A plan to show to the operator, and the transition that executes it. */
+export interface PlannedChange extends Transition {
   /** `changeId` and `hash` are empty: the node sets them. */
   readonly plan: ChangePlan;
-  readonly target: TargetSets;
-  /** Nothing has to be done: the configuration is the target, and not joint. */
+  readonly target: Target;
+  /** The configuration already is the target, and is not joint. */
   readonly unchanged: boolean;
-  /** Why it must not be carried out: a check failed that the request does not accept. */
+  /** Set if the change must not proceed. */
   readonly refusal: RaftctlError | undefined;
-  /** Simple changes of one node each, proposed one after the other. */
-  readonly learnersFirst: readonly ConfChangeV2[];
-  /** Who must have caught up before the final change. */
-  readonly catchUp: readonly number[];
-  /** The change to the target, without context; undefined where none is left to make. */
-  readonly final: ConfChangeV2 | undefined;
-  /** Whether the final change enters a joint configuration. */
-  readonly joint: boolean;
-  /** Members to be written down with the changes: new ones, and those with another name or address. */
-  readonly members: readonly Member[];
 }
 
 /**
- * Plans a change of the members: from what is and what is wanted to steps, what each phase stands, and checks. It changes nothing
- * and knows nothing but its arguments, so that a dry run and the real one cannot differ.
- *
- * @throws RaftctlError E_USAGE for a target that makes no sense, naming the id, and for an accepted risk that is none; E_CONFLICT for a
- * target that was made for another configuration and does not fit this one
+ * Plans a membership change: its steps, the failure tolerance of each phase, and the checks.
+ * @throws RaftctlError E_USAGE for an invalid target or accepted risk; E_CONFLICT if the target was made for another
+ * configuration and does not fit this one
  */
 export function planChange(facts: PlanningFacts, request: ChangeMembersRequest): PlannedChange {
   const target = targetOf(facts, request);
@@ -52,36 +39,32 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
   const isJoint = facts.confState.votersOutgoing.length > 0;
   const unchanged = !isJoint && sameSets(now, target) && target.members.length === 0;
   if (!unchanged) checkPromotion(request, now, target);
-  const way = transition({ now, target, members: target.members, explicitLeave: request.explicitLeave });
-  const phases = phasesOf(facts, now, target, way.joint);
-  const safety = safetyOf(phases);
-  const input = { facts, request, now, target, way, phases, safety };
-  const checks = judge(input);
-  const accepted = acceptedRisks(request.acceptRisks, checks, unchanged);
-  // Where nothing is to be done nothing is in its way, but it may have been asked of another configuration.
+  const changes = transition(now, target, target.members, request.explicitLeave);
+  const safety = safetyOf(phasesOf(facts, now, target, changes.joint));
+  const input = { facts, request, now, target, changes, safety };
+  const checks = runChecks(input);
+  checkAcceptedRisks(request.acceptRisks, checks, unchanged);
+  // If there is nothing to do, only a wrong configuration index can refuse the request.
   const decisive = unchanged ? checks.filter(({ id }) => id === 'config-index') : checks;
   const plan: ChangePlan = {
     changeId: '',
     configIndex: facts.configIndex,
     from: facts.confState,
-    to: stableState(target),
-    steps: unchanged ? [] : stepsOf({ facts, request, now, target, way }),
+    to: {
+      voters: [...target.voters],
+      learners: [...target.learners],
+      votersOutgoing: [],
+      learnersNext: [],
+      autoLeave: false,
+    },
+    steps: unchanged ? [] : stepsOf(input),
     safety,
     checks,
     members: namedMembers(facts, target),
     instead: unchanged ? '' : betterTarget(facts, now, target),
     hash: '',
   };
-  return {
-    ...way,
-    plan,
-    target: { voters: target.voters, learners: target.learners },
-    unchanged,
-    refusal:
-      refusalOf(facts, decisive, accepted, certainties(input)) ??
-      (request.refuseWarnings ? warningRefusal(decisive) : undefined),
-    members: target.members,
-  };
+  return { ...changes, plan, target, unchanged, refusal: refusalOf(input, decisive) };
 }
 
 function checkSuccessor({ leaderAfter }: ChangeMembersRequest, { voters }: TargetSets): void {
@@ -90,7 +73,7 @@ function checkSuccessor({ leaderAfter }: ChangeMembersRequest, { voters }: Targe
   throw new RaftctlError('E_USAGE', message);
 }
 
-/** A target that was made for another configuration and does not fit this one is no slip: the configuration has moved. */
+/** If the request expects another configuration, an invalid target is a conflict and not a usage error. */
 function targetOf(facts: PlanningFacts, request: ChangeMembersRequest): Target {
   try {
     return resolveTarget(facts, request);
@@ -106,33 +89,33 @@ function namedMembers(facts: PlanningFacts, target: Target): Member[] {
   return ascending(byId.keys()).flatMap((id) => byId.get(id) ?? []);
 }
 
-/** Learners of the target up to which all ways to promote some of them are looked at. */
+/** Limits the search for a better target, which tries every subset of the learners. */
 const LEARNERS_TRIED_MAX = 10;
 
 /**
- * Flags for a target of the same nodes that tolerates more in its worst phase, where the wanted one tolerates less than there is now:
- * the wanted voters, and as few of the wanted learners as voters as that takes. Empty where there is none.
+ * If the target lowers the failure tolerance, suggests one that does better by promoting as few of its learners as
+ * possible. Returns command-line flags, or an empty string.
  */
-export function betterTarget(facts: PlanningFacts, now: TargetSets, target: TargetSets): string {
+function betterTarget(facts: PlanningFacts, now: TargetSets, target: TargetSets): string {
   const today = tolerance(voterSets(facts.confState), facts.live);
   let best = { target, worst: worstOf(facts, now, target) };
   if (best.worst >= today || target.learners.length > LEARNERS_TRIED_MAX) return '';
   for (const other of promotions(target)) {
     const worst = worstOf(facts, now, other);
-    const isBetter = worst > best.worst || (worst === best.worst && isFewer(other, best.target));
+    const isBetter = worst > best.worst || (worst === best.worst && other.voters.length < best.target.voters.length);
     if (isBetter && !sameSets(other, now)) best = { target: other, worst };
   }
-  return best.target === target ? '' : flags(best.target);
+  const { voters, learners } = best.target;
+  return best.target === target ? '' : `--voters ${voters.join()} --learners ${learners.join() || 'none'}`;
 }
 
 function worstOf(facts: PlanningFacts, now: TargetSets, target: TargetSets): number {
-  const { joint } = transition({ now, target, members: [], explicitLeave: false });
-  return worstAhead(phasesOf(facts, now, target, joint));
+  const [, ...ahead] = phasesOf(facts, now, target, transition(now, target).joint);
+  return Math.min(...ahead.map(({ sets, live }) => tolerance(sets, live)));
 }
 
-/** The target with each choice of its learners as voters, in the order of the ids. */
-function* promotions(target: TargetSets): Iterable<TargetSets> {
-  const { voters, learners } = target;
+/** The target with each non-empty subset of its learners promoted. */
+function* promotions({ voters, learners }: TargetSets): Iterable<TargetSets> {
   for (let choice = 1; choice < 2 ** learners.length; choice += 1) {
     const isChosen = (_: number, at: number) => (choice & (1 << at)) !== 0;
     yield {
@@ -140,12 +123,4 @@ function* promotions(target: TargetSets): Iterable<TargetSets> {
       learners: learners.filter((id, at) => !isChosen(id, at)),
     };
   }
-}
-
-function isFewer(left: TargetSets, right: TargetSets): boolean {
-  return left.voters.length < right.voters.length;
-}
-
-function flags({ voters, learners }: TargetSets): string {
-  return `--voters ${voters.join()} --learners ${learners.length === 0 ? 'none' : learners.join()}`;
 }

@@ -1,64 +1,50 @@
 import { RaftctlError } from '../base/errors.js';
-import type { ConfState } from '../gen/raft/v1/raft.js';
 import { type ChangeMembersRequest, ChangePhase, type ChangeRecord, PromoteWhen } from '../gen/raftctl/v1/member.js';
-import { settledSets, type TargetSets } from './target.js';
+import { ascending, except, memberIds, settledSets, type TargetSets } from './target.js';
 import { counted, listIds } from './words.js';
 
-/** What of a change says when those that are to vote become voters. */
-type Promoted = Pick<ChangeRecord, 'request' | 'promotionRequested'>;
-
-/** Whether those that are to vote may become voters as soon as they are ready: nothing else is to be waited for, or not any more. */
-export function isReleased({ request, promotionRequested }: Promoted): boolean {
+/** Whether the promotion policy lets new voters be promoted as soon as they have caught up. */
+export function isReleased({ request, promotionRequested }: ChangeRecord): boolean {
   const when = request?.promotion?.when ?? PromoteWhen.READY;
   return promotionRequested === true || (when !== PromoteWhen.MANUAL && when !== PromoteWhen.VOTER_DOWN);
 }
 
-/** Whether a change has all its new voters ready, and stays so until something promotes them. */
-export function waitsForPromotion(record: Promoted & Pick<ChangeRecord, 'phase' | 'abortRequested'>): boolean {
+/** Whether the new voters are ready and wait only for their promotion. */
+export function waitsForPromotion(record: ChangeRecord): boolean {
   return record.phase === ChangePhase.READY && !record.abortRequested && !isReleased(record);
 }
 
-/** The voters of which one must be down for the new ones to be promoted: those that are to leave, or where none is, all. */
-export function watchedVoters(from: ConfState | undefined, to: ConfState | undefined): readonly number[] {
-  const { voters } = settledSets(from ?? nobody);
-  const leaving = voters.filter((id) => !to?.voters.includes(id));
+/** The voters whose failure triggers the promotion: those that leave, or all if none leaves. */
+export function watchedVoters(from: TargetSets | undefined, to: TargetSets | undefined): readonly number[] {
+  const voters = ascending(from?.voters ?? []);
+  const leaving = except(voters, to?.voters ?? []);
   return leaving.length > 0 ? leaving : voters;
 }
 
-/** What makes voters of those that are ready, as the end of a sentence that begins with waiting; undefined where nothing has to. */
+/** Describes the trigger of the promotion, as "until …"; undefined if it needs none. */
 export function promotionText(
-  { promotion }: Pick<ChangeMembersRequest, 'promotion'>,
+  { promotion }: ChangeMembersRequest,
   newVoters: readonly number[],
   watched: readonly number[],
 ): string | undefined {
-  switch (promotion?.when) {
-    case PromoteWhen.MANUAL:
-      return `until somebody promotes ${listIds(newVoters)}: raftctl member promote ${newVoters.join(' ')}`;
-    case PromoteWhen.VOTER_DOWN:
-      return `until ${watched.length === 1 ? '' : 'one of '}${counted('voter', watched)} has been down for ${promotion.voterDownMs / 1000}s`;
-    default:
-      return undefined;
+  if (promotion?.when === PromoteWhen.MANUAL) {
+    return `until somebody promotes ${listIds(newVoters)}: raftctl member promote ${newVoters.join(' ')}`;
   }
+  if (promotion?.when !== PromoteWhen.VOTER_DOWN) return undefined;
+  const voters = `${watched.length === 1 ? '' : 'one of '}${counted('voter', watched)}`;
+  return `until ${voters} has been down for ${promotion.voterDownMs / 1000}s`;
 }
 
-/** The learners that a change adds and that are to be ready at its end. */
+/** The new learners that must have caught up before the change ends. */
 export function sparesOf({ from, to, request }: Pick<ChangeRecord, 'from' | 'to' | 'request'>): number[] {
-  if (request?.keepSpare !== true) return [];
-  const before = settledSets(from ?? nobody);
-  const { learners } = settledSets(to ?? nobody);
-  return learners.filter((id) => !before.voters.includes(id) && !before.learners.includes(id));
+  if (request?.keepSpare !== true || to === undefined) return [];
+  return except(settledSets(to).learners, from === undefined ? [] : memberIds(settledSets(from)));
 }
 
-/**
- * Whether what is asked for can be meant.
- * @throws RaftctlError E_USAGE where there is nobody to promote, or to keep
- */
-export function checkPromotion(
-  { promotion, keepSpare }: Pick<ChangeMembersRequest, 'promotion' | 'keepSpare'>,
-  now: TargetSets,
-  target: TargetSets,
-): void {
-  const newVoters = target.voters.filter((id) => !now.voters.includes(id));
+/** @throws RaftctlError E_USAGE if the request has a policy but no node to promote, or no spare to keep */
+export function checkPromotion(request: ChangeMembersRequest, now: TargetSets, target: TargetSets): void {
+  const { promotion, keepSpare } = request;
+  const newVoters = except(target.voters, now.voters);
   if (promotion !== undefined && newVoters.length === 0) {
     throw new RaftctlError('E_USAGE', 'the change makes no new voter: there is nobody to promote');
   }
@@ -67,9 +53,7 @@ export function checkPromotion(
     const message = `${counted('node', newVoters)} would become a voter: a spare stays a learner`;
     throw new RaftctlError('E_USAGE', message, { hint: 'name it among the learners' });
   }
-  if (target.learners.every((id) => now.learners.includes(id) || now.voters.includes(id))) {
+  if (except(target.learners, memberIds(now)).length === 0) {
     throw new RaftctlError('E_USAGE', 'the change adds no learner: there is no spare to keep');
   }
 }
-
-const nobody: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };

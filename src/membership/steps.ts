@@ -1,97 +1,76 @@
 import { majority } from '../base/majority.js';
 import { type ConfChangeSingle, ConfChangeType } from '../gen/raft/v1/raft.js';
-import { type ChangeMembersRequest, ChangePhase, type PlanStep } from '../gen/raftctl/v1/member.js';
-import { lagOf, type PlanningFacts } from './planning-facts.js';
-import { promotionText } from './promotion.js';
-import type { TargetSets, Transition } from './target.js';
+import { ChangePhase, type PlanStep } from '../gen/raftctl/v1/member.js';
+import { type CheckInput, maxLagOf } from './check-input.js';
+import { lagOf } from './planning-facts.js';
+import { promotionText, watchedVoters } from './promotion.js';
+import { except, memberIds, type TargetSets } from './target.js';
 import { amount, braces, counted, listIds, nodeName } from './words.js';
 
-/** What the steps of a plan follow from. */
-export interface StepsInput {
-  readonly facts: PlanningFacts;
-  readonly request: Pick<ChangeMembersRequest, 'explicitLeave' | 'maxLag' | 'leaderAfter' | 'promotion' | 'keepSpare'>;
-  readonly now: TargetSets;
-  readonly target: TargetSets;
-  readonly way: Transition;
+/** Describes the steps of a change, in order. */
+export function stepsOf(input: CheckInput): PlanStep[] {
+  return [...preparationSteps(input), ...changeSteps(input), ...closingSteps(input)];
 }
 
-/** The steps of a change, in order, in words. */
-export function stepsOf(input: StepsInput): PlanStep[] {
-  const { way, now, request } = input;
-  const steps = learnerSteps(input);
-  const final = way.final === undefined ? [] : finalSteps(input, way.final.changes);
-  if (way.joint) steps.push(...final, ...handOver(input), leaveStep(input));
-  // Only a voter of now can be handed over to before the change.
-  else if (request.leaderAfter === undefined || now.voters.includes(request.leaderAfter))
-    steps.push(...handOver(input), ...final);
-  else steps.push(...final, ...handOver(input));
-  return [...steps, ...spareStep(input), ...retirement(input)];
-}
-
-function learnerSteps({ facts, request, now, target, way }: StepsInput): PlanStep[] {
-  const ids = way.learnersFirst.flatMap((change) => change.changes.map((single) => single.nodeId));
-  const maxLag = request.maxLag || facts.maxLag;
-  const steps: PlanStep[] = [];
+function* preparationSteps(input: CheckInput): Iterable<PlanStep> {
+  const { request, now, target, changes } = input;
+  const ids = changes.learnersFirst.flatMap((change) => change.changes.map((single) => single.nodeId));
   if (ids.length > 0) {
-    const changes = amount(ids.length, 'simple change');
-    steps.push(
-      step(
-        ChangePhase.ADDING_LEARNERS,
-        `add ${counted('learner', ids)}: ${changes}, committed by ${quorum(now.voters)}`,
-      ),
-    );
+    const how = `${amount(ids.length, 'simple change')}, committed by ${quorum(now.voters)}`;
+    yield { phase: ChangePhase.ADDING_LEARNERS, text: `add ${counted('learner', ids)}: ${how}` };
   }
-  if (way.catchUp.length > 0) {
-    const text = `wait until ${listIds(way.catchUp)} ${way.catchUp.length === 1 ? 'is' : 'are'} within ${amount(maxLag, 'entry', 'entries')} of the leader`;
-    steps.push(step(ChangePhase.CATCHING_UP, text));
+  if (changes.catchUp.length > 0) {
+    const text = `wait until ${listIds(changes.catchUp)} ${caughtUp(input, changes.catchUp)}`;
+    yield { phase: ChangePhase.CATCHING_UP, text };
   }
-  const leaving = now.voters.filter((id) => !target.voters.includes(id));
-  const until = promotionText(request, way.catchUp, leaving.length > 0 ? leaving : now.voters);
-  if (until !== undefined) steps.push(step(ChangePhase.READY, `wait ${until}`));
-  return steps;
+  const until = promotionText(request, changes.catchUp, watchedVoters(now, target));
+  if (until !== undefined) yield { phase: ChangePhase.READY, text: `wait ${until}` };
 }
 
-/** What a change that keeps spares ends with. */
-function spareStep({ facts, request, now, target }: StepsInput): PlanStep[] {
-  if (request.keepSpare !== true) return [];
-  const spares = target.learners.filter((id) => !now.voters.includes(id) && !now.learners.includes(id));
-  const ready = `within ${amount(request.maxLag || facts.maxLag, 'entry', 'entries')} of the leader`;
-  const text = `wait until ${counted('spare', spares)} ${spares.length === 1 ? 'is' : 'are'} ${ready}: promoted later, by raftctl member promote`;
-  return [step(ChangePhase.CATCHING_UP, text)];
-}
-
-function handOver(input: StepsInput): PlanStep[] {
-  const { facts, way } = input;
-  const heir = successor({ ...input, joint: way.joint });
-  if (heir === undefined) return [];
-  const text = `hand leadership over from ${nodeName(facts, facts.leader)} to ${nodeName(facts, heir)}`;
-  return [step(ChangePhase.HANDING_OVER, text)];
-}
-
-function finalSteps(input: StepsInput, changes: readonly ConfChangeSingle[]): PlanStep[] {
-  const { now, target, way } = input;
-  const what = describeChanges(changes, now);
-  const committed = `committed by ${quorum(now.voters)}`;
-  if (!way.joint) return [step(ChangePhase.CHANGING, `${what}: one simple change, ${committed}`)];
+function changeSteps(input: CheckInput): PlanStep[] {
+  const { request, now, target, changes } = input;
+  const transfer = handOver(input);
+  if (changes.final === undefined) return transfer;
+  const what = describeChanges(changes.final.changes, now);
+  const text = `${what}: one ${changes.joint ? 'joint' : 'simple'} change, committed by ${quorum(now.voters)}`;
+  if (!changes.joint) {
+    const change = { phase: ChangePhase.CHANGING, text };
+    // Only a current voter can take over before the change.
+    const transfersFirst = request.leaderAfter === undefined || now.voters.includes(request.leaderAfter);
+    return transfersFirst ? [...transfer, change] : [change, ...transfer];
+  }
   const both = `${quorum(now.voters)} AND ${quorum(target.voters)}`;
+  const how = request.explicitLeave ? 'when it is asked for: raftctl member change leave' : 'automatic';
   return [
-    step(ChangePhase.ENTERING_JOINT, `${what}: one joint change, ${committed}`),
-    step(ChangePhase.JOINT, `joint: commits and elections need ${both}`),
+    { phase: ChangePhase.ENTERING_JOINT, text },
+    { phase: ChangePhase.JOINT, text: `joint: commits and elections need ${both}` },
+    ...transfer,
+    { phase: ChangePhase.LEAVING_JOINT, text: `leave joint (${how}): committed by both` },
   ];
 }
 
-function leaveStep({ request }: StepsInput): PlanStep {
-  const how = request.explicitLeave ? 'when it is asked for: raftctl member change leave' : 'automatic';
-  return step(ChangePhase.LEAVING_JOINT, `leave joint (${how}): committed by both`);
+function* closingSteps(input: CheckInput): Iterable<PlanStep> {
+  const { facts, request, now, target } = input;
+  if (request.keepSpare === true) {
+    const spares = except(target.learners, memberIds(now));
+    const wait = `wait until ${counted('spare', spares)} ${caughtUp(input, spares)}`;
+    yield { phase: ChangePhase.CATCHING_UP, text: `${wait}: promoted later, by raftctl member promote` };
+  }
+  for (const id of except(memberIds(now), memberIds(target))) {
+    yield { phase: ChangePhase.DONE, text: `${nodeName(facts, id)} stops receiving entries, and may be stopped` };
+  }
 }
 
-function retirement({ facts, now, target }: StepsInput): PlanStep[] {
-  const kept = [...target.voters, ...target.learners];
-  const gone = [...now.voters, ...now.learners].filter((id) => !kept.includes(id));
-  return gone.map((id) => {
-    const name = nodeName(facts, id);
-    return step(ChangePhase.DONE, `${name} stops receiving entries, and may be stopped`);
-  });
+function handOver(input: CheckInput): PlanStep[] {
+  const { facts } = input;
+  const transferee = successor(input);
+  if (transferee === undefined) return [];
+  const text = `hand leadership over from ${nodeName(facts, facts.leader)} to ${nodeName(facts, transferee)}`;
+  return [{ phase: ChangePhase.HANDING_OVER, text }];
+}
+
+function caughtUp(input: CheckInput, ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'is' : 'are'} within ${amount(maxLagOf(input), 'entry', 'entries')} of the leader`;
 }
 
 function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets): string {
@@ -114,36 +93,19 @@ function quorum(voters: readonly number[]): string {
   return `${majority(voters.length)} of ${braces(voters)}`;
 }
 
-function step(phase: ChangePhase, text: string): PlanStep {
-  return { phase, text };
-}
-
-/** What the choice of a successor follows from. */
-export interface SuccessionInput {
-  readonly facts: PlanningFacts;
-  readonly request: { readonly leaderAfter?: number | undefined };
-  readonly now: TargetSets;
-  readonly target: TargetSets;
-  /** A joint configuration has new voters that can take over; before a simple change only those of now can. */
-  readonly joint: boolean;
-}
-
 /**
- * Who leads after the change, if not the leader of now: who was asked for, or where the leader leaves the voters the one of those that
- * can take over that lags least, the lowest id of equals. Undefined where the leader leads on, or nobody can take over: then it
- * steps down when the change is done.
+ * The leader after the change: the requested one or, if the leader leaves the voters, the eligible voter with the least
+ * lag and then the lowest id. Undefined if the leader stays, or if no voter can take over.
  */
-export function successor({ facts, request, now, target, joint }: SuccessionInput): number | undefined {
+export function successor({ facts, request, now, target, changes }: CheckInput): number | undefined {
   const { leader, live, said } = facts;
   if (leader === 0) return undefined;
   if (request.leaderAfter !== undefined) return request.leaderAfter === leader ? undefined : request.leaderAfter;
   if (target.voters.includes(leader)) return undefined;
-  const lag = (id: number) => lagOf(facts, id) ?? Number.POSITIVE_INFINITY;
-  const before = [...now.voters, ...now.learners];
-  const able = (id: number) => (joint ? live.has(id) || !before.includes(id) : live.has(id) && now.voters.includes(id));
+  const lag = (id: number) => lagOf(facts, id) ?? Number.MAX_SAFE_INTEGER;
+  // New voters can take over in a joint configuration, but not before a simple change.
+  const able = (id: number) =>
+    changes.joint ? live.has(id) || !memberIds(now).includes(id) : live.has(id) && now.voters.includes(id);
   const willing = (id: number) => said.get(id)?.declinesLeadership !== true;
-  const candidates = target.voters.filter((id) => id !== leader && able(id) && willing(id));
-  return candidates.toSorted((left, right) =>
-    lag(left) < lag(right) ? -1 : lag(left) > lag(right) ? 1 : left - right,
-  )[0];
+  return target.voters.filter((id) => able(id) && willing(id)).sort((a, b) => lag(a) - lag(b) || a - b)[0];
 }

@@ -7,37 +7,34 @@ import {
   type ConfState,
 } from '../gen/raft/v1/raft.js';
 import type { ChangeMembersRequest, Member } from '../gen/raftctl/v1/member.js';
-import type { CheckId } from './checks.js';
 import type { PlanningFacts } from './planning-facts.js';
 
-/** Nodes of a configuration, at most: every one costs the leader a stream, and more than a few voters make writes slow. */
-export const MEMBERS_MAX = 64;
+/** Every member costs the leader a stream, and many voters make writes slow. */
+const MEMBERS_MAX = 64;
 
-/** Who is to vote and who is to learn; both ascending, nobody in both. */
+/** The id of the check for a removed voter that returns with another data directory. */
+export const ID_REUSE = 'id-reuse';
+
+/** Voters and learners: disjoint and ascending. */
 export interface TargetSets {
   readonly voters: readonly number[];
   readonly learners: readonly number[];
 }
 
-/** What a request comes to. */
+/** The configuration that a request asks for. */
 export interface Target extends TargetSets {
   /** Members that are new, or whose name, address, zone or priority changes, in full. */
   readonly members: readonly Member[];
 }
 
-/** The sets of a configuration as they are once it is not joint any more. */
-export function settledSets(confState: ConfState): TargetSets {
-  return {
-    voters: ascending(confState.voters),
-    learners: ascending([...confState.learners, ...confState.learnersNext]),
-  };
+/** The sets of a configuration; if it is joint, the sets after leaving it. */
+export function settledSets({ voters, learners, learnersNext }: ConfState): TargetSets {
+  return { voters: ascending(voters), learners: ascending([...learners, ...learnersNext]) };
 }
 
 /**
- * What a request means. A set that it gives is the whole target; one that it leaves out stays as it is, less the ids that the other
- * takes. An address comes from the request, from the members, or from what a node announced of itself.
- *
- * @throws RaftctlError E_USAGE naming the id that is in both sets, is named twice, or has no address; or for a target without voters
+ * Resolves a request to sets and members. An address comes from the request, the members, or an announcement.
+ * @throws RaftctlError E_USAGE if an id is named twice or has no address, or if no voter is left
  */
 export function resolveTarget(facts: PlanningFacts, request: ChangeMembersRequest): Target {
   if (request.voters === undefined && request.learners === undefined && request.peers.length === 0) {
@@ -56,7 +53,7 @@ export function resolveTarget(facts: PlanningFacts, request: ChangeMembersReques
   return { voters, learners, members: resolveMembers(facts, request, ids) };
 }
 
-/** The sets that a request makes of those of now. A set that it leaves out stays as it is, less the ids that the other takes. */
+/** A set in the request is a complete list. An omitted set keeps its ids, except those that move to the other. */
 export function wantedSets(now: TargetSets, wanted: Pick<ChangeMembersRequest, 'voters' | 'learners'>): TargetSets {
   const [voters, learners] = [wanted.voters?.ids, wanted.learners?.ids];
   return {
@@ -65,12 +62,18 @@ export function wantedSets(now: TargetSets, wanted: Pick<ChangeMembersRequest, '
   };
 }
 
-/** Whether two targets have the same sets. */
 export function sameSets(left: TargetSets, right: TargetSets): boolean {
   return left.voters.join() === right.voters.join() && left.learners.join() === right.learners.join();
 }
 
-/** In ascending order. */
+export function memberIds({ voters, learners }: TargetSets): number[] {
+  return [...voters, ...learners];
+}
+
+export function except<T>(items: readonly T[], excluded: readonly T[]): T[] {
+  return items.filter((item) => !excluded.includes(item));
+}
+
 export function ascending(ids: Iterable<number>): number[] {
   return [...ids].sort((left, right) => left - right);
 }
@@ -98,42 +101,28 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
   return changed;
 }
 
-function resolveMember(
-  facts: PlanningFacts,
-  request: ChangeMembersRequest,
-  id: number,
-  known: Member | undefined,
-): Member {
-  const sources = [
-    request.peers.find((peer) => peer.id === id),
-    known,
-    facts.announced.find((member) => member.id === id),
-  ];
-  const address = sources.find((source) => source !== undefined && source.address !== '')?.address;
+function resolveMember(facts: PlanningFacts, request: ChangeMembersRequest, id: number, known?: Member): Member {
+  const sources = [...request.peers, ...facts.members, ...facts.announced].filter((member) => member.id === id);
+  const removed = facts.removed.find(({ member }) => member?.id === id)?.member;
+  const address = sources.find((source) => source.address !== '')?.address;
   if (address === undefined) {
-    const before = facts.removed.find(({ member }) => member?.id === id)?.member?.address;
+    const before = removed?.address;
     const hint = `add --peer ${id}=host:7400, or list members: raftctl member list`;
     const returning = `it was at ${before} before it left: add --peer ${id}=${before} if it is there again`;
     throw usage(`member ${id} has no known address`, before ? returning : hint);
   }
-  const name = sources.find((source) => source !== undefined && source.name !== '')?.name ?? '';
+  // A removed voter must return with its old data directory, unless the request accepts that risk.
+  const earlier = known ?? (request.acceptRisks.includes(ID_REUSE) ? undefined : removed);
   return {
-    ...{ id, name, address, addedIndex: known?.addedIndex ?? 0 },
-    zone: sources.find((source) => source?.zone !== undefined)?.zone,
-    priority: sources.find((source) => source?.priority !== undefined)?.priority,
-    instance: known === undefined ? returningInstance(facts, request, id) : known.instance,
+    id,
+    name: sources.find((source) => source.name !== '')?.name ?? '',
+    address,
+    addedIndex: known?.addedIndex ?? 0,
+    zone: sources.find((source) => source.zone !== undefined)?.zone,
+    priority: sources.find((source) => source.priority !== undefined)?.priority,
+    instance: earlier?.instance,
     hasVoted: known?.hasVoted,
   };
-}
-
-/** A voter that left returns with the data directory that it had, unless somebody takes the risk that it comes with another one. */
-function returningInstance(
-  facts: PlanningFacts,
-  { acceptRisks }: ChangeMembersRequest,
-  id: number,
-): string | undefined {
-  if (acceptRisks.includes('id-reuse' satisfies CheckId)) return undefined;
-  return facts.removed.find(({ member }) => member?.id === id)?.member?.instance;
 }
 
 function checkPeers(peers: readonly Member[], ids: readonly number[]): void {
@@ -147,41 +136,34 @@ function usage(message: string, hint?: string): RaftctlError {
   return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
 }
 
-/** The way from a configuration to a target, as changes to propose. Their contexts are empty: the proposer fills them in. */
+/** The configuration changes that lead to a target. The proposer fills in their contexts. */
 export interface Transition {
-  /** One simple change each, proposed one after the other: new nodes become learners, so that they can catch up. */
+  /** Simple changes that add the new nodes as learners, one at a time, so that they can catch up. */
   readonly learnersFirst: readonly ConfChangeV2[];
-  /** Voters to be, which must have caught up before the final change. */
+  /** The new voters, which must catch up before the final change. */
   readonly catchUp: readonly number[];
-  /** The change that makes the target out of what is there by then; undefined where nothing is left to do. */
+  /** The change that reaches the target; undefined if adding the learners already does. */
   readonly final: ConfChangeV2 | undefined;
   /** Whether the final change enters a joint configuration. */
   readonly joint: boolean;
 }
 
-/** What leads from now to the target. */
-export interface TransitionInput {
-  /** Not joint. */
-  readonly now: TargetSets;
-  readonly target: TargetSets;
-  /** Members to be written down. */
-  readonly members: readonly Member[];
-  /** Stay in the joint configuration until somebody leaves it. */
-  readonly explicitLeave: boolean;
-}
-
 /**
- * New voters are learners first, and new learners come along with them. One single change that is left is made as it is; several make
- * one joint change. The core does not leave that by itself: a joint configuration that is stuck must hold no proposal to leave it, so
- * that it can be rolled back.
+ * New voters join as learners first. One remaining step is a simple change, and several are one joint change. That has
+ * no auto-leave, because a pending proposal to leave would prevent a rollback.
+ * @param members members whose details must be written, even if the sets do not change
+ * @param explicitLeave use a joint configuration even for one step
  */
-export function transition(input: TransitionInput): Transition {
-  const { now, target, explicitLeave } = input;
-  const before = [...now.voters, ...now.learners];
-  const catchUp = target.voters.filter((id) => !now.voters.includes(id));
-  const newcomers = ascending([...target.voters, ...target.learners].filter((id) => !before.includes(id)));
+export function transition(
+  now: TargetSets,
+  target: TargetSets,
+  members: readonly Member[] = [],
+  explicitLeave = false,
+): Transition {
+  const catchUp = except(target.voters, now.voters);
+  const newcomers = ascending(except(memberIds(target), memberIds(now)));
   const votersStay = target.voters.join() === now.voters.join();
-  // Only where voters are removed or demoted, and none is new, may new learners be part of the one joint change.
+  // New learners can be part of the joint change if no new node becomes a voter.
   const ahead = catchUp.some((id) => newcomers.includes(id)) || (votersStay && !explicitLeave) ? newcomers : [];
   const reached = { voters: now.voters, learners: ascending([...now.learners, ...ahead]) };
   const singles = difference(reached, target);
@@ -189,43 +171,28 @@ export function transition(input: TransitionInput): Transition {
   if (singles.length > 0) {
     const joint = explicitLeave || singles.length > 1;
     const transition = joint ? ConfChangeTransition.EXPLICIT : ConfChangeTransition.AUTO;
-    return { learnersFirst, catchUp, final: change(transition, singles), joint };
+    return { learnersFirst, catchUp, final: confChange(transition, singles), joint };
   }
-  const [updated] = input.members;
-  const final =
-    learnersFirst.length === 0 && updated !== undefined ? simple(ConfChangeType.UPDATE_NODE, updated.id) : undefined;
+  const updated = learnersFirst.length === 0 ? members[0] : undefined;
+  const final = updated && simple(ConfChangeType.UPDATE_NODE, updated.id);
   return { learnersFirst, catchUp, final, joint: false };
 }
 
-/** A configuration of these sets that is not joint. */
-export function stableState(sets: TargetSets): ConfState {
-  return {
-    voters: [...sets.voters],
-    learners: [...sets.learners],
-    votersOutgoing: [],
-    learnersNext: [],
-    autoLeave: false,
-  };
-}
-
-/** One single change for each node whose set is another: voters come first, so that there always is one. */
+/** One step for each node whose role changes. Promotions come first, so that there is always a voter. */
 export function difference(from: TargetSets, to: TargetSets): ConfChangeSingle[] {
-  const promoted = to.voters.filter((id) => !from.voters.includes(id));
-  const demoted = to.learners.filter((id) => !from.learners.includes(id));
-  const kept = [...to.voters, ...to.learners];
-  const removed = ascending([...from.voters, ...from.learners]).filter((id) => !kept.includes(id));
+  const removed = ascending(except(memberIds(from), memberIds(to)));
   return [
-    ...promoted.map((nodeId) => ({ changeType: ConfChangeType.ADD_NODE, nodeId })),
-    ...demoted.map((nodeId) => ({ changeType: ConfChangeType.ADD_LEARNER_NODE, nodeId })),
+    ...except(to.voters, from.voters).map((nodeId) => ({ changeType: ConfChangeType.ADD_NODE, nodeId })),
+    ...except(to.learners, from.learners).map((nodeId) => ({ changeType: ConfChangeType.ADD_LEARNER_NODE, nodeId })),
     ...removed.map((nodeId) => ({ changeType: ConfChangeType.REMOVE_NODE, nodeId })),
   ];
 }
 
 /** A change of one node, without a joint configuration. */
 export function simple(changeType: ConfChangeType, nodeId: number): ConfChangeV2 {
-  return change(ConfChangeTransition.AUTO, [{ changeType, nodeId }]);
+  return confChange(ConfChangeTransition.AUTO, [{ changeType, nodeId }]);
 }
 
-function change(transition: ConfChangeTransition, changes: ConfChangeSingle[]): ConfChangeV2 {
+export function confChange(transition: ConfChangeTransition, changes: ConfChangeSingle[] = []): ConfChangeV2 {
   return { transition, changes, context: new Uint8Array() };
 }

@@ -6,10 +6,8 @@ import type { TargetSets } from './target.js';
 
 /** Tolerance of a configuration whose writes have stopped. */
 export const STOPPED = -1;
-/**
- * Sets looked at for each half when minimal cuts are listed. Enough for 15 voters; a list for more may end early.
- */
-export const CUT_CANDIDATES_MAX = 10_000;
+/** Limits the search for minimal cuts in each half. The list is complete for up to 15 voters. */
+const CUT_CANDIDATES_MAX = 10_000;
 
 /** Voters whose majority is needed, for each half of a configuration. A half without voters needs nothing. */
 export type VoterSets = readonly (readonly number[])[];
@@ -19,7 +17,7 @@ export function voterSets(confState: Pick<ConfState, 'voters' | 'votersOutgoing'
   return [confState.voters, confState.votersOutgoing].filter((voters) => voters.length > 0);
 }
 
-/** Each half with what it needs and what it has. */
+/** The needed and the live voters of each half. */
 export function quorumSets(sets: VoterSets, live: ReadonlySet<number>): QuorumSet[] {
   return nonEmpty(sets).map((voters) => ({
     voters: [...voters],
@@ -28,19 +26,15 @@ export function quorumSets(sets: VoterSets, live: ReadonlySet<number>): QuorumSe
   }));
 }
 
-/**
- * How many more live voters may be lost, whichever they are, before writes and elections stop; `STOPPED` where they have already.
- * A joint configuration needs a majority of each half, so it stands as long as its weaker half.
- */
+/** How many more voters may fail before writes stop, in the weaker half; `STOPPED` if they already have. */
 export function tolerance(sets: VoterSets, live: ReadonlySet<number>): number {
   const margins = quorumSets(sets, live).map((set) => set.live - set.needed);
   return Math.max(STOPPED, Math.min(...margins));
 }
 
 /**
- * The sets of live voters whose loss stops writes and of which nobody can be left out, smallest first; none where they have stopped.
- * A half stops when it is one short, so its cuts are all sets of (live − needed + 1) of its live voters. In a joint configuration a
- * cut of one half that holds a cut of the other is not minimal.
+ * The minimal sets of live voters whose loss stops writes, smallest first; none if writes have stopped. The cuts of a
+ * half are all sets of (live − needed + 1) live voters. A cut that contains one of the other half is not minimal.
  */
 export function minimalCuts(sets: VoterSets, live: ReadonlySet<number>): number[][] {
   if (tolerance(sets, live) === STOPPED) return [];
@@ -72,7 +66,7 @@ function liveOf(voters: readonly number[], live: ReadonlySet<number>): number[] 
   return voters.filter((id) => live.has(id)).sort((left, right) => left - right);
 }
 
-/** All ways to take `size` of `from`, in lexicographic order. */
+/** All subsets of `size` elements, in lexicographic order. */
 function* combinations(from: readonly number[], size: number): Iterable<number[]> {
   if (size === 0) {
     yield [];
@@ -89,17 +83,15 @@ function compareLists(left: readonly number[], right: readonly number[]): number
   return differs < 0 ? 0 : (left[differs] ?? 0) - (right[differs] ?? 0);
 }
 
-/** A stretch of a change during which the same voters decide. */
-export interface Phase {
+/** A part of a change during which the same voters decide. */
+interface Phase {
   readonly name: 'now' | 'joint' | 'after';
   readonly sets: VoterSets;
-  /** Who can be expected to answer in it. */
+  /** The nodes that are expected to respond. */
   readonly live: ReadonlySet<number>;
 }
 
-/**
- * The phases of a change. New nodes count as live in those to come: the change waits until they have caught up before it needs them.
- */
+/** The phases of a change. New nodes count as live in future phases, because the change waits for them. */
 export function phasesOf(facts: PlanningFacts, now: TargetSets, target: TargetSets, joint: boolean): Phase[] {
   const before = [...now.voters, ...now.learners];
   const newcomers = target.voters.filter((id) => !before.includes(id));
@@ -110,7 +102,7 @@ export function phasesOf(facts: PlanningFacts, now: TargetSets, target: TargetSe
   return phases;
 }
 
-/** What each phase needs, has and stands. */
+/** The quorums, tolerance and minimal cuts of each phase. */
 export function safetyOf(phases: readonly Phase[]): PlanSafety[] {
   return phases.map(({ name, sets, live }) => ({
     phase: name,
@@ -118,9 +110,4 @@ export function safetyOf(phases: readonly Phase[]): PlanSafety[] {
     tolerates: tolerance(sets, live),
     minimalCuts: minimalCuts(sets, live).map((ids) => ({ ids })),
   }));
-}
-
-/** The least that any phase but the first tolerates. */
-export function worstAhead(phases: readonly Phase[]): number {
-  return Math.min(...phases.slice(1).map(({ sets, live }) => tolerance(sets, live)));
 }

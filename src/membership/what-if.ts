@@ -2,45 +2,45 @@ import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
-/** Where a log ends. */
+/** The last entry of a log. */
 export interface LogEnd {
   readonly term: number;
   readonly index: number;
 }
 
-/** A cluster at one moment, seen or supposed, as far as leading and writing go. */
+/** The real or assumed state of a cluster, as far as elections and writes depend on it. */
 export interface Situation {
   readonly sets: VoterSets;
-  /** Who runs and can talk to the others that do. */
+  /** The nodes that run and can reach each other. */
   readonly live: ReadonlySet<number>;
-  /** Who leads; 0: nobody. */
+  /** 0: there is none. */
   readonly leader: number;
-  /** Ends of the logs as far as they are known; a voter without one is taken to vote for nobody. */
+  /** A voter whose log is unknown is assumed not to vote. */
   readonly logs: ReadonlyMap<number, LogEnd>;
   /** Voters that do not campaign: drained, or with their elections paused. */
   readonly declining: ReadonlySet<number>;
 }
 
-/** What a situation allows. */
+/** The availability of the cluster in a situation. */
 export interface Outcome {
   readonly quorums: readonly QuorumSet[];
-  /** Whether writes go on, after an election where the leader is not among the living. */
+  /** Whether writes continue, after an election if the leader is down. */
   readonly writes: boolean;
-  /** Whether the leader of before goes on. */
   readonly keepsLeader: boolean;
   /** Voters that can win an election, ascending. */
   readonly winners: readonly number[];
-  /** How many more live voters may be lost, whichever they are; `STOPPED` where there is no majority. */
+  /** See `tolerance`. */
   readonly tolerates: number;
   /** Smallest sets of live voters whose loss stops writes. */
   readonly minimalCuts: readonly (readonly number[])[];
 }
 
-/** Judges a situation: by majorities alone for what can be lost, and by the ends of the logs for who can lead. */
+/** Computes the tolerance from the majorities, and the possible leaders from the logs. */
 export function judgeSituation(situation: Situation): Outcome {
-  const { sets, live, leader } = situation;
+  const { sets, live, leader, declining } = situation;
   const tolerates = tolerance(sets, live);
-  const winners = tolerates === STOPPED ? [] : candidates(situation).filter((id) => wins(id, situation));
+  const canWin = (id: number) => !declining.has(id) && wins(id, situation);
+  const winners = tolerates === STOPPED ? [] : liveVoters(situation).filter(canWin);
   const keepsLeader = leader !== 0 && live.has(leader) && tolerates !== STOPPED;
   return {
     quorums: quorumSets(sets, live),
@@ -52,36 +52,29 @@ export function judgeSituation(situation: Situation): Outcome {
   };
 }
 
-function candidates({ sets, live, declining, logs }: Situation): number[] {
-  const voters = new Set(sets.flat());
-  return [...voters].filter((id) => live.has(id) && !declining.has(id) && logs.has(id)).sort((a, b) => a - b);
+function liveVoters({ sets, live }: Situation): number[] {
+  return [...new Set(sets.flat())].filter((id) => live.has(id)).sort((a, b) => a - b);
 }
 
 /** Paper §5.4.1: a voter gives its vote to a candidate whose log is at least as up-to-date as its own. */
 function wins(candidate: number, { sets, live, logs }: Situation): boolean {
   const own = logs.get(candidate);
-  if (own === undefined) return false;
-  return sets.every((voters) => {
-    const votes = voters.filter((id) => {
-      const theirs = live.has(id) ? logs.get(id) : undefined;
-      return theirs !== undefined && isUpToDate(own, theirs);
-    });
-    return votes.length >= majority(voters.length);
-  });
+  const grants = (id: number) => {
+    const other = logs.get(id);
+    if (!live.has(id) || own === undefined || other === undefined) return false;
+    return own.term > other.term || (own.term === other.term && own.index >= other.index);
+  };
+  return sets.every((voters) => voters.filter(grants).length >= majority(voters.length));
 }
 
-function isUpToDate(candidate: LogEnd, voter: LogEnd): boolean {
-  return candidate.term > voter.term || (candidate.term === voter.term && candidate.index >= voter.index);
-}
-
-/** All ways to lose one or two of the live voters of a situation. */
-export function smallLosses({ sets, live }: Situation): number[][] {
-  const voters = [...new Set(sets.flat())].filter((id) => live.has(id)).sort((a, b) => a - b);
+/** All sets of one or two live voters. */
+export function smallLosses(situation: Situation): number[][] {
+  const voters = liveVoters(situation);
   const pairs = voters.flatMap((left, at) => voters.slice(at + 1).map((right) => [left, right]));
   return [...voters.map((id) => [id]), ...pairs];
 }
 
-/** The same without these nodes. */
+/** The same situation with these nodes down. */
 export function without(situation: Situation, lost: readonly number[]): Situation {
   const live = new Set([...situation.live].filter((id) => !lost.includes(id)));
   return { ...situation, live };

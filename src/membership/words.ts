@@ -1,6 +1,6 @@
 import type { PlanningFacts } from './planning-facts.js';
 
-/** Cuts that a sentence names, at most. */
+/** The maximum number of cuts in one message. */
 const CUTS_SHOWN_MAX = 6;
 
 /** `1,2,3` */
@@ -23,7 +23,7 @@ export function amount(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
-/** What people call a node. */
+/** The name of a node, or `n` and its id. */
 export function nodeName(facts: Pick<PlanningFacts, 'members' | 'announced'>, id: number): string {
   return [...facts.members, ...facts.announced].find((member) => member.id === id)?.name || `n${id}`;
 }
@@ -32,7 +32,7 @@ export function nodeName(facts: Pick<PlanningFacts, 'members' | 'announced'>, id
 export function describeCuts(cuts: readonly (readonly number[])[]): string {
   const size = cuts[0]?.length ?? 0;
   const ids = [...new Set(cuts.flat())].sort((left, right) => left - right);
-  const isEvery = cuts.every((cut) => cut.length === size) && cuts.length === ways(ids.length, size);
+  const isEvery = cuts.every((cut) => cut.length === size) && cuts.length === binomial(ids.length, size);
   if (isEvery && size > 1) return `any ${size} of ${listIds(ids)}`;
   const named = cuts.slice(0, CUTS_SHOWN_MAX).map((cut) => (cut.length === 1 ? `${cut[0]} alone` : cut.join('+')));
   return `${named.join(', ')}${cuts.length > CUTS_SHOWN_MAX ? ', …' : ''}`;
@@ -46,8 +46,8 @@ export function byteSize(bytes: number): string {
   return `${power === 0 || scaled >= 100 ? Math.round(scaled) : scaled.toFixed(1)} ${units[power]}`;
 }
 
-/** Ways to take `size` of `count`. */
-function ways(count: number, size: number): number {
+/** The number of subsets of `size` among `count` elements. */
+function binomial(count: number, size: number): number {
   let result = 1;
   for (let taken = 1; taken <= size; taken += 1) result = (result * (count - size + taken)) / taken;
   return result;

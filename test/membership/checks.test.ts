@@ -378,12 +378,12 @@ describe('a plan is refused', () => {
       const wanted = { learners: [4], peers: [4] };
       const planned = plan(facts, wanted);
       expect(planned.refusal?.code).toBe(known === undefined ? 'E_REFUSED' : undefined);
-      expect(planned.members.map(({ id, instance }) => [id, instance])).toEqual([[4, known]]);
+      expect(planned.target.members.map(({ id, instance }) => [id, instance])).toEqual([[4, known]]);
       const other = { ...left(4, known), ...says(4, { instance: directory('f') }) };
       expect(plan(healthy(three, other), wanted).refusal?.message).toContain('id-reuse');
       const risked = plan(healthy(three, other), { ...wanted, acceptRisks: ['id-reuse'] });
       expect(risked.refusal).toBeUndefined();
-      expect(risked.members[0]?.instance).toBeUndefined();
+      expect(risked.target.members[0]?.instance).toBeUndefined();
     },
   );
 

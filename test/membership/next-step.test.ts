@@ -31,7 +31,7 @@ class Journey {
       to,
       fromIndex: configIndex,
       members,
-      request: { ...request(wanted), peers: [...planned.members] },
+      request: { ...request(wanted), peers: [...planned.target.members] },
       phase: ChangePhase.PLANNED,
       result: ChangeResult.RUNNING,
     });

@@ -44,7 +44,7 @@ describe('the plan of --voters 1,3 --learners 4,5', () => {
     expect(planned.plan.members.map(({ id, address }) => `${id}=${address}`)).toEqual(
       [1, 2, 3, 4, 5].map((id) => `${id}=10.0.0.${id}:7400`),
     );
-    expect(planned.members.map(({ id }) => id)).toEqual([4, 5]);
+    expect(planned.target.members.map(({ id }) => id)).toEqual([4, 5]);
   });
 });
 

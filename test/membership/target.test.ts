@@ -56,7 +56,7 @@ describe('the target of a change', () => {
   it('takes an address from what a node announced of itself', () => {
     const announced = [{ id: 5, name: 'new', address: 'elsewhere:1', addedIndex: 0 }];
     const planned = plan(healthy({ voters: [1] }, { announced }), { learners: [5] });
-    expect(planned.members).toEqual([{ id: 5, name: 'new', address: 'elsewhere:1', addedIndex: 0 }]);
+    expect(planned.target.members).toEqual([{ id: 5, name: 'new', address: 'elsewhere:1', addedIndex: 0 }]);
   });
 
   it('does not take one address for two nodes', () => {

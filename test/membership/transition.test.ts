@@ -55,7 +55,10 @@ describe('the way to a target', () => {
     const members = [1, 2].map((id) => ({ id, name: `n${id}`, address: `old:${id}`, addedIndex: 1 }));
     const planned = plan(healthy({ voters: [1, 2] }, { members }), { peers: [2] });
     expect(wayOf(planned)).toMatchObject({ final: 'u2', joint: false });
-    expect(planned).toMatchObject({ unchanged: false, members: [{ id: 2, address: '10.0.0.2:7400', addedIndex: 1 }] });
+    expect(planned).toMatchObject({
+      unchanged: false,
+      target: { members: [{ id: 2, address: '10.0.0.2:7400', addedIndex: 1 }] },
+    });
   });
 
   it('stays joint where that is asked for, even for a single node', () => {
@@ -118,7 +121,7 @@ function carryOut(from: Places, to: Places, explicitLeave: boolean): void {
     planned.catchUp.some((id) => !learnersBefore.has(id)) && 'a voter that was no learner first',
     target.voters.some((id) => !now.voters.includes(id) && !planned.catchUp.includes(id)) && 'a voter not waited for',
     planned.plan.safety.length !== (planned.joint ? 3 : 2) && 'phases',
-    planned.members.some(({ id }) => wasMember.has(id)) && 'a member written down again',
+    planned.target.members.some(({ id }) => wasMember.has(id)) && 'a member written down again',
   ].filter((problem) => problem !== false);
   if (problems.length > 0) expect({ now, target, explicitLeave, problems }).toEqual({ problems: [] });
 }
