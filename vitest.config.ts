@@ -1,24 +1,25 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 
+// There is no retry: a test that fails only sometimes has found a race, in the code or in itself.
 const shared = {
-  testTimeout: 60_000,
-  hookTimeout: 60_000,
+  // Timeouts only end a test that hangs. They must be long enough for a busy machine.
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
+  expect: { poll: { timeout: 45_000 } },
   disableConsoleIntercept: true,
   pool: 'forks' as const,
-  maxWorkers: 2,
-  // Stories run real clocks, and some real processes. Who fails twice in a row has failed; who fails once is named by the runner, and is to be
-  // looked at: `--retry 0` is how to look for races.
-  retry: 1,
-  // A process runs many files: loading what they import, and compiling it, took as long as the tests.
+  // Many tests wait for timers or the disk, so it takes three workers to keep two cores busy.
+  maxWorkers: 3,
+  // Test files share a process. Loading the imports again for each file would take as long as the tests.
   isolate: false,
   setupFiles: ['test/setup.ts'],
 };
 
-/** Tests of rooms without I/O. */
-const pure = ['test/{base,membership,raft,state-machine,transcripts,wire}/**/*.test.ts'];
+/** Tests of code without I/O. */
+const core = ['test/{base,membership,raft,state-machine,transcripts,wire}/**/*.test.ts'];
 
-/** Files that put other modules in the place of some, or measure the memory of their process, have one of their own. */
+/** Files that mock modules or measure memory. Each needs its own process. */
 const alone = [
   'test/base/renewed-map.test.ts',
   'test/bench/core.test.ts',
@@ -27,10 +28,22 @@ const alone = [
   'test/storage/simulated-disk.test.ts',
 ];
 
-/** Tests in one process first; then those that start real nodes, which want the machine for themselves. */
+/** Tests that only `npm run test:all` runs: fault campaigns, overload, and scenarios with many process starts. */
+const long = [
+  'test/bit-rot/*.test.ts',
+  'test/maelstrom/router-run.test.ts',
+  'test/torture/torture.test.ts',
+  'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
+  'test/end-to-end/{benchmarks,good-enough,overload,overload-burst}.test.ts',
+  'test/end-to-end/{change-survives-kills,joint-phase,membership-abort,voter-never-arrives}.test.ts',
+  'test/end-to-end/{draining-rolling-restart,full-disk,recipes,seeing-events}.test.ts',
+];
+
+const endToEnd = ['test/end-to-end/*.test.ts'];
+
 export default defineConfig({
   test: {
-    // Of the core by the tests of its own room and the transcripts: it has no I/O, so nothing in it is out of their reach.
+    // The Raft core has no I/O, so its own tests and the transcripts can reach all of it.
     coverage: {
       provider: 'v8',
       include: ['src/raft/**'],
@@ -38,35 +51,21 @@ export default defineConfig({
       thresholds: { lines: 98, branches: 95 },
     },
     projects: [
+      { test: { ...shared, name: 'core', include: core, exclude: alone } },
       {
-        test: {
-          ...shared,
-          name: 'core',
-          include: pure,
-          exclude: alone,
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        // The examples import the package by its name; tested is what stands here, not what was built last.
+        // The examples import the package by name. Test them against the sources, not against the last build.
         resolve: { alias: { 'raftctl/raft': fileURLToPath(new URL('src/raft/index.ts', import.meta.url)) } },
         test: {
           ...shared,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: [...pure, ...alone, 'test/end-to-end/**', 'test/maelstrom/**', 'test/torture/**'],
-          sequence: { groupOrder: 0 },
+          exclude: [...core, ...alone, ...endToEnd, ...long],
         },
       },
-      { test: { ...shared, name: 'alone', include: alone, isolate: true, sequence: { groupOrder: 0 } } },
-      {
-        test: {
-          ...shared,
-          name: 'end-to-end',
-          include: ['test/{end-to-end,maelstrom,torture}/**/*.test.ts'],
-          sequence: { groupOrder: 1 },
-        },
-      },
+      { test: { ...shared, name: 'alone', include: alone, isolate: true } },
+      { test: { ...shared, name: 'end-to-end', include: endToEnd, exclude: long } },
+      // These run last and with fewer workers, because their nodes need the processors.
+      { test: { ...shared, name: 'long', include: long, maxWorkers: 2, sequence: { groupOrder: 1 } } },
     ],
   },
 });

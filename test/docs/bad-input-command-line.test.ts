@@ -7,15 +7,15 @@ const text = readFileSync(join(root, 'docs/internals/bad-input-command-line.md')
 const rows = [...text.matchAll(/^\| (\d+) \| (.*) \|$/gm)].map(([, number, rest = '']) => {
   const named = [...rest.matchAll(/`(test\/[^`]+\.ts)` “([^”]+)”/g)];
   const tests = named.map(([, file = '', title = '']) => ({ file, title }));
-  // Whatever looks like a file of tests is one with a title.
+  // Every test file in a row must come with a title.
   return { number: Number(number), tests, files: rest.match(/test\/[\w/-]+\.test\.ts/g)?.length ?? 0 };
 });
 
-test('the list of bad input of the command line and of files is whole, in its order', () => {
+test('the table of bad command-line input is complete and in order', () => {
   expect(rows.map(({ number }) => number)).toEqual(Array.from({ length: 15 }, (_, at) => 46 + at));
 });
 
-test.each(rows)('line $number has tests, and they are there', ({ tests, files }) => {
+test.each(rows)('row $number cites tests that exist', ({ tests, files }) => {
   expect(tests.length).toBeGreaterThan(0);
   expect(tests).toHaveLength(files);
   for (const { file, title } of tests) {

@@ -10,15 +10,15 @@ const rows = [...text.matchAll(/^\| (\d+) \| (.*) \|$/gm)].map(([, number, rest 
     file,
     title,
   }));
-  // Whatever looks like a file of tests is one with a title.
+  // Every test file in a row must come with a title.
   return { number: Number(number), rest, tests, files: rest.match(/test\/[\w/-]+\.test\.ts/g)?.length ?? 0 };
 });
 
-test('the list of bad input is whole, in its order', () => {
+test('the table of bad input is complete and in order', () => {
   expect(rows.map(({ number }) => number)).toEqual(Array.from({ length: 45 }, (_, at) => at + 1));
 });
 
-test.each(rows)('line $number has tests, and they are there', ({ rest, tests, files }) => {
+test.each(rows)('row $number cites tests that exist', ({ rest, tests, files }) => {
   expect(tests).toHaveLength(files);
   if (tests.length === 0) expect(rest).toContain('does not apply: ');
   for (const { file, title } of tests) {
@@ -27,7 +27,7 @@ test.each(rows)('line $number has tests, and they are there', ({ rest, tests, fi
   }
 });
 
-test('every door that is fuzzed is named', () => {
+test('every fuzz target is documented', () => {
   const both = text + readFileSync(join(root, 'docs/internals/bad-input-command-line.md'), 'utf8');
   for (const door of Object.keys(doors)) expect(both).toContain(`| \`${door}\` |`);
 });

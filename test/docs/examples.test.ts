@@ -7,7 +7,7 @@ import { entry } from '../raft/network.js';
 import { describeStorage, type StorageUnderTest } from '../storage/storage-contract.js';
 
 describe('a single node in memory', () => {
-  test('applies what is put, and tells each caller of its own', () => {
+  test('applies each put and calls its callback', () => {
     const node = new SingleNode();
     const told: string[] = [];
     node.put('a', '1', () => told.push('a is 1'));
@@ -21,7 +21,7 @@ describe('a single node in memory', () => {
 describe('five nodes in memory', () => {
   const ids = [1, 2, 3, 4, 5];
 
-  test('elect a leader by ticking alone, and all apply what is put', () => {
+  test('elect a leader from ticks alone, and all apply a put', () => {
     const cluster = new FiveNodeCluster();
     const outcomes: Outcome[] = [];
     cluster.put('colour', 'green', (outcome) => outcomes.push(outcome));
@@ -29,7 +29,7 @@ describe('five nodes in memory', () => {
     for (const id of ids) expect(cluster.table(id).get('colour')).toBe('green');
   });
 
-  test('go on when the leader is lost, and it catches up when it is back', () => {
+  test('continue without the old leader, which catches up when it returns', () => {
     const cluster = new FiveNodeCluster();
     cluster.put('before', '1', () => {});
     const lost = cluster.elect();
@@ -46,7 +46,7 @@ describe('five nodes in memory', () => {
     expect(Object.fromEntries(cluster.table(lost))).toEqual({ before: '1', after: '2' });
   });
 
-  test('commit nothing without a majority, and whoever waits learns that the outcome is unknown', () => {
+  test('commit nothing without a majority, and report an unknown outcome', () => {
     const cluster = new FiveNodeCluster();
     const leader = cluster.elect();
     const others = ids.filter((id) => id !== leader);
@@ -62,8 +62,8 @@ describe('five nodes in memory', () => {
   });
 });
 
-describe('a storage of one’s own', () => {
-  test('brings a node back as it was, from its journal alone', () => {
+describe('a custom storage', () => {
+  test('restores a node from its journal', () => {
     const journal: JournalRecord[] = [];
     const storage = new JournalStorage(journal);
     storage.setConfState({ voters: [1], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false });
@@ -94,7 +94,7 @@ describe('a storage of one’s own', () => {
       const ready = node.ready();
       storage.write(ready);
       const light = node.advance(ready);
-      // Its log is going to be compacted, so the commit index must be there too.
+      // The log will be compacted, so the commit index must be stored too.
       if (light.commitIndex !== undefined) storage.write({ ...ready, entries: [], hs: node.raft.hardState });
       node.advanceApply();
     }
@@ -102,7 +102,7 @@ describe('a storage of one’s own', () => {
 
   describeStorage('the journal, as every storage', async () => onJournal([]));
 
-  /** A log that is compacted behind entry 1 of term 1. */
+  /** A log that is compacted up to entry 1 of term 1. */
   function onJournal(journal: JournalRecord[]): StorageUnderTest {
     const storage = new JournalStorage(journal);
     if (journal.length === 0) {

@@ -6,12 +6,12 @@ import { describe, expect, test } from 'vitest';
 import * as core from '../../src/raft/index.js';
 import { checkout } from '../tidy/source-tree.js';
 
-/** The tutorial is a program: its blocks, put together, compile as strictly as the sources do, and every assertion in them holds. */
+/** The code blocks of the tutorial form one program. It must compile strictly, and its assertions must hold. */
 
 const text = readFileSync(join(checkout, 'docs/tutorial.md'), 'utf8');
 const file = join(checkout, 'docs/tutorial.ts');
 
-/** The TypeScript blocks of a page, each in the line where it stands, so that an error names the line of the page. */
+/** Extracts the TypeScript blocks of a page. Keeps their line numbers, so that errors point into the page. */
 function programOf(page: string): string {
   let inside = false;
   const lines = page.split('\n').map((line) => {
@@ -24,7 +24,7 @@ function programOf(page: string): string {
   return lines.join('\n');
 }
 
-/** What the compiler, set as for the sources, says of a program that stands nowhere on disk. */
+/** Compiles a program in memory with the project's settings, and returns the errors. */
 function diagnosticsOf(program: string): string[] {
   const config = ts.readConfigFile(join(checkout, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config.config, ts.sys, checkout);
@@ -70,9 +70,9 @@ describe('the tutorial', () => {
 
   test('compiles', () => expect(diagnosticsOf(program)).toEqual([]), 120_000);
 
-  test('holds what it says', () => run(program));
+  test('passes its assertions', () => run(program));
 
-  test('uses nothing but what a user has', () => {
+  test('imports only the public API', () => {
     expect([...program.matchAll(/from '([^']+)'/g)].map((match) => match[1])).toEqual([
       'node:assert/strict',
       'raftctl/raft',
@@ -80,8 +80,8 @@ describe('the tutorial', () => {
   });
 });
 
-describe('planted', () => {
-  test('a page without a program has none', () =>
+describe('the tutorial check itself', () => {
+  test('a page without TypeScript gives an empty program', () =>
     expect(programOf('# Page\n\n```sh\nnpm test\n```\n').trim()).toBe(''));
 
   test('an error names the line of the page', () => {

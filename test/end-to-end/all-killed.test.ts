@@ -11,7 +11,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 test('all nodes are killed at once, three times: every acknowledged write is there, and none was applied twice', async () => {
-  // A writer asks again until it is answered: what was in flight at the kill is retried after the restart, and must not be applied twice.
+  // Writes in flight at the kill are retried after the restart, and must not be applied twice.
   const load = Load.start(ids.map((id) => cluster.address(id)));
   for (let round = 1; round <= 3; round += 1) {
     await load.acknowledges(100);

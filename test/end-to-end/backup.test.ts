@@ -14,11 +14,10 @@ interface Written {
   readonly index: number;
 }
 
-/** A cluster that is saved, looked into, spoiled, and taken back. */
-describe('a backup, and the way back', () => {
+describe('backup and restore', () => {
   let cluster: ProcessCluster;
   let file: string;
-  /** The last write to a key that the restore takes back. */
+  /** The last write that the restore undoes. */
   let lost: Written;
   const ids = [1, 2, 3];
   beforeAll(async () => {
@@ -28,10 +27,10 @@ describe('a backup, and the way back', () => {
   });
   afterAll(() => cluster.close());
 
-  /** A command on files, which asks no node. */
+  /** Runs a command that works on files only. */
   const offline = <Data>(...args: readonly string[]) => raftctl<Data>([...args, '--json'], cluster.folder);
 
-  test('all nodes have the same state, and one that is away is not compared', async () => {
+  test('all nodes have the same state, and a node that is down is not compared', async () => {
     const { nodes } = await cluster.succeed<Verified>(['cluster', 'verify']);
     expect(nodes.map(({ id, ok }) => [id, ok])).toEqual(ids.map((id) => [id, true]));
     await cluster.kill(3);
@@ -41,7 +40,7 @@ describe('a backup, and the way back', () => {
     await cluster.succeed(['wait', 'node=3:caught-up', '--timeout', '30s']);
   });
 
-  test('a data directory is looked into once its node is stopped, and not before', async () => {
+  test('offline commands read a data directory only after its node has stopped', async () => {
     const directory = ['--data-dir', cluster.dataDir(1)];
     expect((await offline('offline', 'info', ...directory)).json.errors[0]).toMatchObject({
       ...{ code: 'E_DATA_DIR_LOCKED', hint: `ask the node: raftctl node show 1 -e ${cluster.address(1)}` },
@@ -56,7 +55,7 @@ describe('a backup, and the way back', () => {
     await cluster.succeed(['wait', 'node=1:caught-up', '--timeout', '30s']);
   });
 
-  test('the cluster is taken back to a snapshot, and a node of before is fenced off', async () => {
+  test('the cluster is restored from a snapshot, and a node with the old data is fenced', async () => {
     await cluster.succeed(['snapshot', 'save', file]);
     lost = await cluster.succeed(['kv', 'put', 'a', '"spoiled"']);
     await cluster.succeed(['kv', 'delete', 'b']);
@@ -102,7 +101,7 @@ describe('a backup, and the way back', () => {
     expect(nodes.map(({ ok }) => ok)).toEqual([true, true, true]);
   }, 120_000);
 
-  test('no number that a client remembers from before is given again', async () => {
+  test('versions and indexes from before the restore are not reused', async () => {
     const stale = await cluster.run(['kv', 'cas', 'a', '"stale"', '--expect-version', `${lost.version}`]);
     expect([stale.exitCode, stale.json.errors[0]?.code]).toEqual([10, 'E_CONFLICT']);
     const next = await cluster.succeed<Written>(['kv', 'put', 'a', '"next"']);

@@ -53,7 +53,7 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
     expect((await cluster.run(['kv', 'put', 'still', '"works"'])).exitCode).toBe(0);
   });
 
-  test('an address where nobody listens, and one where somebody speaks something else', async () => {
+  test('an address with no listener, and one with another protocol', async () => {
     const status = (at: number) => raftctl(['status', '--json', '--endpoints', `127.0.0.1:${at}`], cluster.folder);
     const [port = 0] = await freePorts(1);
     const nobody = await status(port);
@@ -64,7 +64,7 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
     expect([spoken.exitCode, spoken.json.errors[0]?.code]).toEqual([3, 'E_NOT_RAFTNODE']);
   });
 
-  test('a node of another cluster, and another node than the one that was named', async () => {
+  test('a node of another cluster, and a node with the wrong id', async () => {
     const other = await InProcessCluster.start({ ids: [4], voters: [4] });
     const joined = (id: number) =>
       cluster.run(['member', 'change', '--learners', `${id}`, '--peer', `${id}=${other.address(4)}`]);
@@ -76,7 +76,7 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
   });
 });
 
-describe('a node that cannot start says why, and ends', () => {
+describe('a node that cannot start reports why and exits', () => {
   let cluster: ProcessCluster;
   beforeAll(async () => {
     cluster = await ProcessCluster.start({ ids: [1, 2], voters: [1] });
@@ -105,7 +105,7 @@ describe('a node that cannot start says why, and ends', () => {
   });
 });
 
-/** Who is a member, and as what. Who leads may change meanwhile. */
+/** The member list without roles, because the leader may change. */
 async function membersOf(cluster: InProcessCluster) {
   const { configIndex, members } = await cluster.succeed<MemberList>(['member', 'list']);
   return { configIndex, members: members.map(({ id, name, address, set }) => ({ id, name, address, set })) };

@@ -8,7 +8,6 @@ import { runShell } from './shell.js';
 const folder = temporaryFolder();
 afterAll(() => folder.remove());
 
-/** Shell commands in the folder. */
 const shell = (script: string) => runShell(script, folder.path);
 
 const nobody = '-e 127.0.0.1:1 --timeout 1s';
@@ -37,14 +36,14 @@ describe('bad input 48: standard input', () => {
     expect(run).toMatchObject({ exitCode, stdout: '' });
   });
 
-  test('a token comes from a command, which no file keeps', async () => {
+  test('a token can be read from a pipe', async () => {
     const run = await shell(`raftctl status ${nobody} --insecure --token-file <(echo a-token)`);
     expect(run.stderr).toContain('code: E_CONN_REFUSED (exit 3)');
   });
 });
 
 describe('bad input 49: standard output and signals', () => {
-  test('a reader who leaves, an output that is closed or full, and an error that nobody takes', async () => {
+  test('a broken pipe, and stdout or stderr that is closed or full', async () => {
     const runs = await Promise.all([
       shell('set -o pipefail; raftctl help options | head -1'),
       shell('raftctl version >&-'),
@@ -57,8 +56,8 @@ describe('bad input 49: standard output and signals', () => {
     expect(runs[2]?.stderr).toContain('no space is left there');
   });
 
-  test('a user without a name, a home and a shell, as containers have them', async () => {
-    // What Node does where the system knows nothing of a user.
+  test('a user without a name, home or shell, as in containers', async () => {
+    // Imitates Node for a user without a passwd entry.
     const stub = `const os = require('os');
       os.homedir = () => { if (!process.env.HOME) throw Error(); return process.env.HOME; };
       os.userInfo = () => { throw Error(); };`;
@@ -67,13 +66,13 @@ describe('bad input 49: standard output and signals', () => {
     expect(run).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
-  test('without a terminal, and on one that can nothing, there is no colour', async () => {
+  test('there is no colour without a terminal or with TERM=dumb', async () => {
     const run = await shell(`unset NO_COLOR; TERM=dumb raftctl status ${nobody} --json`);
     expect(run.stdout + run.stderr).not.toContain('\u001b');
     expect(JSON.parse(run.stdout)).toMatchObject({ ok: false, exitCode: 3 });
   });
 
-  test('Ctrl-C ends a wait at once, and twice as well, with 130', async () => {
+  test('Ctrl-C, once or twice, ends a wait with exit 130', async () => {
     for (const times of [1, 2]) {
       const child = startBinary(['wait', 'leader', '-e', '127.0.0.1:1', '--timeout', '60s', '-v'], folder.path);
       const ended = ending(child);
@@ -85,13 +84,13 @@ describe('bad input 49: standard output and signals', () => {
   });
 });
 
-describe('Ctrl-C before there is an answer', () => {
+describe('Ctrl-C before the response', () => {
   let nodes: FakeNode[] = [];
   afterEach(() => {
     for (const node of nodes) node.stop();
   });
 
-  /** What a command says that is interrupted once its call has come to the leader, which never answers. */
+  /** Interrupts a command after its request has reached a leader that never responds. Returns its output. */
   async function interrupted(call: 'get' | 'put', ...args: string[]): Promise<string> {
     const [leader, ...others] = await startTrio();
     nodes = [leader, ...others];
@@ -107,12 +106,12 @@ describe('Ctrl-C before there is an answer', () => {
     return said;
   }
 
-  test('a write may be applied all the same, which is said with the way to repeat it', async () => {
+  test('a write reports an unknown outcome, and how to retry', async () => {
     const said = await interrupted('put', 'key', '1', '--request-id', 'job-1');
     expect(said).toContain('it may or may not be applied\nhint: re-run the same command with --request-id job-1');
   });
 
-  test('a read has nothing to say', async () => {
+  test('a read prints nothing', async () => {
     expect(await interrupted('get', 'key')).toBe('');
   });
 });
@@ -131,13 +130,13 @@ describe('bad input 50: a machine in a bad state', () => {
     expect(run.stderr).not.toMatch(/\n {4}at |E_INTERNAL/);
   });
 
-  test('too few files that may be open end it with a message, and harm nothing', async () => {
+  test('a low limit on open files makes the command fail without output', async () => {
     const run = await shell(`ulimit -n 20; raftctl status ${nobody}`);
     expect(run.exitCode).not.toBe(0);
     expect(run.stdout).toBe('');
   });
 
-  test.each(['000', '777'])('keys and data are their owner’s alone under umask %s', async (umask) => {
+  test.each(['000', '777'])('keys and data are private to their owner under umask %s', async (umask) => {
     mkdirSync(join(folder.path, umask));
     const made = await shell(`cd ${umask}; umask ${umask}; raftctl certs create --dir certs --client admin:ops -q`);
     expect(made.exitCode).toBe(0);
@@ -152,15 +151,15 @@ describe('bad input 50: a machine in a bad state', () => {
     await new Promise((resolve) => node.stdout?.once('data', resolve));
     node.kill('SIGTERM');
     expect(await ended).toEqual({ exitCode: 0, signal: null });
-    // The socket of the lock holds no data, and any user who may enter the directory must be able to ask it.
+    // The lock socket holds no data. Every user with access to the directory must be able to connect to it.
     const names = readdirSync(data, { recursive: true, encoding: 'utf8' }).filter((name) => !name.startsWith('LOCK'));
     for (const name of names) expect(modes(`data/${name}`) & 0o077, name).toBe(0);
     expect(names).toContain('data.mdb');
   });
 });
 
-describe('bad input 57: a data directory that cannot be one', () => {
-  test('is refused with the reason; a path of spaces, line ends and pictures is taken', async () => {
+describe('bad input 57: an invalid data directory', () => {
+  test('is refused, but a path with spaces, newlines and emoji is accepted', async () => {
     writeFileSync(join(folder.path, 'a-file'), '');
     const started = (dataDir: string) => {
       const child = startBinary(

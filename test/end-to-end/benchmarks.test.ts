@@ -8,8 +8,8 @@ import { temporaryFolder } from './binary.js';
 import { freePorts } from './ports.js';
 
 /**
- * The two benchmarks of clusters that use most of what the others do, as short as can be: what they measure here says nothing. All of them in
- * this way: npm run bench:all -- --quick --out DIR
+ * Smoke tests of the benchmarks that cover most of the shared code. They are too short to measure anything.
+ * To try all benchmarks: npm run bench:all -- --quick --out DIR
  */
 
 const program = fileURLToPath(new URL('../../dist/bench/run.js', import.meta.url));
@@ -54,7 +54,7 @@ test.each([
   120_000,
 );
 
-test('without etcd a comparison says how to go on', async () => {
+test('a comparison without etcd suggests --no-etcd', async () => {
   const failed = run(process.execPath, [program, 'compare', '--etcd', 'no-such-program']);
   await expect(failed).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining('--no-etcd') });
 });

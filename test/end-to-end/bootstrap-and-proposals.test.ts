@@ -5,7 +5,7 @@ import type { Bootstrap, ClusterStatus, KvValue, MemberList, Proposal } from './
 import { InProcessCluster } from './in-process-cluster.js';
 import { raftctl } from './raftctl.js';
 
-describe('a cluster is made of fresh nodes', () => {
+describe('a new cluster', () => {
   let cluster: InProcessCluster;
   beforeAll(async () => {
     cluster = await InProcessCluster.prepare({ ids: [1, 2, 3, 4, 5] });
@@ -31,21 +31,21 @@ describe('a cluster is made of fresh nodes', () => {
     expect([1, 2, 3]).toContain(leader?.id);
   });
 
-  test('the same bootstrap again changes nothing and is no error', async () => {
+  test('repeating the bootstrap succeeds and changes nothing', async () => {
     const before = await cluster.succeed<MemberList>(['member', 'list'], [1]);
     const again = await cluster.run<Bootstrap>(['cluster', 'bootstrap', ...nodes(1, 2, 3)]);
     expect([again.exitCode, again.json.ok]).toEqual([0, true]);
     expect(await cluster.succeed<MemberList>(['member', 'list'], [1])).toEqual(before);
   });
 
-  test('another bootstrap is refused', async () => {
+  test('a different bootstrap is refused', async () => {
     const other = await cluster.run(['cluster', 'bootstrap', ...nodes(1, 2, 3, 4)]);
     expect([other.exitCode, other.json.errors[0]?.code]).toEqual([10, 'E_ALREADY_BOOTSTRAPPED']);
     const untouched = await cluster.run(['kv', 'get', 'colour'], [4]);
     expect(untouched.exitCode).toBe(9);
   });
 
-  test('what is written by any node is read by any node', async () => {
+  test('a write through one node can be read through every node', async () => {
     const written = await cluster.succeed<{ version: number; index: number }>(['kv', 'put', 'colour', '"green"'], [2]);
     for (const id of [1, 2, 3])
       expect(await cluster.succeed<KvValue>(['kv', 'get', 'colour'], [id])).toMatchObject({
@@ -56,7 +56,7 @@ describe('a cluster is made of fresh nodes', () => {
       });
   });
 
-  test('proposals from the command line, a file and standard input stand in the log one after the other', async () => {
+  test('proposals from an argument, a file and standard input are appended in order', async () => {
     const file = join(cluster.folder, 'proposal.txt');
     writeFileSync(file, 'from a file');
     const first = await cluster.succeed<Proposal>(['propose', 'from the command line']);
@@ -78,7 +78,7 @@ describe('a cluster is made of fresh nodes', () => {
     expect(again).toMatchObject({ index: first.index, term: first.term, duplicate: true });
   });
 
-  test('all the writes of a job can have its request id: each is applied once', async () => {
+  test('different writes can share a request id, and each is applied once', async () => {
     const put = (key: string) => cluster.succeed<KvValue>(['kv', 'put', key, '1', '--request-id', 'job-1']);
     const [a, b] = [await put('a'), await put('b')];
     expect([a, b]).toMatchObject([{ duplicate: false }, { duplicate: false }]);

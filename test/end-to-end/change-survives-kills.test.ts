@@ -4,10 +4,10 @@ import { localPairs, PlainClient } from './plain-client.js';
 import { ProcessCluster } from './process-cluster.js';
 import { TellingCommand } from './telling-command.js';
 
-/** Who is killed: the command that asked, the leader that carries the change out, or a voter by what the change makes of it. */
+/** The process to kill: the command, the leader, or a voter with a given part in the change. */
 type Victim = 'command' | 'leader' | 'voter that stays' | 'voter that goes' | 'voter that comes';
 
-/** As soon as somebody is told that the change has come to the phase, the victim gets kill -9. */
+/** The victim is killed as soon as the command reports the phase. */
 const passing: readonly (readonly [phase: string, victim: Victim])[] = [
   ['adding-learners', 'command'],
   ['adding-learners', 'leader'],
@@ -42,22 +42,21 @@ interface ChangeRow {
   readonly to: Sets;
 }
 
-/** What a node says of itself, as far as this story looks at it. */
+/** The fields of a node's status that these tests use. */
 interface NodeStatus {
   readonly id: number;
   readonly role: string;
   readonly confState: { readonly voters: number[]; readonly votersOutgoing: number[]; readonly learners: number[] };
 }
 
-/** Who is what in a change that puts one voter in the place of another. */
+/** The part of each node in a change that replaces one voter. */
 type Cast = Readonly<Record<Exclude<Victim, 'command'>, number>> & { readonly target: readonly number[] };
 
 /**
- * Three of four nodes are voters, and each change puts the fourth in the place of one of them, under writers that never rest. Phases that
- * would be over at once are held where the product has means for it: a voter to be that is not up yet, a joint configuration that is to
- * be left by hand.
+ * Three of four nodes are voters. Each change replaces one of them with the fourth, under constant writes. Short phases
+ * are prolonged if possible: by keeping the new voter down, or with `--explicit-leave`.
  */
-describe('kill -9 in the midst of a change', () => {
+describe('kill -9 during a membership change', () => {
   const ids = [1, 2, 3, 4];
   let cluster: ProcessCluster;
   let load: Load;
@@ -77,7 +76,7 @@ describe('kill -9 in the midst of a change', () => {
     await cluster.close();
   });
 
-  /** The leader, once there is one that says that it leads a configuration that is not joint. */
+  /** Waits for a leader whose configuration is not joint. */
   async function leader(): Promise<NodeStatus> {
     const statuses = await cluster.until(
       'led, and not joint',
@@ -119,7 +118,7 @@ describe('kill -9 in the midst of a change', () => {
     await startAgain();
   }
 
-  /** A command that nobody has killed ends as its change does, whatever became of the nodes meanwhile. */
+  /** A command that was not killed exits with the result of its change, even if nodes were killed. */
   async function expectEnd(command: TellingCommand, ...exitCodes: number[]): Promise<void> {
     const { exitCode } = await command.ended;
     expect(exitCodes, command.told).toContain(exitCode);
@@ -131,7 +130,7 @@ describe('kill -9 in the midst of a change', () => {
     await load.acknowledges(10);
   }
 
-  test.each(passing)('%s: the %s is killed, and the change is carried out', async (phase, victim) => {
+  test.each(passing)('%s: the %s is killed, and the change completes', async (phase, victim) => {
     for (;;) {
       await startAgain();
       const roles = await cast(phase);
@@ -142,24 +141,27 @@ describe('kill -9 in the midst of a change', () => {
       if (told) await strike(victim, change, roles);
       await expectEnd(told && victim === 'command' ? telling('member', 'change', 'watch', id) : change, 0);
       await expectVoters(roles.target);
-      // A phase that is over while another leader takes over may go untold: once more, then.
+      // A phase that passes during a leader change may not be reported. In that case, try again.
       if (told) return;
     }
   });
 
-  test.each(nodes)('joint until it is left by hand: the %s is killed, and it can be left', async (victim) => {
-    await startAgain();
-    const roles = await cast('joint');
-    const id = `left.${victim}.${++asked}`;
-    const change = begin(id, roles, '--explicit-leave');
-    await expectEnd(change, 0);
-    await strike(victim, change, roles);
-    const watch = telling('member', 'change', 'watch', id);
-    await watch.phase('joint');
-    await cluster.succeed(['member', 'change', 'leave', id]);
-    await expectEnd(watch, 0);
-    await expectVoters(roles.target);
-  });
+  test.each(nodes)(
+    'with --explicit-leave: the %s is killed, and the joint configuration can still be left',
+    async (victim) => {
+      await startAgain();
+      const roles = await cast('joint');
+      const id = `left.${victim}.${++asked}`;
+      const change = begin(id, roles, '--explicit-leave');
+      await expectEnd(change, 0);
+      await strike(victim, change, roles);
+      const watch = telling('member', 'change', 'watch', id);
+      await watch.phase('joint');
+      await cluster.succeed(['member', 'change', 'leave', id]);
+      await expectEnd(watch, 0);
+      await expectVoters(roles.target);
+    },
+  );
 
   test.each(anybody)('aborting: the %s is killed, and the joint configuration is rolled back', async (victim) => {
     await startAgain();
@@ -172,13 +174,13 @@ describe('kill -9 in the midst of a change', () => {
     const abort = telling('member', 'change', 'abort', id);
     await watch.phase('aborting');
     await strike(victim, abort, roles);
-    // Where the next leader is long in coming, it says that the change is stuck, or that the wish is noted, and goes.
+    // If the election takes long, the command reports a stuck change (5) or a pending abort (8).
     if (victim !== 'command') await expectEnd(abort, 0, 5, 8);
     await expectEnd(watch, 1);
     await expectVoters(before.sort((a, b) => a - b));
   });
 
-  test('no change was half done without a word, and no acknowledged write is missing', async () => {
+  test('every change is recorded as done or aborted, and no acknowledged write is missing', async () => {
     await startAgain();
     await load.stop();
     const { changes } = await cluster.succeed<{ changes: ChangeRow[] }>(['member', 'change', 'list']);
@@ -194,7 +196,7 @@ describe('kill -9 in the midst of a change', () => {
   });
 });
 
-/** Undefined of a node that does not answer. */
+/** Returns undefined if the node does not respond. */
 async function statusOf(client: PlainClient): Promise<NodeStatus | undefined> {
   const answer = await client
     .call<{ status: NodeStatus }>('raftctl.v1.ClusterService', 'GetStatus', {}, 1000)

@@ -4,8 +4,8 @@ import { InProcessCluster } from './in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
 import { localPairs } from './plain-client.js';
 
-/** One cluster lives through all of it, with writers that never rest: what they were promised must be there in the end, once each. */
-describe('changes of the members under load', () => {
+/** All tests share one cluster under constant writes. Every acknowledged write must be applied exactly once. */
+describe('membership changes under load', () => {
   let cluster: InProcessCluster;
   let load: Load;
   const everyone = [1, 2, 3, 4, 5, 6, 7];
@@ -32,12 +32,12 @@ describe('changes of the members under load', () => {
     expect(config).toMatchObject({ joint: false, voters, learners });
   }
 
-  test('two voters stay, and two learners come', async () => {
+  test('one voter is removed and two learners are added', async () => {
     await change(['--voters', '1,3', '--learners', '4,5', ...peers(4, 5)]);
     await expectSets([1, 3], [4, 5], [1, 3]);
   });
 
-  test('the learners become voters, and the leader is among those that leave', async () => {
+  test('the learners are promoted and the leader is removed', async () => {
     await cluster.succeed(['leader', 'transfer', '1'], [1, 3]);
     await change(['--voters', '3,4,5', '--learners', 'none'], [1, 3, 4, 5]);
     await expectSets([3, 4, 5], [], [3, 4, 5]);
@@ -54,7 +54,7 @@ describe('changes of the members under load', () => {
     await expectSets([5, 6, 7], [], [5, 6, 7]);
   });
 
-  test('two dead of five are replaced in one change', async () => {
+  test('two stopped voters of five are replaced in one change', async () => {
     await change(['--voters', '1,2,5,6,7', ...peers(1, 2)], [5, 6, 7]);
     await cluster.stop(1, 2);
     await load.acknowledges(20);

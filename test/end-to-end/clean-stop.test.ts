@@ -9,7 +9,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 test.each(['SIGTERM', 'SIGINT'] as const)(
-  'a node stops on %s with exit 0, and starts again with what it had',
+  'a node stops on %s with exit 0, and restarts with its data',
   async (signal) => {
     const { version } = await cluster.succeed<KvValue>(['kv', 'put', signal, '"kept"']);
     expect(await cluster.node(1).stop(signal)).toEqual({ exitCode: 0, signal: null });

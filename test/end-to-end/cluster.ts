@@ -4,11 +4,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { temporaryFolder } from './binary.js';
 import type { CommandResult } from './raftctl.js';
 
-/** Nothing here takes this long on any machine; a story that waits longer has failed. */
 const untilTimeoutMs = 45_000;
 const pollMs = 50;
 
-/** A cluster of real processes in a temporary folder. Every story closes its own. */
+/** The base of `InProcessCluster` and `ProcessCluster`: addresses, a temporary folder, and running commands. */
 export abstract class TestCluster {
   readonly #folder = temporaryFolder();
   readonly #addresses: ReadonlyMap<number, string>;
@@ -20,7 +19,7 @@ export abstract class TestCluster {
   protected abstract execute<Data>(args: readonly string[]): Promise<CommandResult<Data>>;
   protected abstract stopAll(): Promise<void>;
 
-  /** Folder of the story, for files that its commands read. */
+  /** A temporary folder for the test's files. */
   get folder(): string {
     return this.#folder.path;
   }
@@ -35,19 +34,19 @@ export abstract class TestCluster {
     return join(this.folder, `node-${id}`);
   }
 
-  /** What a node has on disk is gone, as after a change of its disk. */
+  /** Deletes the data directory of a node. */
   wipe(id: number): void {
     rmSync(this.dataDir(id), { recursive: true, force: true });
   }
 
-  /** `cluster bootstrap` with these voters, and a leader afterwards. */
+  /** Bootstraps the voters, and waits until they have a leader and have caught up with it. */
   async bootstrap(voters: readonly number[]): Promise<void> {
     const nodes = voters.flatMap((id) => ['--node', `${id}=${this.address(id)}`]);
     await this.succeed(['cluster', 'bootstrap', ...nodes]);
     await this.succeed(['wait', 'leader', ...voters.map((id) => `node=${id}:caught-up`), '--timeout', '30s'], voters);
   }
 
-  /** Runs a command with the addresses of `via`, by default of all nodes of the story, and `--json`. */
+  /** Runs a command with `--json`. The endpoints are the nodes in `via`, by default all. */
   run<Data>(
     args: readonly string[],
     via: readonly number[] = [...this.#addresses.keys()],
@@ -55,7 +54,7 @@ export abstract class TestCluster {
     return this.execute<Data>([...args, '--json', '--endpoints', this.endpoints(via)]);
   }
 
-  /** Runs a command as a person does, without `--json`. */
+  /** Runs a command without `--json`. */
   runText(
     args: readonly string[],
     via: readonly number[] = [...this.#addresses.keys()],
@@ -68,8 +67,8 @@ export abstract class TestCluster {
   }
 
   /**
-   * Runs a command that must succeed, and returns the `data` of its document. A machine that stands still for a moment may cost a cluster its
-   * leader: who was told so, and that nothing has changed, waits for the next one and asks again, as a script would.
+   * Runs a command that must succeed, and returns its `data`. A stall of the machine can cause an election. If the
+   * command finds no leader and changed nothing, this waits for a leader and repeats it once, as a script would.
    */
   async succeed<Data>(args: readonly string[], via?: readonly number[]): Promise<Data> {
     const result = await this.run<Data>(args, via);
@@ -79,7 +78,7 @@ export abstract class TestCluster {
     return (await this.run<Data>(args, via)).data;
   }
 
-  /** Asks again until the answer is accepted. For what no `raftctl wait` waits for. */
+  /** Polls until the result is accepted. Use it for conditions that `raftctl wait` does not have. */
   async until<Answer>(what: string, ask: () => Promise<Answer>, accept: (answer: Answer) => boolean): Promise<Answer> {
     const deadline = Date.now() + untilTimeoutMs;
     for (;;) {
@@ -90,7 +89,7 @@ export abstract class TestCluster {
     }
   }
 
-  /** Ends every process that this cluster started, and removes the folder. */
+  /** Stops all nodes and removes the folder. */
   async close(): Promise<void> {
     await this.stopAll();
     this.#folder.remove();

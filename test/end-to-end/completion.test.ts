@@ -9,7 +9,7 @@ afterAll(() => folder.remove());
 const home = join(folder.path, "O'Brien's home");
 mkdirSync(home);
 
-/** What a new bash offers behind these words, with the line in its start-up file that `completion` is for. */
+/** Returns the completions that a new bash offers after these words. */
 async function offered(...words: readonly string[]): Promise<string[]> {
   const script = `
     eval "$(raftctl completion bash)"
@@ -21,7 +21,7 @@ async function offered(...words: readonly string[]): Promise<string[]> {
   return stdout.trim().split(' ');
 }
 
-test('a shell completes groups, commands and flags, also when what was written for it is gone', async () => {
+test('a shell completes groups, commands and flags, even after the completion cache is deleted', async () => {
   const groups = await offered('""');
   expect(groups).toEqual(expect.arrayContaining(['status', 'member', 'kv']));
   expect(groups).not.toContain('autocomplete');

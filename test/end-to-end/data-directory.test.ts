@@ -16,7 +16,7 @@ describe.skipIf(!isPermitted)(`the data directory of a running node, from anothe
   });
   afterAll(() => cluster.close());
 
-  /** Runs the program beside the node. `raftctl` is a function of the shell, which `unshare` cannot run: so the shell itself changes its namespace. */
+  /** Runs a command in a new namespace. `unshare` cannot run the shell function `raftctl`, so it starts a shell. */
   const beside = (command: string) =>
     runShell(`export -f raftctl; ${otherContainer} bash -c '${command}'`, cluster.folder);
 
@@ -32,7 +32,7 @@ describe.skipIf(!isPermitted)(`the data directory of a running node, from anothe
       const { exitCode, stderr } = await beside(`raftctl ${command}`);
       expect([exitCode, stderr], command).toEqual([10, expect.stringContaining('E_DATA_DIR_LOCKED')]);
     }
-    // The journal alone has these writes when the node is killed.
+    // This write is only in the journal when the node is killed.
     await cluster.succeed(['kv', 'put', 'after', '2']);
     await cluster.kill(1);
     await cluster.startNode(1);

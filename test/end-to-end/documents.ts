@@ -1,4 +1,4 @@
-/** The documents of `--json`, as far as scripts rely on them and the stories here look at them. */
+/** The fields of the `--json` documents that the tests use. */
 
 export interface Envelope<Data> {
   readonly apiVersion: string;

@@ -3,7 +3,7 @@ import type { ClusterStatus } from './documents.js';
 import { Load } from './load.js';
 import { ProcessCluster } from './process-cluster.js';
 
-describe('a rolling restart, as the help has it for scripts', () => {
+describe('a rolling restart as described in the help', () => {
   let cluster: ProcessCluster;
   let load: Load;
   beforeAll(async () => {
@@ -13,7 +13,7 @@ describe('a rolling restart, as the help has it for scripts', () => {
   });
   afterAll(() => cluster.close());
 
-  test('stops and starts every node, the leader last, while writes go on', async () => {
+  test('restarts every node, the leader last, while writes continue', async () => {
     const { members } = await cluster.succeed<{ members: { id: number; role: string }[] }>([
       ...['member', 'list', '--sort-by', 'leader-last'],
     ]);
@@ -26,7 +26,7 @@ describe('a rolling restart, as the help has it for scripts', () => {
       expect(await cluster.node(id).stop()).toMatchObject({ exitCode: 0 });
       await cluster.startNode(id);
       await cluster.succeed(['wait', `node=${id}:caught-up`, 'healthy', '--timeout', '30s']);
-      // It is drained still: that outlives the restart.
+      // The drain survives the restart.
       const { nodes } = await cluster.succeed<{ nodes: { id: number; drained: boolean }[] }>(['status']);
       expect(nodes.find((node) => node.id === id)?.drained).toBe(true);
       await cluster.succeed(['node', 'undrain', String(id)]);
@@ -36,7 +36,7 @@ describe('a rolling restart, as the help has it for scripts', () => {
     await load.stop();
   });
 
-  test('a node that is alone in reach may not stop', async () => {
+  test('the last reachable node is not ok to stop', async () => {
     await cluster.kill(2, 3);
     await cluster.until(
       'without a leader',

@@ -9,7 +9,7 @@ import { raftctl } from './raftctl.js';
 const folder = temporaryFolder();
 afterAll(() => folder.remove());
 
-test('a node whose disk takes no more says so, and stops in order', async () => {
+test('a node whose disk write fails reports it and stops cleanly', async () => {
   const { path } = folder;
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const start = ['node', 'start', '--id', '1', '--data-dir', join(path, 'data'), '--listen', address];
@@ -39,7 +39,7 @@ test('a node whose disk takes no more says so, and stops in order', async () => 
   expect(stderr).not.toContain('Node.js v');
 });
 
-test('a node whose disk fills up refuses writes, loses nothing, and goes on once there is room, all in one process', async ({
+test('a node with a full disk refuses writes, loses nothing, and resumes without a restart when space is freed', async ({
   skip,
 }) => {
   const disk = mkdtempSync(join(folder.path, 'small-disk-'));

@@ -10,7 +10,7 @@ interface Judged {
   readonly results: readonly { readonly name: string; readonly pass: boolean }[];
 }
 
-describe('whether disk, network, clocks and cluster are good enough', () => {
+describe('the check commands', () => {
   let cluster: InProcessCluster;
   let dir: string;
   beforeAll(async () => {
@@ -23,8 +23,8 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
 
   const keys = async () => (await cluster.succeed<{ pairs: readonly unknown[] }>(['kv', 'list'])).pairs.length;
 
-  test('is answered by the exit code, and by each result', async () => {
-    // How fast this machine is, and how busy, is not the matter here: that the two answers are the same is.
+  test('exit with a code that matches their results', async () => {
+    // The results depend on the machine. Only their agreement with the exit code is tested.
     for (const command of [
       ['check', 'disk', '--dir', dir, '--duration', '300ms'],
       ['check', 'net', '--duration', '300ms'],
@@ -43,7 +43,7 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
     expect([readdirSync(dir), await keys()]).toEqual([[], 0]);
   });
 
-  test('fits a terminal of 80 columns', async () => {
+  test('fit a terminal of 80 columns', async () => {
     const at = ['-e', cluster.address(1)];
     for (const args of [
       ['check', 'disk', '--dir', dir, '--duration', '100ms'],
@@ -56,7 +56,7 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
     }
   });
 
-  test('what Ctrl-C ends tidies up behind itself', async () => {
+  test('clean up after Ctrl-C', async () => {
     const disk = startBinary(['check', 'disk', '--dir', dir, '--duration', '1h'], cluster.folder);
     await cluster.until(
       'writing',
@@ -75,7 +75,7 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
     expect(await keys()).toBe(0);
   });
 
-  test('what Ctrl-C ends says where that is which was to be kept', async () => {
+  test('print the key prefix after Ctrl-C if --keep is given', async () => {
     const at = ['--endpoints', cluster.endpoints([1])];
     const load = startBinary(['check', 'perf', '--keep', '--duration', '1h', ...at], cluster.folder);
     let said = '';
@@ -91,7 +91,7 @@ describe('whether disk, network, clocks and cluster are good enough', () => {
     expect(pairs).not.toEqual([]);
   });
 
-  test('a node that is gone is named, with every pair that is missing, and no load is put on what is left', async () => {
+  test('report a node that is down and its links, and put no load on a degraded cluster', async () => {
     await cluster.stop(3);
     await cluster.until(
       'missed by both',

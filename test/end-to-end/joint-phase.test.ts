@@ -12,7 +12,7 @@ describe('the joint phase of a change', () => {
   const peers = (...ids: number[]) => ids.flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
   const leadBy = (id: number, via: readonly number[]) => cluster.succeed(['leader', 'transfer', String(id)], via);
 
-  test('stays with --explicit-leave until it is left by hand, and is there for all to see', async () => {
+  test('lasts until `change leave` with --explicit-leave, and shows in status and progress', async () => {
     const change = ['member', 'change', '--yes', '--voters', '1,2,4', ...peers(4), '--explicit-leave'];
     await cluster.succeed(change);
     const joint = { joint: true, voters: [1, 2, 4], votersOutgoing: [1, 2, 3], autoLeave: false };
@@ -32,7 +32,7 @@ describe('the joint phase of a change', () => {
     expect([nothingToLeave.exitCode, nothingToLeave.json.errors[0]?.code]).toEqual([9, 'E_NOT_JOINT']);
   });
 
-  test('lasts, in an automatic change, as long as one of its majorities is missing, and ends by itself', async () => {
+  test('lasts while one majority is missing, and then ends automatically', async () => {
     await leadBy(1, [1, 2, 4]);
     // Voters 1 and 2 are a majority of the old set, so the change begins; the new set {1, 4} needs the frozen node 4.
     cluster.node(4).freeze();
@@ -43,7 +43,7 @@ describe('the joint phase of a change', () => {
       ({ exitCode }) => exitCode === 9,
     );
     const done = cluster.run([...change, '--accept-risk', 'incoming-quorum-live'], [1, 2]);
-    // A leader that cannot reach a majority of each set steps down; status shows the configuration all the same.
+    // A leader that cannot reach both majorities steps down. Status still shows the configuration.
     const { json } = await cluster.until(
       'joint',
       () => cluster.run<ClusterStatus>(['status'], [1, 2]),
@@ -52,14 +52,14 @@ describe('the joint phase of a change', () => {
     expect(json.data?.config).toMatchObject({ voters: [1, 4], votersOutgoing: [1, 2, 4], autoLeave: true });
 
     cluster.node(4).thaw();
-    // The leader that began the change may have gone, and a new one ends it: then the command does not know.
+    // If a new leader completes the change, the command may report an unknown outcome.
     expect([0, 7]).toContain((await done).exitCode);
     await cluster.succeed(['wait', 'config=stable', '--timeout', '30s'], [1, 4]);
     const after = await cluster.succeed<ClusterStatus>(['status'], [1, 4]);
     expect(after.config).toMatchObject({ joint: false, voters: [1, 4], learners: [5] });
   });
 
-  test('is left by hand by way of the next leader, where the present one goes with it', async () => {
+  test('is left through the next leader if the change removes the current one', async () => {
     const members = [1, 4, 5];
     await leadBy(1, members);
     await cluster.succeed(['member', 'change', '--yes', '--voters', '4,5', '--explicit-leave'], members);

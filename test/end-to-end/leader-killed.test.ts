@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test('the leader is killed under load: writes go on, none is lost, and it catches up', async () => {
+test('the leader is killed under load: writes continue, no write is lost, and the node catches up', async () => {
   const { leader } = await cluster.succeed<ClusterStatus>(['status']);
   const killed = leader?.id ?? 0;
   await cluster.kill(killed);

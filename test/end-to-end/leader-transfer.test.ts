@@ -24,7 +24,7 @@ describe('leader transfer', () => {
     }
   });
 
-  test('to the leader itself is done at once', async () => {
+  test('to the current leader changes nothing', async () => {
     const before = await leader();
     const transfer = await cluster.run<Transfer>(['leader', 'transfer', '3']);
     expect(transfer.exitCode).toBe(0);

@@ -9,16 +9,15 @@ export interface Acknowledged {
   readonly version: number;
 }
 
-/** One attempt is given this long; then the writer asks another node, with the same session and sequence. */
+/** Timeout of one attempt. The writer then tries another node, with the same session and sequence. */
 const attemptMs = 1500;
 const betweenRoundsMs = 20;
-/** A writer begins a write no more often than this while nobody waits for it: the processors are there for the story. */
+/** Minimum interval between a writer's writes while the test does not wait for them. This saves processor time. */
 const writeEveryMs = 100;
 
 /**
- * Writers that go on whatever happens to the nodes. Each writes a key of its own again and again, and a new key each time; it retries a
- * write until it is acknowledged, always as the same proposal, so that each must be applied exactly once: it finds what the write before it has left,
- * and nothing under a new key.
+ * Background writers. Each alternates between overwriting its own key and creating a new key. A write is retried with
+ * the same session until it is acknowledged. Its previous value shows whether every write was applied exactly once.
  */
 export class Load {
   readonly acknowledged = new Map<string, Acknowledged>();
@@ -93,7 +92,7 @@ export class Load {
   }
 }
 
-/** Errors after which the same write, as the same proposal, is tried elsewhere. */
+/** Rethrows errors that a retry on another node cannot fix. */
 function retryable(error: { readonly code?: number }): undefined {
   const definite: readonly (number | undefined)[] = [
     status.INVALID_ARGUMENT,
@@ -104,7 +103,7 @@ function retryable(error: { readonly code?: number }): undefined {
   if (definite.includes(error.code)) throw error;
 }
 
-/** Acknowledged writes that a node does not have, or has otherwise. */
+/** Returns the acknowledged writes that are missing from `pairs`, or differ there. */
 export function missingWrites(acknowledged: Iterable<Acknowledged>, pairs: ReadonlyMap<string, KvPair>): string[] {
   return [...acknowledged]
     .filter(({ key, value, version }) => pairs.get(key)?.value !== value || pairs.get(key)?.version !== version)

@@ -6,7 +6,7 @@ import { ending, startBinary, temporaryFolder } from './binary.js';
 const home = temporaryFolder();
 afterAll(() => home.remove());
 
-/** Writes what a process has loaded when it ends: files, and parts of Node. */
+/** A script that lists the loaded files and built-in modules when the process exits. */
 const listing = join(home.path, 'list-loaded.mjs');
 const list = join(home.path, 'loaded.json');
 writeFileSync(
@@ -19,7 +19,7 @@ writeFileSync(
    });`,
 );
 
-/** Of what a command has loaded, what belongs to the network and to LMDB. */
+/** Returns which of HTTP/2, TLS and LMDB a command loads. */
 async function heavyParts(...args: readonly string[]): Promise<string[]> {
   await ending(startBinary(args, home.path, '', `export NODE_OPTIONS='--import=${listing}'`));
   const loaded: string[] = JSON.parse(readFileSync(list, 'utf8'));
@@ -29,13 +29,13 @@ async function heavyParts(...args: readonly string[]): Promise<string[]> {
 }
 
 test.each(['version', '--version', 'help', 'status --help', 'completion bash'])(
-  'raftctl %s loads nothing of the network and nothing of LMDB',
+  'raftctl %s loads neither network modules nor LMDB',
   async (line) => {
     expect(await heavyParts(...line.split(' '))).toEqual([]);
   },
 );
 
-test('a command that asks a cluster loads the network, one that looks into a data directory LMDB', async () => {
+test('a cluster command loads the network modules, and an offline command loads LMDB', async () => {
   expect(await heavyParts('status', '-e', '127.0.0.1:1', '--timeout', '100ms')).toEqual(['HTTP/2', 'TLS']);
   expect(await heavyParts('offline', 'info', '--data-dir', home.path)).toContain('LMDB');
 });

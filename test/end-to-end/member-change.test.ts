@@ -26,7 +26,7 @@ describe('member change --voters 1,3 --learners 4,5', () => {
     expect(text.stdout).toContain('nothing was changed');
   });
 
-  test('ends with exactly that configuration, while writes go on', async () => {
+  test('reaches exactly that configuration while writes continue', async () => {
     const changed = await cluster.run([...wanted, ...peers(4, 5)]);
     expect(changed.exitCode).toBe(0);
     await load.acknowledges(50);
@@ -48,7 +48,7 @@ describe('member change --voters 1,3 --learners 4,5', () => {
     ]);
   });
 
-  test('brings every acknowledged write to the new learners', async () => {
+  test('replicates every acknowledged write to the new learners', async () => {
     for (const id of [4, 5]) {
       await cluster.succeed(['wait', `node=${id}:caught-up`, '--timeout', '30s'], [1, 3]);
       const pairs = await cluster.until(
@@ -63,14 +63,14 @@ describe('member change --voters 1,3 --learners 4,5', () => {
     }
   });
 
-  test('is done when it is asked for again', async () => {
+  test('changes nothing when it is repeated', async () => {
     const before = await cluster.succeed<MemberList>(['member', 'list'], [1, 3]);
     const again = await cluster.run(wanted, [1, 3]);
     expect(again.exitCode).toBe(0);
     expect(await cluster.succeed<MemberList>(['member', 'list'], [1, 3])).toEqual(before);
   });
 
-  test('lets the node that left stop, and the others go on', async () => {
+  test('lets the removed node stop without affecting the others', async () => {
     await cluster.stop(2);
     expect(cluster.logger.errors).toEqual([]);
     expect((await cluster.run(['kv', 'put', 'after', '1'], [1, 3])).exitCode).toBe(0);

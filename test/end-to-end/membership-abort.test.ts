@@ -15,7 +15,7 @@ interface ChangeStatus {
   readonly stuck: boolean;
 }
 
-describe('taking a change back', () => {
+describe('aborting a change', () => {
   let cluster: ProcessCluster;
   beforeAll(async () => {
     cluster = await ProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
@@ -29,7 +29,7 @@ describe('taking a change back', () => {
       ...flags,
     ]);
 
-  test('rolls a joint configuration back to the one before, under load, and the record says why', async () => {
+  test('rolls back a joint configuration under load, and records the reason', async () => {
     const load = Load.start(
       [1, 2, 3, 4].map((node) => cluster.address(node)),
       2,
@@ -58,7 +58,7 @@ describe('taking a change back', () => {
     expect((await cluster.run(['member', 'change', 'status', id])).exitCode).toBe(1);
   });
 
-  test('without a majority is noted, exit 8, with who is missing; it is done once they are back', async () => {
+  test('without a majority exits 8, names the missing nodes, and completes when they return', async () => {
     const { id } = await enterJoint();
     cluster.node(2).freeze();
     cluster.node(3).freeze();
@@ -75,7 +75,7 @@ describe('taking a change back', () => {
       cluster.node(2).thaw();
       cluster.node(3).thaw();
     }
-    // Whoever leads now may be one that never heard of it.
+    // The new leader may not know of the abort.
     await cluster.succeed(['wait', 'leader', '--timeout', '30s']);
     await cluster.run(['member', 'change', 'abort', id]);
     await cluster.until(
@@ -86,7 +86,7 @@ describe('taking a change back', () => {
     expect(await config()).toMatchObject({ joint: false, voters: [1, 2, 3] });
   });
 
-  test('once it has ended is another change, back to the sets from before', async () => {
+  test('after it has ended takes a revert, which restores the old sets', async () => {
     await cluster.succeed(['member', 'demote', '--yes', '3']);
     expect(await config()).toMatchObject({ voters: [1, 2], learners: [3] });
     const reverted = await cluster.runText(['member', 'change', 'revert', '--yes']);
@@ -94,7 +94,7 @@ describe('taking a change back', () => {
     expect(await config()).toMatchObject({ voters: [1, 2, 3], learners: [] });
   });
 
-  test('is not what Ctrl-C does: it leaves the change running, and says how to come back to it', async () => {
+  test('does not happen on Ctrl-C: the change continues, and the command says how to watch it', async () => {
     const { id } = await enterJoint();
     const watch = startBinary(['member', 'change', 'watch', '-e', cluster.endpoints([1, 2, 3])], cluster.folder);
     const ended = ending(watch);
@@ -113,7 +113,7 @@ describe('taking a change back', () => {
     expect(await config()).toMatchObject({ joint: false, voters: [1, 2, 4] });
   });
 
-  test('is not what --no-wait does either: watch comes back to the change', async () => {
+  test('does not happen with --no-wait: the change can be watched later', async () => {
     const left = await cluster.run<{ id: string }>(['member', 'demote', '--yes', '2', '--no-wait']);
     expect(left.exitCode).toBe(8);
     const id = left.json.data?.id ?? '';

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ClusterStatus, MemberList } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 
-describe('members, one at a time', () => {
+describe('commands for single members', () => {
   let cluster: InProcessCluster;
-  // The address of 9 is one that a node moves to.
+  // Node 9 never starts. Node 5 moves to its address.
   beforeAll(async () => {
     cluster = await InProcessCluster.prepare({ ids: [1, 2, 3, 4, 5, 9] });
     await Promise.all([1, 2, 3, 4, 5].map((id) => cluster.startNode(id)));
@@ -18,7 +18,7 @@ describe('members, one at a time', () => {
   const config = async () => (await cluster.succeed<ClusterStatus>(['status'], via)).config;
   const members = async () => (await cluster.succeed<MemberList>(['member', 'list'], via)).members;
 
-  test('member add --voter brings a learner in, and makes a voter of it when it has caught up', async () => {
+  test('member add --voter adds a learner, and promotes it when it has caught up', async () => {
     await cluster.succeed(['kv', 'put', 'before', '1'], via);
     const text = await cluster.runText(['member', 'add', '--yes', cluster.address(4), '--voter', '--zone', 'b'], via);
     expect(text).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('{1,2,3} -> {1,2,3,4}') });
@@ -29,7 +29,7 @@ describe('members, one at a time', () => {
     );
   });
 
-  test('member demote makes a learner of a voter, member promote a voter again', async () => {
+  test('member demote turns a voter into a learner, and member promote reverses that', async () => {
     await cluster.succeed(['member', 'demote', '--yes', '4'], via);
     expect(await config()).toMatchObject({ voters: [1, 2, 3], learners: [4] });
     await cluster.succeed(['wait', 'node=4:caught-up', '--timeout', '30s'], via);
@@ -37,7 +37,7 @@ describe('members, one at a time', () => {
     expect(await config()).toMatchObject({ voters: [1, 2, 3, 4], learners: [] });
   });
 
-  test('member replace puts a new node in the place of a dead one', async () => {
+  test('member replace swaps a stopped node for a new one', async () => {
     await cluster.stop(4);
     await cluster.succeed(['member', 'replace', '--yes', '4', '--with', cluster.address(5)], via);
     expect(await config()).toMatchObject({ voters: [1, 2, 3, 5], learners: [] });
@@ -56,7 +56,7 @@ describe('members, one at a time', () => {
     await cluster.succeed(['wait', 'node=5:caught-up', '--timeout', '30s'], via);
   });
 
-  test('member diff says by its exit code whether the cluster is as a file describes it', async () => {
+  test('the exit code of member diff says whether the cluster matches a file', async () => {
     const file = join(cluster.folder, 'members.yaml');
     const diff = () => cluster.run<{ commands: string[] }>(['member', 'diff', '-f', file, '--detailed-exitcode'], via);
     await cluster.succeed(['member', 'export', file], via);

@@ -10,7 +10,7 @@ interface Change {
   readonly unchanged: boolean;
 }
 
-describe('a plan that one makes and another carries out', () => {
+describe('a plan file', () => {
   let cluster: InProcessCluster;
   let file: string;
   const voters = async () => (await cluster.succeed<ClusterStatus>(['status'], [1, 2, 3])).config.voters;
@@ -21,7 +21,7 @@ describe('a plan that one makes and another carries out', () => {
   });
   afterAll(() => cluster.close());
 
-  test('is carried out once, however often it is applied', async () => {
+  test('takes effect once, however often it is applied', async () => {
     await cluster.succeed(['member', 'plan', '--voters', '1,2,3,4', ...peer(4), '--out', file]);
     expect(await voters()).toEqual([1, 2, 3]);
     const first = await cluster.succeed<Change>(['member', 'apply', '--yes', file, '--yes', '--reason', 'OPS-1']);
@@ -31,7 +31,7 @@ describe('a plan that one makes and another carries out', () => {
     expect(again).toMatchObject({ id: first.id, unchanged: true });
   });
 
-  test('is refused with exit 10 once the configuration has moved, and changes nothing', async () => {
+  test('is refused with exit 10 if the configuration has changed', async () => {
     await cluster.succeed(['member', 'plan', '--demote', '4', '--out', file, '--overwrite']);
     await cluster.succeed(['member', 'remove', '--yes', '4']);
     const stale = await cluster.run(['member', 'apply', '--yes', file]);
@@ -39,7 +39,7 @@ describe('a plan that one makes and another carries out', () => {
     expect(await voters()).toEqual([1, 2, 3]);
   });
 
-  test('is refused with exit 2 where somebody has edited it', async () => {
+  test('is refused with exit 2 if it was edited', async () => {
     writeFileSync(file, readFileSync(file, 'utf8').replace('"explicitLeave": false', '"explicitLeave": true'));
     expect(await cluster.runText(['member', 'apply', '--yes', file])).toMatchObject({
       exitCode: 2,
@@ -48,7 +48,7 @@ describe('a plan that one makes and another carries out', () => {
   });
 });
 
-describe('a change that is asked for twice', () => {
+describe('a change that is requested twice', () => {
   let cluster: InProcessCluster;
   const demote = (id: number, ...flags: string[]) =>
     cluster.run<Change>(['member', 'demote', '--yes', String(id), ...flags]);
@@ -67,8 +67,8 @@ describe('a change that is asked for twice', () => {
     expect((await cluster.succeed<{ changes: Change[] }>(['member', 'change', 'list'])).changes).toHaveLength(1);
   });
 
-  test('by two operators at once is done for one of them; the other gets exit 10', async () => {
-    // Both have seen the same configuration: whoever comes second would change another one.
+  test('by two operators at once succeeds for one, and exits 10 for the other', async () => {
+    // Both operators saw the same configuration, so the second request is out of date.
     const { config: seen } = await cluster.succeed<ClusterStatus>(['status']);
     const ifSeen = ['--if-config-index', String(seen.index)];
     const outcomes = await Promise.all([demote(3, ...ifSeen), demote(4, ...ifSeen)]);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ClusterStatus } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 
-/** What these stories read of a change. */
+/** The fields of a change that these tests use. */
 interface Change {
   readonly id: string;
   readonly phase: string;
@@ -32,7 +32,7 @@ describe('a spare', () => {
     await cluster.succeed(['member', 'remove', '--yes', '5'], via);
   });
 
-  test('stands by until somebody promotes it, and meanwhile nothing is wrong', async () => {
+  test('waits for a manual promotion, and the cluster stays healthy meanwhile', async () => {
     const add = ['member', 'add', '--yes', cluster.address(4), '--voter', '--promote-when', 'manual'];
     const { id, phase } = await cluster.succeed<Change>(add, via);
     expect(phase).toBe('ready');
@@ -49,7 +49,7 @@ describe('a spare', () => {
     await cluster.succeed(['member', 'demote', '--yes', '4'], via);
   });
 
-  test('takes the place of a voter that is killed: the next leader goes on with what the last one had begun', async () => {
+  test('replaces a leader that is down: the next leader continues the change', async () => {
     await cluster.succeed(['leader', 'transfer', '1'], via);
     const replace = [
       'member',
@@ -72,7 +72,7 @@ describe('a spare', () => {
     expect(history.stdout).toMatch(/voter 1 has been down for \d+s: the new voters are promoted/);
   });
 
-  test('and the election of that leader has its votes written down, for all had told what they understand', async () => {
+  test('the leader history has the votes of that election', async () => {
     const { events } = await cluster.succeed<{ events: { node: number; votes: number[] | null }[] }>(
       ['cluster', 'history', '--type', 'leader'],
       via,

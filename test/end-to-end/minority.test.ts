@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ClusterStatus, KvValue } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 
-describe('a minority that is left alone', () => {
+describe('a node without a quorum', () => {
   let cluster: InProcessCluster;
   beforeAll(async () => {
     cluster = await InProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
@@ -17,7 +17,7 @@ describe('a minority that is left alone', () => {
   });
   afterAll(() => cluster.close());
 
-  // All at once: each takes as long as it waits for a leader.
+  // Concurrent, because each command waits for a leader.
   test.concurrent.each([
     ['a write', ['kv', 'put', 'key', '1']],
     ['a proposal', ['propose', 'data']],
@@ -25,7 +25,7 @@ describe('a minority that is left alone', () => {
     ['a change of the members', ['member', 'change', '--voters', '1']],
     ['a transfer of the leadership', ['leader', 'transfer', '2']],
     ['a look at the progress', ['progress']],
-  ])('refuses %s with exit 6, says who is missing, and does not hang', async (_, args) => {
+  ])('refuses %s with exit 6, names the missing nodes, and does not hang', async (_, args) => {
     const refused = await cluster.run([...args, '--timeout', '5s']);
     expect(refused.exitCode).toBe(6);
     const [error] = refused.json.errors;
@@ -41,7 +41,7 @@ describe('a minority that is left alone', () => {
     expect(read).toMatchObject({ value: 'kept', found: true });
   });
 
-  test('has a row for every member in status, the missing ones as such', async () => {
+  test('lists every member in status, and marks the missing ones as unreachable', async () => {
     const { json } = await cluster.run<ClusterStatus>(['status']);
     expect(json.data?.nodes.map(({ id, reachable }) => [id, reachable])).toEqual([
       [1, true],

@@ -17,7 +17,7 @@ interface Listed {
   readonly members: readonly { readonly address: string }[];
 }
 
-test('every node gets another address at once: they find each other, with all that was acknowledged', async () => {
+test('all nodes change their addresses at once, find each other, and keep every acknowledged write', async () => {
   const load = Load.start(ids.map((id) => before.address(id)));
   await load.acknowledges(100);
   await load.stop();

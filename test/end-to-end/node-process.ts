@@ -10,16 +10,14 @@ export interface NodeSettings {
   readonly home: string;
   /** More flags of `raftctl node start`. */
   readonly flags: readonly string[];
-  /** Shell commands that run before it, in its process. */
+  /** Shell commands to run first, in the same process. */
   readonly setup?: string;
 }
 
 /** One real node: `raftctl node start` in a process of its own. */
 export class NodeProcess {
   readonly #child: ChildProcess;
-  /** How it ended, once it has. */
   readonly ended: Promise<Ending>;
-  /** What it wrote, for whoever reads why a test failed. */
   stdout = '';
   stderr = '';
 
@@ -36,7 +34,7 @@ export class NodeProcess {
     });
   }
 
-  /** Resolves when the node serves. Rejects when it ends before. */
+  /** Resolves when the node serves. Rejects if it exits first. */
   async listening(): Promise<void> {
     const line = `node ${this.settings.id} listening on ${this.settings.address}\n`;
     const serving = new Promise<void>((resolve) => {
@@ -50,26 +48,25 @@ export class NodeProcess {
     await Promise.race([serving, failed]);
   }
 
-  /** @throws Error where it could not be started at all */
+  /** @throws Error if the process could not be spawned */
   get pid(): number {
     const { pid } = this.#child;
     if (pid === undefined) throw new Error(`node ${this.settings.id} has no process`);
     return pid;
   }
 
-  /** Most memory that its process has ever had, in bytes, as Linux says. */
+  /** Peak resident memory of the process. Linux only. */
   async peakMemoryBytes(): Promise<number> {
     const status = await readFile(`/proc/${this.#child.pid}/status`, 'utf8');
     return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1]) * 1024;
   }
 
-  /** As a power cut for this process: it gets no word in. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     await this.ended;
   }
 
-  /** It stands still, connections open, until it is thawed. */
+  /** Suspends the process until `thaw`. Its connections stay open. */
   freeze(): void {
     this.#child.kill('SIGSTOP');
   }
@@ -78,7 +75,7 @@ export class NodeProcess {
     this.#child.kill('SIGCONT');
   }
 
-  /** As an operator stops it. */
+  /** Stops the node cleanly. */
   async stop(signal: 'SIGTERM' | 'SIGINT' = 'SIGTERM'): Promise<Ending> {
     this.#child.kill(signal);
     return this.ended;

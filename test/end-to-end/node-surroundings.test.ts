@@ -30,7 +30,7 @@ function accepts(address: string): Promise<boolean> {
   });
 }
 
-/** Makes a cluster of this node, and writes a key. */
+/** Bootstraps the node and writes a key. */
 async function expectToServe(address: string): Promise<void> {
   await expect.poll(() => accepts(address), patience).toBe(true);
   for (const line of [`cluster bootstrap --node 1=${address}`, 'wait leader', 'kv put key 1']) {
@@ -39,7 +39,7 @@ async function expectToServe(address: string): Promise<void> {
   }
 }
 
-/** Opens a pipe as descriptor 9. The node has the reading end of the first one itself, and does not read. */
+/** Each script opens a pipe as descriptor 9. The node holds the read end of the first pipe, and never reads it. */
 const fullPipe = 'mkfifo full; exec 9<>full; dd if=/dev/zero of=full bs=4096 oflag=nonblock 2>/dev/null';
 const closedPipe = 'mkfifo closed; exec 8<>closed 9>closed 8>&-';
 
@@ -47,7 +47,7 @@ test.each([
   ['a full disk', 'exec 9>/dev/full'],
   ['a pipe that nobody reads', fullPipe],
   ['a pipe that is closed', closedPipe],
-])('a node whose log and output go to %s serves, and stops in order', async (name, setup) => {
+])('a node whose log and output go to %s serves, and stops cleanly', async (name, setup) => {
   const { address, args } = await newNode(name);
   const node = startBinary(args, folder.path, '', `${setup}; exec >&9 2>&9`);
   onTestFinished(() => void node.kill('SIGKILL'));
@@ -57,11 +57,11 @@ test.each([
   expect(await ended).toEqual({ exitCode: 0, signal: null });
 });
 
-test('a node whose terminal is gone serves, and stops in order', async () => {
+test('a node that has lost its terminal serves, and stops cleanly', async () => {
   const { address, args } = await newNode('terminal');
   const result = join(folder.path, 'exit-code');
   const command = [process.execPath, binary, ...args].map((word) => `'${word}'`).join(' ');
-  // The shell outlives its terminal, to tell how the node ended.
+  // The shell outlives its terminal, so that it can record the node's exit code.
   const shell = `trap '' HUP; ${command} & echo $! >pid; wait $!; echo $? >'${result}'`;
   const terminal = spawn('script', ['-qec', shell, '/dev/null'], { cwd: folder.path, stdio: 'ignore' });
   await expect.poll(() => accepts(address), patience).toBe(true);
@@ -76,9 +76,7 @@ test('a node whose terminal is gone serves, and stops in order', async () => {
   await expect.poll(() => existsSync(result) && readFileSync(result, 'utf8'), patience).toBe('0\n');
 });
 
-test('a volume that Kubernetes opens to a group of the pod at each mount is taken by a user who does not own it', async ({
-  skip,
-}) => {
+test('a node accepts a Kubernetes volume that it can access only through fsGroup', async ({ skip }) => {
   // A user and a group without a name, as in a pod.
   const user = 'setpriv --reuid 12345 --regid 12345 --groups 23456';
   const isPossible = spawnSync('bash', ['-c', `${user} test -r '${binary}'`]).status === 0;
@@ -88,7 +86,7 @@ test('a volume that Kubernetes opens to a group of the pod at each mount is take
   mkdirSync(join(volume, 'lost+found'), { recursive: true });
   const { args } = await newNode(volume);
   for (const start of ['first start', 'restart']) {
-    // As the kubelet does it.
+    // The kubelet does this at each mount.
     execFileSync('chown', ['-R', ':23456', volume]);
     execFileSync('chmod', ['-R', 'ug+rwX', volume]);
     chmodSync(volume, 0o2775);
@@ -101,7 +99,7 @@ test('a volume that Kubernetes opens to a group of the pod at each mount is take
   }
 });
 
-/** Resolves when the log of a node has this. */
+/** Resolves when the node's log contains the text. */
 async function logged(node: ChildProcess, wanted: string): Promise<void> {
   let log = '';
   for await (const text of node.stderr ?? []) {
@@ -111,7 +109,7 @@ async function logged(node: ChildProcess, wanted: string): Promise<void> {
   throw new Error(`the log ended without "${wanted}":\n${log}`);
 }
 
-test('signals that stop no node leave it running, and open no debugger', async () => {
+test('SIGUSR1, SIGUSR2, SIGPIPE and SIGHUP leave a node running, and open no debugger', async () => {
   const { address, args } = await newNode('signals');
   const node = startBinary(args, folder.path);
   const ended = ending(node);
@@ -127,7 +125,7 @@ test('signals that stop no node leave it running, and open no debugger', async (
   expect(log).not.toContain('Debugger');
 });
 
-test('SIGTERM while a node starts stops it in order', async () => {
+test('SIGTERM during startup stops a node cleanly', async () => {
   const { args } = await newNode('starting');
   const node = startBinary(args, folder.path);
   const ended = ending(node);

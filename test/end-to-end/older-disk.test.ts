@@ -10,7 +10,7 @@ interface Doctor {
   readonly findings: readonly { readonly id: string; readonly what: string; readonly next: readonly string[] }[];
 }
 
-/** A volume is restored from a snapshot, or a virtual machine is set back: a node comes back with less than it has acknowledged. */
+/** After a volume or a virtual machine is rolled back, a node lacks entries that it has acknowledged. */
 describe('a voter that comes back with an older copy of its disk', () => {
   let cluster: ProcessCluster;
   afterEach(() => cluster.close());
@@ -26,7 +26,7 @@ describe('a voter that comes back with an older copy of its disk', () => {
     await cluster.succeed(['leader', 'transfer', '1']);
   }
 
-  test('is named by all who are asked, with the command that replaces it, and that command works', async () => {
+  test('is reported by health, doctor and status, with a replace command that works', async () => {
     cluster = await ProcessCluster.prepare({ ids: [1, 2, 3, 4] });
     for (const id of [1, 2, 3]) await cluster.startNode(id);
     await cluster.bootstrap([1, 2, 3]);
@@ -64,7 +64,7 @@ describe('a voter that comes back with an older copy of its disk', () => {
     expect(await cluster.succeed<KvValue>(['kv', 'get', 'c'])).toMatchObject({ value: 'kept' });
   }, 120_000);
 
-  test('makes no majority with a voter that was away, and nothing that was acknowledged is lost', async () => {
+  test('does not count towards a quorum, and no acknowledged write is lost', async () => {
     await start();
     const putBack = await cluster.copyDisk(3);
     await cluster.startNode(3);

@@ -9,14 +9,11 @@ const MIB = 1024 ** 2;
 const limits = { proposalBytesMax: 64 * 1024, callsMax: 200, inboxItemsMax: 128 };
 const connections = 60;
 const callsPerConnection = 10;
-/** Calls that each of them makes, one after the other. */
+/** Sequential calls of each caller. */
 const rounds = 5;
 const kv = 'raftctl.v1.KvService';
 
-/**
- * What the node may hold for all callers by its own limits, with the program itself and what V8 has not collected yet. Without limits, the
- * values of the load alone are more.
- */
+/** Memory limit for the program, the admitted requests, and uncollected garbage. */
 const memoryBytesMax = 512 * MIB;
 
 let cluster: ProcessCluster;
@@ -25,7 +22,7 @@ beforeAll(async () => {
   const flags = [
     ...['--proposal-size-max', '64KiB', '--calls-max', String(limits.callsMax)],
     ...['--inbox-max', String(limits.inboxItemsMax), '--inbox-size-max', '1MiB', '--uncommitted-size-max', '2MiB'],
-    // Two seconds: the load runs on the machine of the nodes, and takes processors from them.
+    // Two seconds, because the load generator competes with the nodes for the processors.
     ...['--election-ticks', '20'],
   ];
   cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3], flags });
@@ -41,7 +38,7 @@ function connect(id: number): PlainClient {
   return client;
 }
 
-/** Code of a refusal, as the node says it; undefined where it is none of its own. */
+/** Returns the raftctl error code, or undefined for a plain gRPC error. */
 function codeOf(error: { metadata?: Metadata }): string | undefined {
   const [bytes] = error.metadata?.get('raftctl-error-bin') ?? [];
   return bytes instanceof Buffer ? ErrorDetail.decode(bytes).code : undefined;
@@ -64,7 +61,7 @@ function count(outcomes: readonly string[]): Record<string, number> {
   return counts;
 }
 
-test('far more load than a cluster can carry is refused by name; its leader stays, and it serves as before afterwards', async () => {
+test('excess load is refused with E_OVERLOADED, the leader stays, and the cluster works afterwards', async () => {
   const before = await cluster.succeed<ClusterStatus>(['status']);
   const leaderId = before.leader?.id ?? 0;
   const reader = connect(leaderId);
@@ -76,7 +73,7 @@ test('far more load than a cluster can carry is refused by name; its leader stay
       .on('error', () => {}),
   );
 
-  // Giant requests, and broken ones beside them.
+  // An oversized request and a malformed one.
   const giant = JSON.stringify('x'.repeat(2 * limits.proposalBytesMax));
   expect(await outcome(reader, 'Put', { key: 'giant', value: giant })).toBe('E_TOO_LARGE');
   expect(await outcome(reader, 'Put', { key: 'giant', value: '{' })).toBe('E_USAGE');
@@ -96,7 +93,7 @@ test('far more load than a cluster can carry is refused by name; its leader stay
   const counts = count((await Promise.all(flood)).flat());
   expect(counts['ok']).toBeGreaterThan(0);
   expect(counts['E_OVERLOADED']).toBeGreaterThan(0);
-  // Nothing but these: a connection to a peer may fall silent for a moment on a machine as busy as this.
+  // On a busy machine a peer can fall silent briefly, which explains the last two codes.
   const { ok, E_OVERLOADED, E_OUTCOME_UNKNOWN, E_NO_QUORUM, ...others } = counts;
   expect(others).toEqual({});
 

@@ -3,10 +3,7 @@ import { type ChannelOptions, Client, type ClientReadableStream, credentials, ty
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
 import { protoPath as healthProto } from 'grpc-health-check';
 
-/**
- * A gRPC client of another make: it knows nothing of this project but the files in `proto/`, which it reads at run time, as a stranger
- * would who writes a client in another language.
- */
+/** This client uses only the files in `proto/`, loaded at run time, like a client in another language. */
 const protos = fileURLToPath(new URL('../../proto', import.meta.url));
 const files = ['cluster', 'kv', 'leader', 'log', 'member', 'proposal', 'register', 'snapshot'];
 const definitions = loadSync([...files.map((file) => `raftctl/v1/${file}.proto`), healthProto], {
@@ -21,12 +18,12 @@ const definitions = loadSync([...files.map((file) => `raftctl/v1/${file}.proto`)
 export class PlainClient {
   readonly #client: Client;
 
-  /** @param channel more settings of gRPC for its connection */
+  /** @param channel additional gRPC channel options */
   constructor(
     readonly address: string,
     channel: ChannelOptions = {},
   ) {
-    // A node that was started again is found at once.
+    // Reconnect quickly after a node restarts.
     const reconnect = { 'grpc.initial_reconnect_backoff_ms': 100, 'grpc.max_reconnect_backoff_ms': 500 };
     this.#client = new Client(address, credentials.createInsecure(), { ...reconnect, ...channel });
   }
@@ -46,7 +43,7 @@ export class PlainClient {
     });
   }
 
-  /** Opens a stream of answers that nobody reads until somebody listens. */
+  /** Opens a server stream. It is not read until the caller adds a listener. */
   open(service: string, method: string, request: object): ClientReadableStream<object> {
     const { path, requestSerialize, responseDeserialize } = definitionOf(service, method);
     return this.#client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request);
@@ -70,7 +67,7 @@ export interface KvPair {
   readonly version: number;
 }
 
-/** Every pair that a node itself has applied, whatever the others have. */
+/** Lists the pairs that one node has applied, with local reads. */
 export async function localPairs(address: string): Promise<Map<string, KvPair>> {
   const client = new PlainClient(address);
   const pairs = new Map<string, KvPair>();

@@ -4,7 +4,7 @@ import type { ClusterStatus } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 import { type KvPair, PlainClient } from './plain-client.js';
 
-describe('a gRPC client that knows nothing but proto/', () => {
+describe('a gRPC client built only from proto/', () => {
   let cluster: InProcessCluster;
   let leader: PlainClient;
   let follower: PlainClient;
@@ -20,7 +20,7 @@ describe('a gRPC client that knows nothing but proto/', () => {
     await cluster.close();
   });
 
-  test('is told by the health service that the node serves', async () => {
+  test('gets SERVING from the health service', async () => {
     const health = await follower.call<{ status: string }>('grpc.health.v1.Health', 'Check', { service: '' });
     expect(health.status).toBe('SERVING');
   });
@@ -34,7 +34,7 @@ describe('a gRPC client that knows nothing but proto/', () => {
     expect(got.index).toBeGreaterThanOrEqual(put.index);
   });
 
-  test('reads linearizably from a follower what the leader has just acknowledged', async () => {
+  test('reads an acknowledged write linearizably from a follower', async () => {
     const kv = 'raftctl.v1.KvService';
     for (let count = 1; count <= 20; count += 1) {
       const { version } = await leader.call<{ version: number }>(kv, 'Put', { key: 'fresh', value: String(count) });
@@ -46,7 +46,7 @@ describe('a gRPC client that knows nothing but proto/', () => {
     }
   });
 
-  test('that is started again under the same id is told so, instead of losing its writes', async () => {
+  test('gets an error if it reuses a session sequence, instead of losing the write', async () => {
     const kv = 'raftctl.v1.KvService';
     const session = { clientId: 'host-a', sequence: 1 };
     const first = { key: 'before', value: '1', session };
@@ -70,7 +70,7 @@ describe('a gRPC client that knows nothing but proto/', () => {
     expect(answer.term).toBeGreaterThan(0);
   });
 
-  test('is refused by a follower, which does not forward, with an error that a machine can read', async () => {
+  test('gets a machine-readable error if it writes to a follower', async () => {
     const refused = follower.call('raftctl.v1.KvService', 'Put', { key: 'a', value: '1' });
     const error = await refused.then(
       () => undefined,

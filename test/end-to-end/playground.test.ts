@@ -17,7 +17,7 @@ afterAll(() => folder.remove());
 const playground = (...flags: string[]) =>
   raftctl(['playground', '--dir', dir, '--port', String(port), ...flags], folder.path);
 
-test('the playground makes its tour without a terminal, exits 0, and leaves its data and no process', async () => {
+test('the playground runs its tour without a terminal, exits 0, keeps its data and stops its nodes', async () => {
   const tour = await playground();
   expect([tour.exitCode, tour.stderr]).toEqual([0, expect.stringContaining(dir)]);
   for (const shown of ['cluster bootstrap', 'hello, raft', 'leader', 'MATCH', 'voter'])
@@ -29,7 +29,7 @@ test('the playground makes its tour without a terminal, exits 0, and leaves its 
   }
 });
 
-test('it touches no folder that it has not made', async () => {
+test('the playground refuses a folder that it did not create', async () => {
   const photos = join(folder.path, 'photos');
   mkdirSync(join(photos, 'n1'), { recursive: true });
   const refused = await raftctl(['playground', '--dir', photos, '--port', String(port), '--reset'], folder.path);
@@ -37,7 +37,7 @@ test('it touches no folder that it has not made', async () => {
   expect(readdirSync(photos)).toEqual(['n1']);
 });
 
-test('it goes on with the data of the run before, or begins anew', async () => {
+test('the playground reuses the data of the last run, unless --reset is given', async () => {
   const versionOf = async (...flags: string[]) =>
     /"hello, raft"[\s\S]*?version (\d+)/.exec((await playground(...flags)).stdout)?.[1];
   // A tour writes two keys.

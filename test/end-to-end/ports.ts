@@ -1,15 +1,15 @@
 import { createServer } from 'node:net';
 
 /**
- * Each worker of the test runner has a range of its own, below the ports that the system takes for outgoing connections: so nobody takes
- * the port of a node that is down for a moment.
+ * Each test worker has its own range, below the ephemeral ports. So the port of a stopped node stays free for its
+ * restart.
  */
 const portsOfWorker = 5000;
 const first = 10_000 + portsOfWorker * (Number(process.env['VITEST_POOL_ID'] ?? 0) % 4);
-/** Where the next look begins. At random, since a story may begin before the sockets of the one before are gone. */
+/** Start of the next search. Random, because the sockets of an earlier run may still exist. */
 let next = Math.floor(Math.random() * portsOfWorker);
 
-/** Ports of the loopback interface that nobody listens on, one after the other. */
+/** Finds consecutive free ports on the loopback interface. */
 export async function freePorts(count: number): Promise<number[]> {
   for (;;) {
     const from = first + Math.min(next, portsOfWorker - count);
@@ -21,7 +21,7 @@ export async function freePorts(count: number): Promise<number[]> {
   }
 }
 
-/** Listens on a port, of the system's choice by default, and speaks nothing that a node understands. */
+/** Starts a server that does not speak gRPC. By default the system chooses the port. */
 export function listen(port = 0): Promise<{ port: number; close(): Promise<void> }> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => {

@@ -5,9 +5,8 @@ import { NodeProcess } from './node-process.js';
 import { freePorts } from './ports.js';
 import { type CommandResult, raftctl } from './raftctl.js';
 
-/** What differs from one story to the next. */
 export interface ClusterOptions {
-  /** Ids of the nodes that the story will ever start; each gets an address. */
+  /** All nodes that the test will start. Each gets an address. */
   readonly ids: readonly number[];
   /** More flags of `raftctl node start`. */
   readonly flags?: readonly string[];
@@ -23,12 +22,12 @@ export class ProcessCluster extends TestCluster {
     this.#flags = options.flags ?? [];
   }
 
-  /** A cluster with no node started. */
+  /** Reserves an address for each node, and starts none. */
   static async prepare(options: ClusterOptions): Promise<ProcessCluster> {
     return new ProcessCluster(options, await freePorts(options.ids.length));
   }
 
-  /** All nodes started, and `voters` of them bootstrapped, with a leader. */
+  /** Starts all nodes, bootstraps `voters`, and waits for a leader. */
   static async start(options: ClusterOptions & { readonly voters: readonly number[] }): Promise<ProcessCluster> {
     const cluster = await ProcessCluster.prepare(options);
     await Promise.all(options.ids.map((id) => cluster.startNode(id)));
@@ -44,7 +43,7 @@ export class ProcessCluster extends TestCluster {
     return node;
   }
 
-  /** Starts a process for a node and does not wait: for those that are meant to fail. */
+  /** Starts a node without waiting. Use it if the start should fail. */
   launch(id: number, dataDir: string, flags: readonly string[] = []): NodeProcess {
     return new NodeProcess({
       id,
@@ -65,11 +64,11 @@ export class ProcessCluster extends TestCluster {
     await Promise.all(ids.map((id) => this.node(id).kill()));
   }
 
-  /** Kills a node and remembers its disk. @returns what kills it again and puts that back, as after a restore of its volume */
+  /** Kills a node and copies its data directory. Returns a function that kills it again and restores the copy. */
   async copyDisk(id: number): Promise<() => Promise<void>> {
     await this.kill(id);
     const copy = join(this.folder, `copy-of-node-${id}`);
-    // Its lock is a socket.
+    // The lock is a socket, which cannot be copied.
     cpSync(this.dataDir(id), copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
     return async () => {
       await this.kill(id);

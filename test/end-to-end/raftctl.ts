@@ -2,21 +2,21 @@ import type { CommandRun } from '../cli/run-command.js';
 import { ending, startBinary } from './binary.js';
 import type { Envelope } from './documents.js';
 
-/** What a command left behind. */
+/** Output and exit code of a command. */
 export interface CommandResult<Data> {
   readonly stdout: string;
   readonly stderr: string;
   readonly exitCode: number;
-  /** The one document on stdout of a command with `--json`. Throws where there is none, or more than one. */
+  /** The parsed output of `--json`. Throws unless stdout is exactly one document. */
   readonly json: Envelope<Data>;
-  /** `data` of a document that must say `ok`. */
+  /** The document's `data`. Throws if the command failed. */
   readonly data: Data;
 }
 
-/** No command may hang: each ends by itself well before this. */
+/** A command that runs longer than this is killed. */
 const commandMsMax = 50_000;
 
-/** Runs one command to its end. */
+/** Runs one command in its own process. */
 export async function raftctl<Data>(
   args: readonly string[],
   home: string,

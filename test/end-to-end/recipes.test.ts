@@ -8,19 +8,18 @@ import { checkout } from '../tidy/source-tree.js';
 import { binary } from './binary.js';
 import { InProcessCluster } from './in-process-cluster.js';
 
-/** What a shell left behind. */
 interface ShellResult {
   readonly stdout: string;
   readonly stderr: string;
   readonly exitCode: number | null;
 }
 
-/** As `raftctl help scripting` has it. */
+/** The script from `raftctl help scripting`. */
 const [rollingRestart = ''] = /^ {2}ids=[\s\S]*?^ {2}done$/m.exec(helpTopics['scripting']?.text() ?? '') ?? [];
 
 /**
- * The recipes of the documentation, in a real shell, as people paste them. `ssh HOST systemctl restart raftnode` is a small program here
- * that asks this test to restart the node; `jq` is one that knows the one question that is asked of it.
+ * Runs the documented recipes in a real shell. `ssh` is a stub that asks this test to restart the node. `jq` is a stub
+ * that supports the one query that the recipes use.
  */
 describe('recipes for scripts', () => {
   let cluster: InProcessCluster;
@@ -58,7 +57,7 @@ describe('recipes for scripts', () => {
 
   /** Nodes in the order of their restart. */
   let restarted: number[] = [];
-  /** The new release does not start; whoever asked for the restart is not told. */
+  /** Simulates a release that fails to start, while `ssh` still reports success. */
   let isBroken = false;
   async function restart(id: number): Promise<void> {
     restarted.push(id);
@@ -124,7 +123,7 @@ describe('recipes for scripts', () => {
     expect(await shell(`raftctl wait healthy && raftctl node undrain ${lost}`)).toMatchObject({ exitCode: 0 });
   });
 
-  test('plan a change, and apply just that', async () => {
+  test('plan a change, and apply the plan', async () => {
     await shell(`raftctl member add ${cluster.address(4)} --id 4 --learner --yes`);
     const { exitCode, stderr } = await shell(
       'raftctl member plan --voters 1,3,4 --out p.json && raftctl member apply p.json --yes --reason "$CI_JOB"',
@@ -145,7 +144,7 @@ describe('recipes for scripts', () => {
     expect(await shell('raftctl member diff -f members.yaml --detailed-exitcode')).toMatchObject({ exitCode: 13 });
   });
 
-  test('page somebody by how bad it is', async () => {
+  test('page an operator by severity', async () => {
     const page =
       'raftctl cluster health --require-tolerance 1 -q; case $? in 0) ;; 5) echo page low ;; 3|6) echo page high ;; esac';
     expect((await shell(page)).stdout).toBe('');
@@ -163,7 +162,7 @@ describe('recipes for scripts', () => {
     expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^saved and verified .*\nverified /)]);
   });
 
-  test('save by the clock, verify, and keep the newest few', async () => {
+  test('save on a schedule, verify, and keep the newest files', async () => {
     const page = readFileSync(join(checkout, 'docs/backup.md'), 'utf8');
     const [, script = ''] = /```sh\n(#!\/bin\/sh\n[^`]+)```/.exec(page) ?? [];
     writeFileSync(join(cluster.folder, 'bin', 'backup.sh'), script, { mode: 0o755 });
@@ -174,21 +173,21 @@ describe('recipes for scripts', () => {
     expect(await shell('backup.sh saved 2')).toMatchObject({ exitCode: 0, stdout: '' });
     const kept = files();
     expect([kept.length, kept.includes(oldest ?? '')]).toEqual([2, false]);
-    // What fails leaves the files of before alone, and nothing of itself.
+    // A failed run keeps the older files and leaves no new file.
     expect(await shell('backup.sh saved 1', { RAFTCTL_ENDPOINTS: '127.0.0.1:1' })).toMatchObject({ exitCode: 3 });
     expect(files()).toEqual(kept);
   });
 
-  test('follow what happens, an event a line', async () => {
+  test('follow events, one per line', async () => {
     const reader =
       'raftctl watch --types leader,config --since 0 -o ndjson | while read -r e; do echo "$e"; break; done';
-    // Who reads no more is noticed with the next event.
+    // The command notices the closed pipe at the next event.
     const transfer = 'until [ -s events ]; do :; done; raftctl leader transfer --auto >/dev/null';
     const { stdout } = await shell(`(${transfer}) & ${reader} | tee events; wait`);
     expect(JSON.parse(stdout)).toMatchObject({ seq: expect.any(Number), type: expect.stringMatching(/leader|config/) });
   });
 
-  test('leave early, without a word of protest', async () => {
+  test('close the pipe early, without an error message', async () => {
     const { stderr } = await shell('raftctl status -o json | head -c1 >/dev/null');
     expect(stderr).toBe('');
   });

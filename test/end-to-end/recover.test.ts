@@ -17,10 +17,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** A command on files, which asks no node. */
+/** Runs a command that works on files only. */
 const offline = <Data>(...args: readonly string[]) => raftctl<Data>([...args, '--json'], cluster.folder);
 
-test('three of five nodes are lost for good: the others go on with all that was acknowledged, and the lost ones are fenced off', async () => {
+test('after three of five nodes are lost, recovery keeps every acknowledged write and fences the lost nodes', async () => {
   // The leader survives, and it has every write that was acknowledged.
   await cluster.succeed(['leader', 'transfer', '1']);
   const load = Load.start(survivors.map((id) => cluster.address(id)));
@@ -60,14 +60,14 @@ test('three of five nodes are lost for good: the others go on with all that was 
   expect((await apply(base)).data.already).toBe(true);
 
   await Promise.all(survivors.map((id) => cluster.startNode(id)));
-  // The writers have tried all the time, and each goes on with the very write that was cut off.
+  // The writers kept retrying. Each continues with the write that was interrupted.
   await load.acknowledges(50);
   const verified = await cluster.run<{ ok: boolean }>(['recover', 'verify', 'rec.json'], survivors);
   expect([verified.exitCode, verified.data.ok]).toEqual([0, true]);
 
   await Promise.all(lost.map((id) => cluster.startNode(id)));
   for (const id of lost) {
-    // A turn of the event loop each time: what the node writes has to come in meanwhile.
+    // Yield to the event loop, so that the node's output can arrive.
     const log = () => nextTurn(cluster.node(id).stderr);
     await cluster.until(`node ${id} fenced off`, log, (text) => text.includes('recovered without this node'));
   }
@@ -83,7 +83,7 @@ test('three of five nodes are lost for good: the others go on with all that was 
   expect(missingWrites(load.acknowledged.values(), pairs)).toEqual([]);
   expect(pairs.has('lost')).toBe(false);
 
-  // It has heard that it was given up, so nobody needs to be asked; its id does not come back.
+  // The node knows that it is fenced, so the reset needs no cluster. Its id cannot be reused.
   await cluster.kill(3);
   await offline('node', 'reset', '--data-dir', cluster.dataDir(3), ...confirmed).then(({ data }) => data);
   const again = cluster.launch(3, cluster.dataDir(3));

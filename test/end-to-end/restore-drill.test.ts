@@ -21,14 +21,14 @@ interface Planned {
   readonly snapshot: { readonly clusterId: string };
 }
 
-/** Makes a plan, and returns what it says, with the codes of its warnings. */
+/** Creates a restore plan. Returns its document, with the warnings as codes. */
 async function plan(file: string, ...flags: string[]) {
   const args = ['snapshot', 'restore', 'plan', snapshot, '--out', file, '--json', ...flags];
   const { json } = await raftctl<Planned>(args, drill.folder);
   return { ...json, warnings: json.warnings.map(({ code }) => code) };
 }
 
-/** Carries a plan out for one node of the drill, and starts it. */
+/** Applies a plan to one node of the drill, and starts the node. */
 async function restore(id: number, file: string, confirmed: string): Promise<void> {
   const args = ['--snapshot', snapshot, '--data-dir', drill.dataDir(id), '--id', `${id}`, '--confirm', confirmed];
   await raftctl(['snapshot', 'restore', 'apply', file, ...args, '--json'], drill.folder).then(({ data }) => data);
@@ -41,7 +41,7 @@ async function expectHealthy(): Promise<void> {
   await production.succeed(['kv', 'put', 'still', '"written"']);
 }
 
-test('a restored cluster works beside the one that was saved, which does not notice', async () => {
+test('a restored cluster runs next to the original without affecting it', async () => {
   // Without addresses of its own the copy dials production. The plan warns, and nothing is harmed.
   const clusterId = (await plan('none.json', '--dry-run')).data?.snapshot.clusterId ?? '';
   const forgetful = await plan('forgetful.json', '--confirm', clusterId);
@@ -66,7 +66,7 @@ test('a restored cluster works beside the one that was saved, which does not not
   for (const id of ids) drill.wipe(id);
 }, 120_000);
 
-test('even a copy that says that it is the same cluster takes nothing down, and is named', async () => {
+test('a copy restored with --same-cluster does not disturb the original, and the doctor reports it', async () => {
   expect((await plan('same.json', '--same-cluster', '--confirm', 'x')).errors[0]?.message).toMatch(/^cluster .* runs/);
   await production.kill(...ids);
   const { clusterId } = (await plan('same.json', '--same-cluster', '--dry-run')).data ?? { clusterId: '' };
@@ -78,7 +78,7 @@ test('even a copy that says that it is the same cluster takes nothing down, and 
   const doctor = () => production.runText(['doctor']);
   const told = `a node that says it is n3, at ${drill.address(3)}, is of a restored or recovered copy of this cluster`;
   await production.until('named', doctor, ({ stdout }) => stdout.replace(/\s+/g, ' ').includes(told));
-  // Without a leader for a moment, and then all at once from their disks.
+  // Production must also survive an election and a restart of all nodes.
   const { id } = await production.succeed<{ id: number }>(['leader', 'show']);
   await production.kill(id);
   await production.succeed(['wait', 'leader', '--timeout', '30s']);

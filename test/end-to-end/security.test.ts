@@ -13,7 +13,7 @@ interface AuditList {
   }[];
 }
 
-describe('a cluster in which everybody shows who he is', () => {
+describe('a cluster with mutual TLS', () => {
   let cluster: InProcessCluster;
   let clusterId: string;
   const ids = [1, 2, 3] as const;
@@ -41,7 +41,7 @@ describe('a cluster in which everybody shows who he is', () => {
   });
   afterAll(() => cluster.close());
 
-  test('everybody may do what his role says, and is told what he lacks', async () => {
+  test('each client has the permissions of its role, and a refusal names the missing role', async () => {
     expect((await run('ci', 'kv', 'put', 'colour', '"green"')).exitCode).toBe(0);
     expect((await run('grafana', 'kv', 'get', 'colour')).exitCode).toBe(0);
     const denied = await run('grafana', 'kv', 'put', 'colour', '"red"');
@@ -60,7 +60,7 @@ describe('a cluster in which everybody shows who he is', () => {
     expect((await run('ci', 'auth', 'can-i', 'member', 'change')).exitCode).toBe(4);
   });
 
-  test('the trail has who asked, whichever node was asked, and goes on from where somebody left', async () => {
+  test('the audit trail records the caller on any node, and can be read from a sequence number', async () => {
     const status = (await run<ClusterStatus>('grafana', 'status')).data;
     const follower = ids.find((id) => id !== status.leader?.id) ?? 1;
     expect((await run('ci', 'node', 'drain', String(follower))).exitCode).toBe(0);
@@ -79,7 +79,7 @@ describe('a cluster in which everybody shows who he is', () => {
     expect(await list('--verb', 'cluster bootstrap')).toHaveLength(3);
   });
 
-  test('a stranger is refused, with the reason in the log, and nothing comes of it', async () => {
+  test('untrusted clients and nodes are refused, and the log gives the reason', async () => {
     const [bare, plain] = await Promise.all([
       cluster.run(['kv', 'put', 'colour', '"red"', '--cacert', certificate('ca')], ids),
       cluster.run(['kv', 'put', 'colour', '"red"'], ids),
@@ -89,7 +89,7 @@ describe('a cluster in which everybody shows who he is', () => {
     const strange = ['certs', 'create', '--dir', 'strange', '--node', '4=127.0.0.1', '--cluster-id', clusterId];
     expect((await raftctl(strange, cluster.folder)).exitCode).toBe(0);
     const joining = { join: [cluster.address(1)] };
-    // It trusts the cluster; the cluster does not trust it.
+    // Node 4 trusts the cluster, but the cluster does not trust node 4.
     await cluster.startNode(4, { ...asNode(4, 'strange'), ...joining });
     await vi.waitUntil(
       () => /connection refused.*not one of our authority/.test(JSON.stringify(cluster.logger.warnings)),

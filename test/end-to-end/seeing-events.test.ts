@@ -11,7 +11,7 @@ interface Event {
   readonly cause: string;
 }
 
-describe('what happens is told', () => {
+describe('watch', () => {
   let cluster: ProcessCluster;
   let watching: ChildProcess;
   let told = '';
@@ -21,7 +21,7 @@ describe('what happens is told', () => {
       .filter(Boolean)
       .map((line) => JSON.parse(line) as Event);
 
-  /** Resolves when an event has been told that fits; asks for nothing. */
+  /** Resolves when the watcher has printed a matching event. */
   const until = (what: string, fits: (event: Event) => boolean) =>
     new Promise<Event>((resolve, reject) => {
       const limit = setTimeout(() => reject(new Error(`nobody told of ${what}: ${told}`)), 30_000);
@@ -50,11 +50,11 @@ describe('what happens is told', () => {
     await cluster.close();
   });
 
-  test('to a watcher, from the beginning', async () => {
+  test('prints events from the beginning', async () => {
     expect(await until('the first leader', ({ type }) => type === 'leader')).toMatchObject({ type: 'leader' });
   });
 
-  test('and on, whichever node dies, nothing twice and nothing left out', async () => {
+  test('continues when any node is killed, without duplicates or gaps', async () => {
     for (const victim of [1, 2, 3]) {
       await cluster.kill(victim);
       await until(`node ${victim} out of reach`, ({ cause, node }) => cause === 'unreachable' && node === victim);
@@ -68,12 +68,12 @@ describe('what happens is told', () => {
     expect(seqs.slice(0, all.length)).toEqual(all.map(({ seq }) => seq).slice(0, seqs.length));
   });
 
-  test('a watcher whose reader has gone ends by itself', async () => {
+  test('exits when its output is closed', async () => {
     const args = ['watch', '--since', '0', '-e', cluster.endpoints([1, 2, 3])];
     const child = startBinary(args, cluster.folder);
     child.stdout?.once('data', () => child.stdout?.destroy());
     const ended = ending(child);
-    // It notices when it writes: something has to happen.
+    // The command notices only when it writes, so cause some events.
     const { leader } = await cluster.succeed<ClusterStatus>(['status']);
     await cluster.succeed(['leader', 'transfer', String(leader?.id === 1 ? 2 : 1)]);
     await cluster.succeed(['leader', 'transfer', String(leader?.id === 3 ? 2 : 3)]);

@@ -5,10 +5,10 @@ import type { ClusterStatus } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 import { onTerminal } from './terminal.js';
 
-/** The page that shows what is seen here; `REWRITE=1` puts what this run saw into it. */
+/** With `REWRITE=1`, the output of this run replaces the examples in this page. */
 const page = fileURLToPath(new URL('../../docs/status.md', import.meta.url));
 
-/** Puts a picture into the page, below the mark of its name. */
+/** Writes an example into the page, below the marker with its name. */
 function keepPicture(name: string, command: string, picture: string): void {
   const text = readFileSync(page, 'utf8');
   const block = new RegExp(`(<!-- ${name} -->\n)\`\`\`console\n[\\s\\S]*?\n\`\`\``);
@@ -30,7 +30,7 @@ describe('status', () => {
   });
   afterAll(() => cluster.close());
 
-  /** Through a pipe and on a terminal, the second into the page. */
+  /** Runs `status` through a pipe and on a terminal. */
   async function look(name: string, exitCode: number): Promise<{ pipe: string; terminal: string }> {
     const piped = await cluster.runText(['status'], [1]);
     expect(piped.exitCode).toBe(exitCode);
@@ -43,7 +43,7 @@ describe('status', () => {
     return { pipe: piped.stdout, terminal };
   }
 
-  test('of a cluster that is well has nothing to warn of', async () => {
+  test('of a healthy cluster has no warnings', async () => {
     await cluster.succeed(['wait', 'healthy', '--timeout', '30s']);
     const { pipe, terminal } = await look('healthy', 0);
     for (const text of [pipe, terminal]) {
@@ -56,7 +56,7 @@ describe('status', () => {
     expect(wide).toMatch(/^ID .* ADDRESS +MATCH +LAG +LAST-SEEN +RTT +DB +VERSION +NEXT .* UPTIME$/m);
   });
 
-  test('of one that has lost a voter says what one more would cost, and what to do next', async () => {
+  test('with a voter down warns about the next failure, and suggests a command', async () => {
     await cluster.stop(3);
     await cluster.until(
       'degraded',
@@ -76,7 +76,7 @@ describe('status', () => {
     expect(terminal).toMatch(/^ {2}next: raftctl doctor · /m);
   });
 
-  test('of one without a leader still shows every node, and ends with exit 6', async () => {
+  test('without a leader still shows every node, and exits 6', async () => {
     await cluster.stop(2);
     await cluster.until(
       'without a leader',
@@ -92,7 +92,7 @@ describe('status', () => {
     expect(doctor.stdout).toMatch(/^1 {2}ACTS NOW {2}nothing is written: 1 of 3 voters is in reach, 2 are needed$/m);
   });
 
-  test('of a joint configuration shows both halves, and who is in which', async () => {
+  test('of a joint configuration shows both halves and their members', async () => {
     await Promise.all([cluster.startNode(2), cluster.startNode(3)]);
     await cluster.succeed(['wait', 'healthy', '--timeout', '30s']);
     const peers = [4, 5].flatMap((id) => ['--peer', `${id}=${cluster.address(id)}`]);
@@ -109,7 +109,7 @@ describe('status', () => {
     expect(pipe).toMatch(/^4 +n4 .*voter\(in\)/m);
   });
 
-  test('of one that is stuck between two configurations says which half is missing', async () => {
+  test('of a stuck joint configuration says which half has no majority', async () => {
     await cluster.stop(4, 5);
     await cluster.until(
       'without a leader',
@@ -117,7 +117,7 @@ describe('status', () => {
       ({ json }) => json.data !== null && json.data.leader === null,
     );
     const { pipe } = await look('stuck', 6);
-    // However the lines are broken.
+    // Ignore line breaks.
     const words = pipe.replaceAll(/\s+/g, ' ');
     expect(words).toMatch(
       /incoming needs 2 of 3, live 1 and outgoing needs 2 of 3, live 3 -> no majority: writes have stopped/,

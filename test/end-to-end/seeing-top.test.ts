@@ -11,7 +11,7 @@ describe('top on a real terminal', () => {
   });
   afterAll(() => cluster.close());
 
-  test('chooses a node, shows what is known of it, and what would be without it', async () => {
+  test('selects a node, and shows its details and its what-if view', async () => {
     const shown = await onTerminal(['top', '-e', cluster.address(1)], cluster.folder, [
       { once: /> 1 +n1 +leader[\s\S]*FLAGS|FLAGS[\s\S]*> 1 +n1 +leader/, keys: '\u001b[B' },
       { once: /> 2 +n2/, keys: '\r' },
@@ -20,11 +20,11 @@ describe('top on a real terminal', () => {
     ]);
     expect(shown).toContain('tracker  replicate');
     expect(shown).toMatch(/FSYNC +APPLY/);
-    // The terminal is given back as it was.
+    // The terminal is restored.
     expect(shown.trimEnd().endsWith('\u001b[?25h\u001b[?1049l')).toBe(true);
   });
 
-  test('nodes tell how fast their disks are in node show and node list, too', async () => {
+  test('node show and node list also report disk latency', async () => {
     const show = await cluster.runText(['node', 'show', '2'], [1]);
     expect(show.stdout).toMatch(/^LOAD +fsync p99 \S+ +apply p99 \S+ +cpu \S+ +memory \d+ MiB$/m);
     const list = await cluster.runText(['node', 'list', '-o', 'wide'], [1]);

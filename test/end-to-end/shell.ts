@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { binary, ending } from './binary.js';
 
-/** Runs shell commands in which `raftctl` is the program, and no terminal is near. */
+/** Runs a bash script in which `raftctl` is defined, without a terminal. */
 export async function runShell(
   script: string,
   home: string,

@@ -7,8 +7,8 @@ import { MUTANTS, mutate } from '../simulation/cluster/mutants.js';
 
 const built = (path: string) => fileURLToPath(new URL(`../../dist/${path}`, import.meta.url));
 
-describe('the known bugs that the simulator is tested with', () => {
-  test('are forty-one, and each still finds its place in the code', () => {
+describe('the planted bugs of the simulator', () => {
+  test('all 41 still match the code', () => {
     expect(new Set(MUTANTS.map(({ name }) => name.split('-')[0])).size).toBe(41);
     for (const { name, changes } of MUTANTS) {
       for (const file of new Set(changes.map((change) => change.file))) {
@@ -20,14 +20,14 @@ describe('the known bugs that the simulator is tested with', () => {
     }
   });
 
-  test('are refused where their place has moved', () => {
+  test('are refused unless their text matches exactly once', () => {
     const change = { file: 'raft/step', from: 'once', to: 'never' };
     expect(mutate('at once', [change])).toBe('at never');
     expect(() => mutate('gone', [change])).toThrow('raft/step has 0 times: once');
     expect(() => mutate('once and once', [change])).toThrow('2 times');
   });
 
-  test('end a run where they are put back in, by the rule that they break', () => {
+  test('make a run fail with the rule that they break', () => {
     const only = ['X9-unsaved', 'X12', 'X13'];
     const args = [built('test/simulation/mutants/run.js'), '--only', only.join(','), '--seeds', '20', '--seconds', '4'];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });

@@ -23,7 +23,7 @@ function simulate(...args: string[]) {
   return { stdout, counters, playedTwice, played: { runs, events, checks, faults, operations } };
 }
 
-test('seeds are played the same way in two processes as in one, and a second time as the first time', () => {
+test('seeds give the same result in one process, in two processes, and when repeated', () => {
   const which = ['--seed', '40', '--seeds', '4', '--seconds', '2'];
   const one = simulate(...which);
   const two = simulate(...which, '--jobs', '2', '--twice', '2');
@@ -33,7 +33,7 @@ test('seeds are played the same way in two processes as in one, and a second tim
   expect(two.stdout).toMatch(/^4 runs from seed 40: /);
 });
 
-test('options that make no sense are refused', () => {
+test('invalid options are refused', () => {
   const ask = (...args: string[]) => spawnSync(process.execPath, [command, ...args], { encoding: 'utf8' }).stderr;
   expect(ask('--seeds', 'many')).toContain('--seeds takes a whole number');
   expect(ask('--profile', 'storm')).toContain('--profile is one of mix, all, swarm');

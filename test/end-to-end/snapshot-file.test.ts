@@ -13,7 +13,7 @@ interface SnapshotFile {
   readonly stale: boolean;
 }
 
-describe('a snapshot in a file', () => {
+describe('a snapshot file', () => {
   let cluster: InProcessCluster;
   let file: string;
   beforeAll(async () => {
@@ -24,7 +24,7 @@ describe('a snapshot in a file', () => {
   afterAll(() => cluster.close());
   const verify = (...files: string[]) => raftctl(['snapshot', 'verify', ...files], cluster.folder);
 
-  test('is saved whole and verified, with all that was acknowledged', async () => {
+  test('is saved and verified, and has every acknowledged write', async () => {
     const { data } = await cluster.run<{ index: number }>(['kv', 'put', 'last', '"acknowledged"']);
     const saved = await cluster.succeed<SnapshotFile>(['snapshot', 'save', file, '--reason', 'nightly']);
     expect(saved).toMatchObject({ path: file, verified: true, stale: false });
@@ -36,13 +36,13 @@ describe('a snapshot in a file', () => {
     expect([verified.exitCode, verified.stdout]).toEqual([0, expect.stringContaining(saved.sha256)]);
   });
 
-  test('does not take the place of another file unless that is asked for', async () => {
+  test('replaces an existing file only with --overwrite', async () => {
     const again = await cluster.run(['snapshot', 'save', file]);
     expect([again.exitCode, again.json.errors[0]?.code]).toEqual([10, 'E_CONFLICT']);
     expect((await cluster.run(['snapshot', 'save', file, '--overwrite'])).exitCode).toBe(0);
   });
 
-  test('is not taken for good with one bit flipped, or a byte missing', async () => {
+  test('fails verification if a bit is flipped or a byte is missing', async () => {
     const good = readFileSync(file);
     const bad = Buffer.from(good);
     bad[Math.floor(bad.length / 2)] = (bad[Math.floor(bad.length / 2)] ?? 0) ^ 1;
@@ -56,7 +56,7 @@ describe('a snapshot in a file', () => {
     expect((await verify(join(cluster.folder, 'nowhere'))).exitCode).toBe(2);
   });
 
-  test('comes from one node without a leader, if it may be stale', async () => {
+  test('can be saved without a leader with --stale', async () => {
     await cluster.stop(1, 2);
     const stale = join(cluster.folder, 'stale.snap');
     const refused = await cluster.run(['snapshot', 'save', stale, '--from', '3', '--timeout', '3s'], [3]);

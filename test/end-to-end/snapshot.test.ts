@@ -35,7 +35,7 @@ describe('snapshots', () => {
       expect(listed.snapshots).toContainEqual(expect.objectContaining({ node: snapshot.node, index: snapshot.index }));
   });
 
-  test('a new node, for which the log is too short, catches up by snapshot', async () => {
+  test('a new node catches up by snapshot if the log is compacted', async () => {
     await cluster.succeed([...join, '--peer', `4=${cluster.address(4)}`]);
     await cluster.succeed(['wait', 'node=4:caught-up', '--timeout', '30s'], [1, 2, 3]);
     expect(missingWrites(load.acknowledged.values(), await localPairs(cluster.address(4)))).toEqual([]);
@@ -43,7 +43,7 @@ describe('snapshots', () => {
     expect(own.log.first).toBeGreaterThan(500);
   });
 
-  test('a learner that lost its disk comes back under a new start, by snapshot', async () => {
+  test('a learner that lost its disk is added again, and catches up by snapshot', async () => {
     await cluster.succeed(['member', 'change', '--yes', '--learners', 'none']);
     await cluster.stop(4);
     cluster.wipe(4);

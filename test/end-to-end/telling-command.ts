@@ -1,16 +1,15 @@
 import { type Ending, ending, startBinary } from './binary.js';
 
-/** A line of `-o ndjson`, as far as the stories look at it. */
+/** The fields of an `-o ndjson` line that tests use. */
 export interface ToldEvent {
   readonly kind: string;
   readonly phase?: string;
   readonly changeId?: string;
 }
 
-/** A command that tells with `-o ndjson` what happens, in a process of its own: it can be listened to, and killed, while it runs. */
+/** A command process with `-o ndjson`. A test can follow its events and kill it. */
 export class TellingCommand {
   readonly events: ToldEvent[] = [];
-  /** How it ended, once it has. */
   readonly ended: Promise<Ending>;
   readonly #child;
   #rest = '';
@@ -31,7 +30,7 @@ export class TellingCommand {
     });
   }
 
-  /** Whether it tells that the change has come to `phase`, as soon as that is known. */
+  /** Resolves with true when the command reports `phase`, or with false if it exits first. */
   async tellsOf(phase: string): Promise<boolean> {
     const fits = (event: ToldEvent) => event.kind === 'ChangeEvent' && event.phase === phase;
     for (;;) {
@@ -41,12 +40,12 @@ export class TellingCommand {
     }
   }
 
-  /** Resolves when the change has come to `phase`. Rejects where the command ends without telling of it. */
+  /** Resolves when the command reports `phase`. Rejects if it exits first. */
   async phase(phase: string): Promise<void> {
     if (!(await this.tellsOf(phase))) throw new Error(`it ended before it told of ${phase}:\n${this.told}`);
   }
 
-  /** What it wrote, for whoever reads why a test failed. */
+  /** All output, for failure messages. */
   get told(): string {
     return `${this.events.map((event) => JSON.stringify(event)).join('\n')}\n${this.#stderr}`;
   }

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { binary, ending } from './binary.js';
 
-/** Keys that somebody presses once something is to be seen that was not there before the keys before. */
+/** Keys to press when the output since the last keys matches `once`. */
 export interface Typing {
   readonly once: RegExp;
   readonly keys: string;
 }
 
-/** What a command showed on a terminal of 80 columns and 40 lines, without the carriage returns that terminals want. */
+/** Runs a command on a terminal of 80 columns and 40 lines. Returns its output without carriage returns. */
 export async function onTerminal(
   args: readonly string[],
   home: string,

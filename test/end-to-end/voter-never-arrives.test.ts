@@ -23,10 +23,10 @@ interface Doctor {
   }[];
 }
 
-/** A change counts on nodes that turn out to be nobody one can count on. The voters that there are go on, whatever comes. */
+/** A change depends on a node that turns out to be unusable. The existing voters must keep working. */
 describe('a new voter that never arrives', () => {
   const old = [1, 2, 3];
-  /** Nobody is there; has the disk of another cluster; left and came back with an empty disk; stands still. */
+  /** These nodes are not running, have another cluster's disk, have a wiped disk, and are suspended. */
   const [absent, foreign, emptied, frozen] = [4, 5, 6, 7] as const;
   let cluster: ProcessCluster;
   let load: Load;
@@ -53,7 +53,7 @@ describe('a new voter that never arrives', () => {
     return events.map(({ cause }) => cause);
   };
 
-  /** The change was given up before it was joint; its voter to be has stayed a learner. */
+  /** Checks that the change failed before the joint phase, and that the new node is still a learner. */
   async function expectHeld(outcome: { exitCode: number; json: { errors: readonly ErrorDocument[] } }, id: number) {
     const [error] = outcome.json.errors;
     expect({ exitCode: outcome.exitCode, error }).toMatchObject({ exitCode: 8, error: { code: 'E_PENDING' } });
@@ -64,12 +64,12 @@ describe('a new voter that never arrives', () => {
     await load.acknowledges(20);
   }
 
-  test('because nobody is at its address stays a learner', async () => {
+  test('stays a learner if nothing listens at its address', async () => {
     await expectHeld(await add(absent, '--stall', '1s'), absent);
     await remove(absent);
   });
 
-  test('because it has the disk of another cluster is refused where that is seen, and stays a learner where it comes late', async () => {
+  test('with the disk of another cluster is refused if it is running, and stays a learner if it starts later', async () => {
     await cluster.startNode(foreign);
     await cluster.succeed(['cluster', 'bootstrap', '--node', `${foreign}=${cluster.address(foreign)}`], [foreign]);
     const before = await config();
@@ -85,7 +85,7 @@ describe('a new voter that never arrives', () => {
     await remove(foreign);
   });
 
-  test('because its id left and comes back with an empty disk stays a learner, and is refused where its disk is known before', async () => {
+  test('with a removed id and an empty disk stays a learner, and is refused if it has announced itself', async () => {
     await cluster.startNode(emptied);
     await cluster.succeed(['member', 'add', '--yes', cluster.address(emptied), '--voter'], old);
     await remove(emptied);
@@ -107,7 +107,7 @@ describe('a new voter that never arrives', () => {
     expect(await config()).toMatchObject({ joint: false, voters: old, learners: [] });
   }, 120_000);
 
-  test('because it stands still stays a learner, and is not promoted either', async () => {
+  test('stays a learner if it is suspended, and cannot be promoted', async () => {
     await cluster.startNode(frozen);
     cluster.node(frozen).freeze();
     const held = await add(frozen, '--stall', '1s');
@@ -117,14 +117,14 @@ describe('a new voter that never arrives', () => {
     expect([refused.exitCode, refused.json.errors[0]?.code]).toEqual([9, 'E_REFUSED']);
     expect(refused.json.errors[0]?.facts.join()).toContain(`n${frozen} has never had anything of the log`);
     await load.acknowledges(20);
-    // Of all that was tried so far.
+    // This covers the earlier tests too.
     expect(await causes()).not.toContain('entered-joint');
   });
 
   const change = ['member', 'change', '--yes', '--voters', `1,${absent},${frozen}`, '--explicit-leave'];
   const risks = ['--accept-risk', 'learner-ready,incoming-quorum-live'];
 
-  test('and has never had anything may not be counted on, whatever the risk: its vote would be refused for good', async () => {
+  test('cannot be forced in with --accept-risk if it has never received an entry', async () => {
     const peer = ['--peer', `${absent}=${cluster.address(absent)}`];
     await cluster.succeed(['member', 'change', '--yes', '--learners', `${absent},${frozen}`, ...peer], old);
     const refused = await run(...change, ...risks);
@@ -134,7 +134,7 @@ describe('a new voter that never arrives', () => {
     await load.acknowledges(20);
   });
 
-  test('but was there once is counted on at the risk of who asks: writes stop, and all say who is missing and what helps', async () => {
+  test('can be forced in if it once caught up: writes stop, and the commands name the missing nodes and the remedy', async () => {
     await cluster.startNode(absent);
     cluster.node(frozen).thaw();
     const caughtUp = [absent, frozen].map((id) => `node=${id}:caught-up`);
@@ -150,7 +150,7 @@ describe('a new voter that never arrives', () => {
     await load.acknowledges(20);
 
     const taken = await run(...change, ...risks);
-    // It gets as far as being joint, or its leader has gone by then: what cannot be led tells nobody.
+    // The change becomes joint. If the leader steps down first, the outcome is unknown.
     expect([0, 7]).toContain(taken.exitCode);
     const { json } = await cluster.until(
       'stuck',
@@ -179,7 +179,7 @@ describe('a new voter that never arrives', () => {
     expect(findings.get('change-stuck')?.evidence.join('\n')).toContain(helps);
   }, 120_000);
 
-  test('and once one of them is back the joint configuration is rolled back in one step, and nothing is lost', async () => {
+  test('can be rolled back in one step when one missing node returns, and no write is lost', async () => {
     cluster.node(frozen).thaw();
     await cluster.succeed(['wait', 'leader', '--timeout', '30s'], old);
     const aborted = await cluster.succeed<ChangeStatus>(['member', 'change', 'abort'], old);

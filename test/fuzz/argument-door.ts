@@ -6,9 +6,9 @@ import { type CommandRun, runCommand } from '../cli/run-command.js';
 import { Chance } from './chance.js';
 import { type Budget, type DoorReport, FuzzFailure, Outcomes } from './fuzzing.js';
 
-/** Commands that start something, take the terminal, or go on until somebody ends them. */
+/** Commands that start something, take over the terminal, or run until they are interrupted. */
 const leftOut = new Set(['node:start', 'playground', 'top', 'completion', 'watch', 'audit:tail', 'certs:create']);
-/** Longest that one may take, in milliseconds: each is given a hundredth of that. */
+/** A command that runs longer counts as hung. This is 100 times its `--timeout`. */
 const commandMsMax = 20_000;
 
 const words = [
@@ -60,7 +60,7 @@ const words = [
   ...['ready', 'voter-down>5s', '1/2', 'quorum', '$(id)', '`id`', '%s', '\n', '=', ',', '٣', 'NaN', 'viewer', 'kv'],
 ] as const;
 
-/** Whatever somebody may type: each command with flags of its own and of others, values that fit and values that do not; nobody is there to answer. */
+/** Runs every command with random flags and values, against an address with no node. */
 export async function fuzzArguments(seed: number, budget: Budget): Promise<DoorReport> {
   const commands = [...(await allCommands())].filter(([id]) => !leftOut.has(id));
   const [first, ...others] = commands;
@@ -81,7 +81,7 @@ export async function fuzzArguments(seed: number, budget: Budget): Promise<DoorR
   }
 }
 
-/** A folder of its own, so that what a command writes harms nobody, and none of the machine's settings. */
+/** Switches to a temporary folder and a clean environment. Returns a function that switches back. */
 function emptySurroundings(): () => void {
   const [cwd, env, folder] = [process.cwd(), process.env, mkdtempSync(join(tmpdir(), 'raftctl-fuzz-'))];
   process.chdir(folder);
@@ -106,7 +106,7 @@ function argumentsOf(command: CommandClass, chance: Chance): string[] {
   }
   for (let left = chance.int(0, 4); left > 0; left--)
     argv.splice(chance.int(0, argv.length + 1), 0, chance.pick(words));
-  // Standard input is that of whoever runs this; and nothing is followed for ever.
+  // Leave out arguments that would read the fuzzer's stdin or run forever.
   return argv.filter((word) => word !== '-' && !/^--(?:watch|batch|file|interval|exec)/.test(word));
 }
 

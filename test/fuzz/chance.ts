@@ -1,11 +1,11 @@
 import { type Random, randomInt, seededRandom } from '../../src/base/random.js';
 
-/** Choices that follow from a seed. */
+/** Seeded random choices. */
 export class Chance {
   private readonly random: Random;
 
   constructor(seed: number) {
-    // Neighbouring seeds must not begin alike.
+    // Spread the seeds, so that consecutive ones give unrelated sequences.
     this.random = seededRandom(Math.imul(seed, 0x9e3779b1));
   }
 

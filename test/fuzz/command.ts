@@ -10,7 +10,7 @@ const USAGE = `npm run fuzz -- [options]: plays random and hostile inputs at eve
   --inputs N    at most so many at each door
 `;
 
-/** Reads the command line and plays. */
+/** Parses the command line and runs the targets. */
 export async function main(args: readonly string[]): Promise<void> {
   const values = readOptions(USAGE, { door: text, seed: text, minutes: text, inputs: text }, args);
   const only = values.door === undefined ? undefined : oneOf('door', values.door, Object.keys(doors));
@@ -38,7 +38,7 @@ async function play(name: string, door: Door, seed: number, budget: Budget): Pro
   }
 }
 
-/** The command that plays the inputs again that were not answered as they must be. */
+/** Returns the command that replays a failure. */
 export function replayOf(door: string, { seed, inputs }: FuzzFailure): string {
   return `npm run fuzz -- --door ${door} --seed ${seed} --inputs ${inputs}`;
 }

@@ -6,14 +6,14 @@ import { allMethods, type Method } from './protos.js';
 import { RunningNode } from './running-node.js';
 import { WireClient, type WireEnd } from './wire-client.js';
 
-/** Calls that run at once. */
+/** Number of concurrent calls. */
 const atOnce = 16;
-/** Inputs between two looks whether the node still serves. */
+/** Inputs between two health checks of the node. */
 const lookEvery = 480;
-/** Longest of a call, in milliseconds: most are answered at once, watchers run until then. */
+/** Call deadlines. Most calls return at once, but watches run until the deadline. */
 const timeoutsMs = [20, 100, 400] as const;
 
-/** Every gRPC method of a real node: hostile messages, spoilt encodings, noise; as their callers send them, over a real socket. */
+/** Sends hostile messages, corrupt encodings and noise to every gRPC method of a real node. */
 export async function fuzzControl(seed: number, budget: Budget): Promise<DoorReport> {
   const methods = allMethods();
   return await fuzzNode(seed, budget, async (client, chance) => {
@@ -36,7 +36,10 @@ function callHostile(client: WireClient, { path, descriptor }: Method, chance: C
   });
 }
 
-/** Plays one input a seed at a node, and looks at the node now and then. @param play makes the call of an input, and judges its end */
+/**
+ * Sends one input per seed to a node, and checks the node's health periodically.
+ * @param play sends one input and classifies the result
+ */
 export async function fuzzNode(
   seed: number,
   budget: Budget,
@@ -47,7 +50,7 @@ export async function fuzzNode(
   try {
     let batch: number[] = [];
     const playBatch = async () => {
-      // Hanging up in the middle of an answer costs a connection some of its window: none is used for long.
+      // Cancelling during a response loses part of the flow-control window, so each batch gets a new connection.
       const client = await WireClient.connect(node.address);
       const judged = await Promise.all(batch.map((one) => play(client, new Chance(one), node)));
       client.close();

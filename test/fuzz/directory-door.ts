@@ -4,14 +4,17 @@ import { seededRandom } from '../../src/base/random.js';
 import { examineDamages, isBad } from '../bit-rot/bit-rot.js';
 import { type Budget, type DoorReport, FuzzFailure, Outcomes } from './fuzzing.js';
 
-/** A process of its own looks at each damaged directory: the script that the build made, or in a test one that is made for it. */
+/** Path of the script that examines a damaged directory in a child process. Under vitest it is transpiled first. */
 async function examinerOf(url: string): Promise<string> {
   if (url.endsWith('.js')) return fileURLToPath(new URL('../bit-rot/examiner.js', url));
   const { transpiledRooms } = await import('../storage/child-process.js');
   return join(transpiledRooms(), 'test', 'bit-rot', 'examiner.js');
 }
 
-/** Bits flipped, pages zeroed and files cut in the data directory of a node: it does not start, or answers as before, or says what is damaged. */
+/**
+ * Flips bits, zeroes pages and truncates files in a data directory. The node must refuse to start, return the correct
+ * data, or report the damage.
+ */
 export async function fuzzDirectory(seed: number, budget: Budget): Promise<DoorReport> {
   const outcomes = new Outcomes();
   const seeds: number[] = [];

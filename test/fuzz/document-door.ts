@@ -22,19 +22,19 @@ import { Chance } from './chance.js';
 import { type Budget, type DoorReport, FuzzFailure, Outcomes } from './fuzzing.js';
 import { mutate } from './mutations.js';
 
-/** A kind of file, sound as it is, and who reads it. */
+/** A file format: a valid sample and its parser. */
 interface Kind {
   readonly sound: Buffer;
   /** @param path of a file that holds the same bytes */
   readonly read: (bytes: Buffer, path: string) => unknown;
-  /** What a file that is taken must say: it carries a seal, and anything else was changed. Undefined where it has none. */
+  /** For a format with a checksum, the only result that the parser may return. */
   readonly said?: string;
 }
 
 const text = (bytes: Buffer) => bytes.toString('utf8');
 const asJson = (value: unknown) => JSON.stringify(value);
 
-/** Every kind of file that a command or a node reads and that people carry about. */
+/** All file formats that users pass to commands and nodes. */
 async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
   const request = ChangeMembersRequest.fromPartial({ requestId: 'r', voters: { ids: [1, 3] }, peers: [], maxLag: 10 });
   const plan = toChangeData(changePlan, event(ChangePhase.PLANNED, 'planned'), true);
@@ -99,7 +99,10 @@ function inOrder(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1)));
 }
 
-/** Files of every kind, spoilt: each is read as it was meant, or refused in a sentence of ours; what is sealed is never taken for something else. */
+/**
+ * Mutates files of every format. Each must be parsed or refused with a `RaftctlError`. A file with a checksum must
+ * never give different content.
+ */
 export async function fuzzDocuments(seed: number, budget: Budget): Promise<DoorReport> {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-fuzz-'));
   const outcomes = new Outcomes();

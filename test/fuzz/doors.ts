@@ -7,7 +7,7 @@ import type { Door } from './fuzzing.js';
 import { fuzzMaelstrom } from './maelstrom-door.js';
 import { fuzzPeer } from './peer-door.js';
 
-/** Every way into the program that is fuzzed. A new one is a line here: the command and the test take it from the table. */
+/** All fuzz targets. Add a new one here: the command and the test both read this table. */
 export const doors: Readonly<Record<string, Door>> = {
   arguments: fuzzArguments,
   control: fuzzControl,

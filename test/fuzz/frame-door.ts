@@ -11,13 +11,13 @@ const paths = Object.entries(permissions).flatMap(([service, methods]) =>
   Object.keys(methods).map((method) => `/${service}/${method}`),
 );
 
-/** Sixteen megabytes in sixteen thousand bytes: four times what a message may have. */
+/** Inflates from 16 KB to 16 MiB, four times the message limit. */
 const bomb = gzipSync(Buffer.alloc(16 * 1024 * 1024));
 
-/** What gRPC puts around a message: paths, headers, the prefix of a message, its compression. */
+/** Fuzzes the gRPC framing: paths, headers, length prefixes and compression. */
 export const fuzzFrames: Door = (seed, budget) =>
   fuzzNode(seed, budget, async (_, chance, { address }) => {
-    // What one input does to its connection is not to become of the others.
+    // An input may break its connection, so each gets its own.
     const client = await WireClient.connect(address);
     const path = hostilePath(chance);
     const outcome = judge(path, await callHostile(client, path, chance));

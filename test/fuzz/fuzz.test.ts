@@ -9,12 +9,12 @@ import type { WireEnd } from './wire-client.js';
 
 const detailOf = (code: string) => ErrorDetail.fromPartial({ code });
 
-/** Of each door in one run of the tests, the same each time; `npm run fuzz` goes elsewhere, for as long as it is told to. */
+/** A short run of each target with a fixed seed. `npm run fuzz` runs longer, with other seeds. */
 const seconds = 1;
 const seed = 1;
 
 test.each(Object.entries(doors))(
-  '%s answers whatever comes with an error of its own, and goes on',
+  'the target %s survives hostile input and returns only known errors',
   async (name, door) => {
     const report = await door(seed, new Budget(seconds)).catch((thrown: unknown) => {
       if (thrown instanceof FuzzFailure) throw new Error(`${thrown.message}\nagain: ${replayOf(name, thrown)}`);
@@ -53,6 +53,6 @@ test('every input comes from a seed of its own', () => {
   expect([...new Budget(0).seeds(7)]).toEqual([7]);
 });
 
-test('a failure says how it is played again', () => {
+test('a failure gives the command that replays it', () => {
   expect(replayOf('control', new FuzzFailure('', 7, 2))).toBe('npm run fuzz -- --door control --seed 7 --inputs 2');
 });

@@ -1,4 +1,4 @@
-/** How much is played at a door: so many inputs, or as many as fit into a time, whichever ends first. */
+/** Limits a run by time and by number of inputs, whichever ends first. */
 export class Budget {
   readonly #untilMs: number;
 
@@ -9,30 +9,30 @@ export class Budget {
     this.#untilMs = performance.now() + seconds * 1000;
   }
 
-  /** One seed for each input, counted up from the first: every input comes from its own seed alone, so that it can be played again alone. */
+  /** Yields consecutive seeds. Each input depends only on its own seed, so it can be replayed alone. */
   *seeds(first: number): Iterable<number> {
     for (let at = 0; at < this.inputs && (at === 0 || performance.now() < this.#untilMs); at++) yield first + at;
   }
 }
 
-/** What a door was given, and what became of it. */
+/** The result of fuzzing one target. */
 export interface DoorReport {
   readonly inputs: number;
-  /** How often each outcome was met: `taken`, or the code of the error. */
+  /** Count of each outcome: `taken`, or an error code. */
   readonly outcomes: ReadonlyMap<string, number>;
 }
 
 /**
- * Plays random inputs at one way into the program. Resolves when all were answered as they must be.
- * @throws FuzzFailure for an input that was not: a crash, a hang, growth, or an error that is none of ours
+ * Sends random inputs to one interface of the program.
+ * @throws FuzzFailure on a crash, a hang, memory growth or an unknown error
  */
 export type Door = (seed: number, budget: Budget) => Promise<DoorReport>;
 
-/** An input that was not answered as it must be. */
+/** An input that the program handled incorrectly. */
 export class FuzzFailure extends Error {
   /**
-   * @param seed of the first input that is to be played again
-   * @param inputs how many from there; more than one where the fault came of all of them together
+   * @param seed the first input to replay
+   * @param inputs the number of inputs to replay, if the failure cannot be traced to one
    */
   constructor(
     message: string,
@@ -43,12 +43,12 @@ export class FuzzFailure extends Error {
   }
 }
 
-/** Counts outcomes, for the report of a door. */
+/** Counts the outcomes of one target. */
 export class Outcomes implements DoorReport {
   readonly outcomes = new Map<string, number>();
   inputs = 0;
 
-  /** One input has been answered. */
+  /** Records the outcome of one input. */
   add(outcome: string): void {
     this.inputs++;
     this.outcomes.set(outcome, (this.outcomes.get(outcome) ?? 0) + 1);

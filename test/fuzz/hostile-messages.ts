@@ -3,7 +3,7 @@ import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import type { Chance } from './chance.js';
 import { mutate } from './mutations.js';
 
-/** How deep messages are nested in messages; nests of their own go further. */
+/** Maximum nesting of generated messages. `nest` goes deeper. */
 const depthMax = 5;
 const nestedGroups = 10_000;
 
@@ -39,14 +39,14 @@ const texts: readonly [string, ...string[]] = [
   '\u{1f600}',
 ];
 
-/** Bytes that are no UTF-8: a lone continuation, half of a surrogate pair, an overlong form. */
+/** Invalid UTF-8: a lone continuation byte, half a surrogate pair, and an overlong form. */
 const brokenTexts: readonly [Buffer, ...Buffer[]] = [
   Buffer.from('80', 'hex'),
   Buffer.from('eda080', 'hex'),
   Buffer.from('c0af', 'hex'),
 ];
 
-/** A message of this type, encoded, that nobody who means well would send; and sometimes bytes that are none. */
+/** Returns an encoded message with hostile values, or sometimes bytes that are not a message. */
 export function hostileBytes(type: DescMessage, chance: Chance): Buffer {
   if (chance.oneIn(10)) return chance.bytes(chance.int(0, 80));
   if (chance.oneIn(200)) return nest(chance);
@@ -54,7 +54,7 @@ export function hostileBytes(type: DescMessage, chance: Chance): Buffer {
   return chance.oneIn(3) ? mutate(message, chance) : message;
 }
 
-/** Groups in groups that nobody knows, or the same never ended. */
+/** Deeply nested unknown groups, with or without their end tags. */
 function nest(chance: Chance): Buffer {
   const begin = Buffer.alloc(nestedGroups, (15 << 3) | 3);
   return chance.oneIn(2) ? begin : Buffer.concat([begin, Buffer.alloc(nestedGroups, (15 << 3) | 4)]);
@@ -63,7 +63,7 @@ function nest(chance: Chance): Buffer {
 function hostileMessage(type: DescMessage, chance: Chance, depth: number): Uint8Array {
   const writer = new BinaryWriter();
   for (const field of type.fields) {
-    // Of a choice the last one counts; who sends two means harm.
+    // This may set several fields of a oneof, which no honest sender does.
     if (chance.oneIn(field.oneof === undefined ? 4 : 2)) continue;
     if (chance.oneIn(40)) wrongWireType(writer, field, chance);
     else writeField(writer, field, chance, depth);
@@ -78,7 +78,7 @@ function writeField(writer: BinaryWriter, field: DescField, chance: Chance, dept
     const one = new BinaryWriter();
     writeValue(one, field, chance, depthMax);
     const encoded = one.finish();
-    // So many that they are a message of some size; what is larger than a message may be, gRPC refuses without reading it.
+    // Stay near 1 MiB. gRPC refuses an oversized message without decoding it.
     for (let left = Math.min(100_000, 2 ** 20 / encoded.length); left > 0; left--) writer.raw(encoded);
     return;
   }
@@ -109,7 +109,7 @@ function writeValue(writer: BinaryWriter, field: DescField, chance: Chance, dept
 }
 
 function writeNumber(writer: BinaryWriter, chance: Chance): void {
-  // More than the ten bytes that a number can have.
+  // A varint longer than the maximum of ten bytes.
   if (chance.oneIn(60)) writer.raw(Buffer.concat([Buffer.alloc(chance.int(10, 100), 0xff), Buffer.from([1])]));
   else if (chance.oneIn(2)) writer.uint64(chance.int(0, 5));
   else writer.uint64(chance.pick(numbers));

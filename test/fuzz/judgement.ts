@@ -5,8 +5,8 @@ import { toStatus } from '../../src/control/error-status.js';
 import type { WireEnd } from './wire-client.js';
 
 /**
- * What gRPC itself says, before any code of ours is asked, and the cause with which it does. All else must have a code of ours. INTERNAL is
- * its word for bytes that cannot be unpacked, and for a time that is none.
+ * Errors that grpc-js returns before our code runs. It uses INTERNAL for failed decompression and invalid timeouts. All
+ * other errors must have a raftctl code.
  */
 const libraryRefusals: ReadonlyMap<number, RegExp> = new Map([
   [status.RESOURCE_EXHAUSTED, /larger than|metadata of a call/i],
@@ -16,7 +16,7 @@ const libraryRefusals: ReadonlyMap<number, RegExp> = new Map([
   [status.CANCELLED, /./],
 ]);
 
-/** What nodes end each other's streams with: a status and a sentence, for there is no command to end with a code. */
+/** Streams between nodes end with a plain gRPC status, without a raftctl code. */
 const peerRefusals: ReadonlySet<number> = new Set([
   status.INVALID_ARGUMENT,
   status.PERMISSION_DENIED,
@@ -27,7 +27,7 @@ const peerRefusals: ReadonlySet<number> = new Set([
   status.DATA_LOSS,
 ]);
 
-/** How a call ended, in a word; a sentence that begins with `BAD` where it must not end so. */
+/** Classifies how a call ended. The result starts with `BAD` if that is a failure. */
 export function judge(path: string, end: WireEnd): string {
   if (end.hung) return 'BAD the server never ended the call';
   if (end.grpcStatus === undefined) {
@@ -43,7 +43,7 @@ export function judge(path: string, end: WireEnd): string {
 function judgeDetail(code: string, end: WireEnd): string {
   if (code === 'E_INTERNAL') return `BAD a defect: ${end.grpcMessage}`;
   if (!isErrorCode(code)) return `BAD there is no code ${code}`;
-  // Whoever has not said who he is has a status of its own.
+  // A caller without credentials gets a different gRPC status for the same code.
   if (code === 'E_PERMISSION' && end.grpcStatus === status.UNAUTHENTICATED) return code;
   const wanted = toStatus(new RaftctlError(code, '')).code;
   return wanted === end.grpcStatus ? code : `BAD ${code} as ${status[end.grpcStatus ?? 0]}, not ${status[wanted ?? 0]}`;

@@ -6,9 +6,9 @@ import { Chance } from './chance.js';
 import { type Door, FuzzFailure, Outcomes } from './fuzzing.js';
 import { mutate } from './mutations.js';
 
-/** Lines between two looks whether the node still answers. */
+/** Lines between two health checks of the node. */
 const lookEvery = 200;
-/** How long an answer may take, on a machine that has much else to do. */
+/** Response timeout, long enough for a busy machine. */
 const answerMs = 30_000;
 
 const bodies = [
@@ -39,7 +39,7 @@ const values = [
   { type: 'read' },
 ] as const;
 
-/** Lines on the standard input of a real process of `raftctl-maelstrom`: true requests, with fields and bytes changed. */
+/** Writes mutated requests to the standard input of a `raftctl-maelstrom` process. */
 export const fuzzMaelstrom: Door = async (seed, budget) => {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-fuzz-maelstrom-'));
   const node = new Conversation(folder);
@@ -87,7 +87,7 @@ function hostileLine(chance: Chance): string {
   return chance.oneIn(3) ? mutate(Buffer.from(line), chance).toString('latin1').replaceAll('\n', ' ') : line;
 }
 
-/** A process, and what it has answered. */
+/** A node process and the counts of its responses. */
 class Conversation {
   readonly answers = new Map<string, number>();
   readonly #waiting = new Map<number, (body: Readonly<Record<string, unknown>>) => void>();
@@ -104,7 +104,7 @@ class Conversation {
     this.#process.write(line);
   }
 
-  /** Asks until the answer is another one than: not now. */
+  /** Sends a request, and retries while the node is temporarily unavailable. */
   async ask(request: Readonly<Record<string, unknown>>): Promise<Readonly<Record<string, unknown>>> {
     for (;;) {
       const id = ++this.#lastId;

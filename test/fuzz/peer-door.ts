@@ -8,7 +8,7 @@ import { peerFrames, snapshotParts } from './peer-frames.js';
 
 const { connect, sendSnapshot } = TransportServiceService;
 
-/** What nodes say to each other: true streams of frames, and of the parts of a snapshot, with one or some of them spoilt. */
+/** Sends message streams and snapshot streams as a peer, with some parts corrupted. */
 export const fuzzPeer: Door = (seed, budget) =>
   fuzzNode(seed, budget, async (client, chance, { clusterId, snapshot }) => {
     const isSnapshot = chance.oneIn(4);
@@ -21,7 +21,7 @@ export const fuzzPeer: Door = (seed, budget) =>
     );
   });
 
-/** Some parts mutated, one left out, one said twice, or two in the other order. */
+/** Mutates some parts. Sometimes also drops one, repeats one, or reverses the order. */
 function spoil(parts: readonly Buffer[], chance: Chance): Buffer[] {
   const spoilt = parts.map((part) => (chance.oneIn(3) ? mutate(part, chance) : part));
   const at = chance.int(0, spoilt.length);

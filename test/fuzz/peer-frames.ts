@@ -2,7 +2,7 @@ import { type EntryType, Message, MessageType } from '../../src/gen/raft/v1/raft
 import { ConnectRequest, PeerFrame, PeerHello, SendSnapshotRequest } from '../../src/gen/raftctl/v1/transport.js';
 import type { Chance } from './chance.js';
 
-/** The node that somebody pretends to be, and the one that is spoken to. */
+/** The node that the fuzzer impersonates, and the node under test. */
 const [speaker, hearer] = [2, 1];
 
 const types = [
@@ -23,7 +23,7 @@ const types = [
   MessageType.SNAPSHOT,
 ] as const;
 
-/** A hello of a member of the cluster that the hearer accepts. */
+/** A valid hello from a cluster member. */
 function trueHello(clusterId: string): PeerHello {
   return PeerHello.fromPartial({
     clusterId,
@@ -38,7 +38,7 @@ function trueHello(clusterId: string): PeerHello {
   });
 }
 
-/** A message that a peer could send, if the log were such. */
+/** A well-formed message with random terms and indexes. */
 function possibleMessage(chance: Chance, msgType: MessageType = chance.pick(types)): Message {
   const index = chance.int(0, 30);
   const term = chance.int(1, 6);
@@ -48,7 +48,7 @@ function possibleMessage(chance: Chance, msgType: MessageType = chance.pick(type
       entryType: (chance.oneIn(10) ? chance.int(0, 4) : 0) as EntryType,
       index: index + 1 + at,
       term,
-      // A no-op: anything else would be a command that a leader has a right to give.
+      // Only no-ops: the node would rightly apply any command from a leader.
       data: new Uint8Array(),
       context: new Uint8Array(),
     }));
@@ -66,7 +66,7 @@ function encoded(frame: PeerFrame['frame']): Buffer {
   return Buffer.from(ConnectRequest.encode({ frame: PeerFrame.fromPartial({ frame }) }).finish());
 }
 
-/** What a peer says on its stream: hello, batches, pings. */
+/** The frames of a peer stream: a hello, then batches and pings. */
 export function peerFrames(clusterId: string, chance: Chance): Buffer[] {
   const others = chance.list(chance.int(0, 5), () =>
     chance.oneIn(4)
@@ -76,7 +76,7 @@ export function peerFrames(clusterId: string, chance: Chance): Buffer[] {
   return [encoded({ $case: 'hello', value: trueHello(clusterId) }), ...others];
 }
 
-/** What a peer sends with a snapshot: the header, and the file in pieces. */
+/** The parts of a snapshot stream: the header, then the chunks of the file. */
 export function snapshotParts(clusterId: string, file: Buffer, chance: Chance): Buffer[] {
   const confState = { voters: [hearer, speaker] };
   const snapshot = { metadata: { index: chance.int(0, 100), term: chance.int(0, 6), confState } };

@@ -11,10 +11,10 @@ export interface Method {
   readonly descriptor: DescMethod;
 }
 
-/** From the compiled place and from the source alike. */
+/** Works from the sources and from `dist`. */
 const protos = fileURLToPath(new URL('../../proto', import.meta.url)).replace('/dist/proto', '/proto');
 
-/** Every method of every service that a node offers: the proto files say which, nothing is listed by hand. */
+/** Reads all methods of all services from the proto files. */
 export function allMethods(): Method[] {
   const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.proto'));
   const definition = withLinkedDescriptors(loadSync(files, { includeDirs: [protos], keepCase: true }));

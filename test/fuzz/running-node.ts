@@ -14,18 +14,18 @@ import { SnapshotServiceClient, SnapshotServiceService } from '../../src/gen/raf
 import { collectGarbage } from '../collect-garbage.js';
 import { detailOf, unary } from '../control/control-server.js';
 
-/** Bytes of the heap that a node may hold more after any number of inputs than after the first ones. */
+/** Allowed memory growth since the first check. */
 const growthBytesMax = 48 * 1024 * 1024;
-/** How long a node may take to lead again after an input that had it step down, on a machine that has much else to do. */
+/** Time for the node to lead again after an input made it step down, long enough for a busy machine. */
 const servingMs = 30_000;
 
-/** A real node in this process that leads a cluster of one, and the signs by which one sees that an input was too much for it. */
+/** A single-node cluster in this process, with checks that detect damage from an input. */
 export class RunningNode {
   readonly clusterId = randomBytes(16).toString('hex');
-  /** The file of a true snapshot of it. */
+  /** A valid snapshot file of this node. */
   snapshot: Buffer = Buffer.alloc(0);
   readonly #folder = mkdtempSync(join(tmpdir(), 'raftctl-fuzz-'));
-  /** Defects that the node or the process has met; each is a failure of whatever was played. */
+  /** Logged errors and uncaught exceptions. Each fails the run. */
   readonly #defects: string[] = [];
   #daemon: Daemon | undefined;
   #kv: KvServiceClient | undefined;
@@ -59,15 +59,14 @@ export class RunningNode {
     return this.#daemon?.address ?? '';
   }
 
-  /** The first defect that was met; undefined where there was none. */
+  /** The first defect, if any. */
   get defect(): string | undefined {
     return this.#defects[0];
   }
 
   /**
-   * It takes a write, and gives it to a linearizable read. What an input has ordered in all its rights, such as that the node is not to lead, is
-   * taken back first.
-   * @throws whatever keeps it from that
+   * Checks that a write succeeds and can be read back. First undoes a drain or an election pause, which an input may
+   * have validly requested.
    */
   async expectServing(): Promise<void> {
     const [kv, settings] = [this.#kv, this.#settings];
@@ -82,7 +81,7 @@ export class RunningNode {
     if (pair?.value !== value) throw new Error(`wrote ${value}, and read ${pair?.value}`);
   }
 
-  /** The value of a key; undefined where there is none. */
+  /** Returns the value of a key, or undefined. */
   async get(key: string): Promise<string | undefined> {
     const kv = this.#kv;
     if (kv === undefined) throw new Error('it has not been started');
@@ -90,7 +89,7 @@ export class RunningNode {
     return pair?.value;
   }
 
-  /** How many bytes more are held than at the first call. @throws Error where they are too many */
+  /** @throws Error if memory has grown too much since the first call */
   expectNoGrowth(): void {
     const bytes = heldBytes();
     this.#heapBytes ??= bytes;
@@ -116,7 +115,7 @@ export class RunningNode {
   }
 }
 
-/** The file of a snapshot as a node gives it out. */
+/** Downloads a snapshot from the node. */
 async function snapshotOf(address: string): Promise<Buffer> {
   const client = new SnapshotServiceClient(address, ChannelCredentials.createInsecure());
   await unary(client, SnapshotServiceService.triggerSnapshot, { keepEntries: 0 });
@@ -128,7 +127,7 @@ async function snapshotOf(address: string): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Asks again while the answer is: not now. */
+/** Retries while the error is retryable. */
 async function untilTaken<T>(ask: () => Promise<T>): Promise<T> {
   const untilMs = performance.now() + servingMs;
   for (;;) {
@@ -141,7 +140,7 @@ async function untilTaken<T>(ask: () => Promise<T>): Promise<T> {
   }
 }
 
-/** What this process holds, after everything that can be given back has been. */
+/** Memory in use after a garbage collection. */
 function heldBytes(): number {
   collectGarbage();
   const { heapUsed, external } = process.memoryUsage();

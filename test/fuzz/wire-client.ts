@@ -5,40 +5,39 @@ import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 
 /** How a call of raw bytes ended. */
 export interface WireEnd {
-  /** Status of HTTP; undefined where none came. */
+  /** Undefined if no response headers arrived. */
   readonly httpStatus: number | undefined;
-  /** Status of gRPC; undefined where the stream was reset before one came. */
+  /** Undefined if the stream was reset first. */
   readonly grpcStatus: number | undefined;
   readonly grpcMessage: string;
   readonly detail: ErrorDetail | undefined;
-  /** Bytes of the answers. */
   readonly answerBytes: number;
-  /** The server had not ended it in its time and a long time more. */
+  /** The call was still open long after its deadline. */
   readonly hung: boolean;
 }
 
-/** One call, as raw as HTTP/2 lets it be. */
+/** A call at the HTTP/2 level. */
 export interface WireCall {
   readonly path: string;
-  /** Bodies of messages, each sent behind a length prefix; a `Buffer` of its own where the prefix is the caller's, too. */
+  /** Message bodies. Each gets a length prefix, while `raw` is sent unchanged. */
   readonly messages?: readonly Buffer[];
   readonly raw?: Buffer;
   readonly headers?: Readonly<Record<string, string>>;
-  /** What the server is told; it must have ended the call some time after it. */
+  /** Sent as `grpc-timeout`. */
   readonly timeoutMs: number;
-  /** Hang up once the first answer is there, as a watcher does that has seen enough. */
+  /** Cancel after the first response, as a watcher may. */
   readonly hangUpAfterAnswer?: boolean;
-  /** The caller never says that it has said all. */
+  /** Never half-close the stream. */
   readonly neverEnds?: boolean;
 }
 
-/** Code with which callers of gRPC hang up. */
+/** The HTTP/2 code with which gRPC clients cancel a call. */
 const cancel = constants.NGHTTP2_CANCEL;
 
-/** How much later than its deadline a call may end, on a machine that has much else to do. */
+/** Grace period after the deadline, long enough for a busy machine. */
 const lateMs = 20_000;
 
-/** A client that sends just the bytes that it is told to, and sees what comes back: gRPC's own would mend both. */
+/** A client that sends and receives raw bytes, which a gRPC client would correct or hide. */
 export class WireClient {
   private constructor(private readonly session: ClientHttp2Session) {}
 
@@ -75,7 +74,7 @@ export class WireClient {
       seen.bytes += chunk.length;
       if (call.hangUpAfterAnswer === true) stream.close(cancel);
     });
-    // The server has said its last word; whether the caller has, too, is the caller's affair.
+    // The server has finished. Close our half if it is still open.
     stream.on('end', () => {
       if (call.neverEnds === true) stream.close(cancel);
     });
@@ -101,7 +100,7 @@ export class WireClient {
   }
 }
 
-/** A message of gRPC: not compressed, and so long. */
+/** Adds the gRPC prefix: compression flag and length. */
 export function framed(message: Buffer, isCompressed = false): Buffer {
   const prefix = Buffer.alloc(5);
   prefix.writeUInt8(isCompressed ? 1 : 0, 0);

@@ -1,7 +1,7 @@
 import { type HistoryStep, type Operation, operationsByKey } from './history.js';
 import { isLinearizable } from './linearizable.js';
 
-/** Why a history cannot be that of registers that take one call after the other; undefined where it can. */
+/** Returns why a history is not linearizable, or undefined if it is. */
 export function checkHistory(steps: readonly HistoryStep[]): string | undefined {
   for (const [key, operations] of operationsByKey(steps)) {
     const backwards = indexGoesBack(operations);
@@ -16,8 +16,8 @@ export function checkHistory(steps: readonly HistoryStep[]): string | undefined 
 }
 
 /**
- * The cheap oracle: what was answered at one place of the log is over before anything is called that is answered at an earlier place. Says
- * more than values do, as it holds over all of a key's calls, and fails for another reason than the search does.
+ * A cheap check, independent of the search: a call that starts after another has returned must not have a lower log
+ * index.
  */
 function indexGoesBack(operations: readonly Operation[]): string | undefined {
   const returned = operations.filter(({ answer }) => answer !== undefined).sort((a, b) => a.returnedAt - b.returnedAt);

@@ -1,27 +1,27 @@
-/** What a client asks of a register: the one register, or one key of the hash table. */
+/** An operation on a register. Each key of the hash table counts as one register. */
 export type Call =
   | { readonly f: 'read' }
   | { readonly f: 'write'; readonly value: string }
   | { readonly f: 'delete' }
-  /** Writes `to` where the register has `from`; null: where it has no value. */
+  /** Writes `to` if the value is `from`. Null means absent. */
   | { readonly f: 'cas'; readonly from: string | null; readonly to: string };
 
-/** What a call was answered. */
+/** The result of a call. */
 export interface Answer {
-  /** Of a read: the value, null where there is none. */
+  /** For a read: the value, or null if absent. */
   readonly value?: string | null;
-  /** Of a change: the value before it, null where there was none. */
+  /** For a write: the previous value, or null if absent. */
   readonly prev?: string | null;
-  /** Of a cas: whether it has written. */
+  /** For a cas: whether it wrote. */
   readonly swapped?: boolean;
-  /** Number of the write that made what the register has after the call, in one sequence with the writes to all others; 0 where it is not there. */
+  /** The register's version after the call, or 0 if absent. All registers share one sequence of versions. */
   readonly version: number;
-  /** Place in Raft's log: of the command, or for a read how far the state was applied. */
+  /** The log index of the command. For a read, the applied index. */
   readonly index: number;
 }
 
 interface Step {
-  /** One client, which waits for each answer before its next call. One that gave up waiting goes on under a new number. */
+  /** A client with one call in flight at most. After an unknown outcome it continues under a new number. */
   readonly process: number;
   readonly key: string;
   /** Any clock that all steps share. */
@@ -29,8 +29,8 @@ interface Step {
 }
 
 /**
- * One step of a history, in the form of Jepsen: a call is invoked, and later it is `ok`, or `fail` where it surely has done nothing, or
- * `info` where nobody knows.
+ * One step of a history, in Jepsen's format. An `invoke` is followed by `ok`, by `fail` if the call had no effect, or
+ * by `info` if the outcome is unknown.
  */
 export type HistoryStep =
   | (Step & { readonly type: 'invoke' } & Call)
@@ -47,16 +47,16 @@ export interface Operation {
   readonly process: number;
   readonly call: Call;
   readonly calledAt: number;
-  /** Infinity where it may take effect at any time from its call on, or never. */
+  /** Infinity if the outcome is unknown: the call may take effect at any later time, or never. */
   readonly returnedAt: number;
-  /** Undefined where nobody knows. */
+  /** Undefined if the outcome is unknown. */
   readonly answer: Answer | undefined;
 }
 
 /**
- * The operations of a history by their key, in the order of their calls. What has failed is left out, and so are reads without an answer:
- * they say nothing. Time is the place in the history, so that no two steps are at one time.
- * @throws Error where a process does two things at once, or answers what was never called
+ * Groups the operations by key, in call order. Drops failed calls and unanswered reads, which constrain nothing. Time
+ * is the position in the history, so no two steps are simultaneous.
+ * @throws Error if a process has two calls in flight, or a result without a call
  */
 export function operationsByKey(steps: readonly HistoryStep[]): Map<string, Operation[]> {
   const open = new Map<number, { call: Call; key: string; calledAt: number }>();

@@ -8,7 +8,6 @@ import { ABSENT, stepRegister } from './register-model.js';
 
 let indexes = 0;
 
-/** An operation from one moment to another. */
 function operation(calledAt: number, returnedAt: number, call: Call, answer?: Partial<Answer>): Operation {
   const whole = answer === undefined ? undefined : { index: ++indexes, version: 0, ...answer };
   return { process: calledAt, call, calledAt, returnedAt, answer: whole };
@@ -19,7 +18,7 @@ const read: Call = { f: 'read' };
 const never = Number.POSITIVE_INFINITY;
 
 describe('a history is linearizable', () => {
-  test('where one call comes after the other', () => {
+  test('if its calls are sequential', () => {
     const history = [
       operation(1, 2, write('a'), { prev: null, version: 1 }),
       operation(3, 4, read, { value: 'a', version: 1 }),
@@ -31,7 +30,7 @@ describe('a history is linearizable', () => {
     expect(isLinearizable(history)).toBe('yes');
   });
 
-  test('where calls overlap, and took effect in another order than they came', () => {
+  test('if overlapping calls took effect in a different order', () => {
     const history = [
       operation(1, 9, write('a'), { prev: 'b', version: 2 }),
       operation(2, 8, write('b'), { prev: null, version: 1 }),
@@ -40,7 +39,7 @@ describe('a history is linearizable', () => {
     expect(isLinearizable(history)).toBe('yes');
   });
 
-  test('where a write that nobody knows of took effect late, or never', () => {
+  test('if a write with an unknown outcome took effect late, or never', () => {
     const late = [
       operation(1, never, write('a')),
       operation(2, 3, read, { value: null, version: 0 }),
@@ -50,7 +49,7 @@ describe('a history is linearizable', () => {
     expect(isLinearizable(late.slice(0, 2))).toBe('yes');
   });
 
-  test('where so many have no answer that not every choice of them can be tried: the log says what is missing', () => {
+  test('if it has too many unknown outcomes to search, but the log order fits', () => {
     const lost = Array.from({ length: 40 }, (_, at) => operation(at, never, write(`v${at}`)));
     const seen = [
       operation(50, 51, read, { value: 'v7', version: 20 }),
@@ -101,14 +100,14 @@ describe('a history is not linearizable', () => {
     ],
   ])('that has %s', (_, history) => expect(isLinearizable(history)).toBe('no'));
 
-  test('and a search that is too long says so, and counts as a failure', () => {
+  test('or unknown, if the search exceeds its limit', () => {
     const history = Array.from({ length: 30 }, (_, at) => operation(at, never, write(`v${at}`)));
     expect(isLinearizable([...history, operation(40, 41, read, { value: 'x', version: 1 })], 1000)).toBe('unknown');
   });
 });
 
 describe('random histories', () => {
-  test('of a real register are all accepted, and hardly one of those in which one answer was falsified', () => {
+  test('of a correct register are all accepted, and almost all are rejected if one result is falsified', () => {
     const [runs, caught] = [300, { count: 0 }];
     for (let seed = 1; seed <= runs; seed++) {
       const history = played(seed);
@@ -118,7 +117,7 @@ describe('random histories', () => {
     expect(caught.count).toBeGreaterThanOrEqual(runs * 0.99);
   });
 
-  test('have an order by index where they are real, and none where no order fits', () => {
+  test('mostly have an order by index if they are correct, and never if no order fits', () => {
     const [runs, found] = [400, { count: 0 }];
     for (let seed = 1; seed <= runs; seed++) {
       if (hasOrderByIndex(played(seed))) found.count++;
@@ -128,7 +127,7 @@ describe('random histories', () => {
     expect(found.count).toBeGreaterThanOrEqual(runs * 0.9);
   });
 
-  test('have an order by index where some of them share an entry, and the last to be called stands first in it', () => {
+  test('have an order by index if calls share an entry in reverse order', () => {
     const history = [
       operation(1, 4, write('a'), { prev: 'b', version: 2, index: 1 }),
       operation(2, 3, write('b'), { prev: null, version: 1, index: 1 }),
@@ -137,7 +136,7 @@ describe('random histories', () => {
     expect(hasOrderByIndex(history)).toBe(true);
   });
 
-  test('are judged as by trying every order there is', () => {
+  test('get the same verdict as from a brute-force search', () => {
     const verdicts = { yes: 0, no: 0, unknown: 0 };
     for (let seed = 1; seed <= 400; seed++) {
       const random = seededRandom(seed);
@@ -151,7 +150,7 @@ describe('random histories', () => {
   });
 });
 
-/** A history of clients on one register that takes each call at some moment between its two ends; some never hear of it. */
+/** Generates a history of a correct register. Some calls have an unknown outcome. */
 function played(seed: number, length = 60): Operation[] {
   const random = seededRandom(seed);
   const moments: {
@@ -177,7 +176,7 @@ function played(seed: number, length = 60): Operation[] {
     .flatMap(({ call, calledAt, returnedAt }, process) => {
       const before = state;
       const isLost = call.f !== 'read' && random() < 0.1;
-      // Lost on the way there, or on the way back.
+      // Either the request or the response was lost.
       const happens = !isLost || random() < 0.5;
       const value = happens ? valueAfter(before.value, call) : undefined;
       // Writes to other registers come in between.
@@ -189,7 +188,7 @@ function played(seed: number, length = 60): Operation[] {
     .sort((a, b) => a.calledAt - b.calledAt);
 }
 
-/** Undefined where the call changes nothing. */
+/** Returns undefined if the call changes nothing. */
 function valueAfter(before: string | null, call: Call): string | null | undefined {
   if (call.f === 'write') return call.value;
   if (call.f === 'delete') return null;
@@ -209,7 +208,7 @@ function answerOf(call: Call, before: string | null, version: number, index: num
   return { prev: before, version, index, ...(call.f === 'cas' ? { swapped: before === call.from } : {}) };
 }
 
-/** The same with one answer that was never given: of another value than was ever there, or of a version too many. */
+/** Falsifies one result, with a value that was never written or a version that is too high. */
 function falsified(history: readonly Operation[], seed: number): Operation[] {
   const random = seededRandom(seed + 1_000_000);
   const answered = history.filter(({ answer }) => answer !== undefined);
@@ -253,7 +252,7 @@ describe('the steps of a history', () => {
     expect(historyLine(steps[6] as HistoryStep)).toBe('{"type":"invoke","process":3,"f":"read","key":"a","time":6}\n');
   });
 
-  test('become operations: what failed and reads without an answer are left out, what is not known stays open', () => {
+  test('become operations: failed calls and unanswered reads are dropped, and unknown outcomes stay open', () => {
     const byKey = operationsByKey(steps);
     expect([...byKey.keys()]).toEqual(['a']);
     expect(byKey.get('a')?.map(({ call, returnedAt }) => [call.f, returnedAt])).toEqual([
@@ -262,12 +261,12 @@ describe('the steps of a history', () => {
     ]);
   });
 
-  test('are refused where a process does two things at once', () => {
+  test('are refused if a process has two calls in flight', () => {
     expect(() => operationsByKey([...steps, ...steps.slice(6)])).toThrow('process 3 asks before it has its answer');
     expect(() => operationsByKey(steps.slice(2, 3))).toThrow('asked nothing');
   });
 
-  test('are judged key by key, and by their place in the log', () => {
+  test('are checked per key, and by log index', () => {
     expect(checkHistory(steps)).toBeUndefined();
     const later: HistoryStep[] = [
       { type: 'invoke', process: 5, f: 'read', key: 'a', time: 7 },

@@ -2,13 +2,13 @@ import type { Operation } from './history.js';
 import { hasOrderByIndex } from './order-by-index.js';
 import { ABSENT, type RegisterState, stepRegister } from './register-model.js';
 
-/** Places tried before the search gives up: a history of a few hundred operations takes a few thousand. */
+/** Limit of the search. A history of a few hundred operations needs a few thousand trials. */
 const TRIALS_MAX = 2_000_000;
 
-/** `unknown`: the search was given up. */
+/** `unknown` means that the search reached its limit. */
 export type Verdict = 'yes' | 'no' | 'unknown';
 
-/** One end of an operation, in a list by time. */
+/** The call or the return of an operation, in a list sorted by time. */
 interface End {
   readonly operation: number;
   readonly isCall: boolean;
@@ -17,10 +17,11 @@ interface End {
 }
 
 /**
- * Whether the operations on one register have an order in which each takes effect at one moment between its call and its return, as if there
- * were one copy of it. The search of Wing and Gong with the memory of Lowe: what is placed already, and the state that it leads to, is tried
- * once only. An operation without an answer may be placed anywhere behind its call, or left out. Where so many have none that the search is given up,
- * the order of the log is tried.
+ * Checks whether each operation on a register can take effect at one moment between its call and its return.
+ *
+ * This is the search of Wing and Gong with Lowe's cache: each pair of placed operations and resulting state is tried
+ * once. An unanswered operation may be placed anywhere after its call, or left out. If the search reaches its limit,
+ * the log order is tried instead.
  */
 export function isLinearizable(operations: readonly Operation[], trialsMax = TRIALS_MAX): Verdict {
   const verdict = new Search(operations).run(trialsMax);
@@ -32,7 +33,7 @@ class Search {
   readonly #ends: { call: End; back: End }[] = [];
   /** Bits of the operations that are placed. */
   readonly #placed: Uint32Array;
-  /** Sets of placed operations that were tried, by the state that they lead to and a hash of theirs. */
+  /** The cache: sets of placed operations, keyed by their hash and the resulting state. */
   readonly #tried = new Map<string, Uint32Array[]>();
   /** Operations that have an answer and are not placed. */
   #left: number;
@@ -75,7 +76,7 @@ class Search {
         } else next = next.after;
         continue;
       }
-      // Somebody had an answer by now whose operation is not placed: what was placed last must go elsewhere.
+      // We reached the return of an operation that is not placed, so backtrack.
       const back = stack.pop();
       if (back === undefined) return 'no';
       state = back.state;
@@ -89,7 +90,7 @@ class Search {
     return this.operations[operation] as Operation;
   }
 
-  /** Whether this operation on top of those that are placed, with this state, was not tried before; notes it. */
+  /** Adds the placed set plus this operation to the cache. Returns false if it was already there. */
   #isNew(operation: number, { value, version, isKnown }: RegisterState): boolean {
     const set = this.#placed.slice();
     set[operation >>> 5] = (set[operation >>> 5] ?? 0) | (1 << (operation & 31));

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Answer, Call, HistoryStep } from './history.js';
 import { lostWrites } from './lost-writes.js';
 
-/** One call after the other, each by a client of its own, on one key. Undefined: nobody knows what came of it. */
+/** Builds a history of sequential calls on one key. An undefined result is an unknown outcome. */
 function history(...calls: readonly (readonly [Call, Partial<Answer> | undefined])[]): HistoryStep[] {
   return calls.flatMap(([call, answer], process): HistoryStep[] => {
     const step = { process, key: 'a', time: process };

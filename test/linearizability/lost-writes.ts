@@ -1,8 +1,9 @@
 import { type HistoryStep, type Operation, operationsByKey } from './history.js';
 
 /**
- * Why the last read of a key does not have all that was acknowledged; undefined where it has. Shares nothing with the search for an order: it
- * compares versions. For histories without `delete`, whose keys are read once more when all is over.
+ * Returns a description of an acknowledged write that the last read of its key lacks, or undefined. Compares versions,
+ * independently of the linearizability search. The history must have no `delete`, and must end with a read of every
+ * key.
  */
 export function lostWrites(steps: readonly HistoryStep[]): string | undefined {
   for (const [key, operations] of operationsByKey(steps)) {

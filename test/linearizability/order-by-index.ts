@@ -1,14 +1,14 @@
 import type { Operation } from './history.js';
 import { ABSENT, type RegisterState, stepRegister } from './register-model.js';
 
-/** Operations placed before it is given up. */
+/** Limit of the search. */
 const TRIALS_MAX = 200_000;
 
 /**
- * Whether there is an order of the operations in which those that were answered stand as the log has them, by index. Such an order shows that
- * they are linearizable, whatever the indexes are worth; that there is none shows nothing. Of many operations without an answer it finds in no
- * time which took effect, where a search through all orders tries every choice of them: an answer tells the value before it, and so which write
- * is missing.
+ * Looks for a valid order in which the answered operations are sorted by log index. Finding one proves linearizability,
+ * even if the indexes are wrong. Finding none proves nothing.
+ *
+ * This is fast even with many unanswered operations: the previous value in each result shows which of them took effect.
  */
 export function hasOrderByIndex(operations: readonly Operation[]): boolean {
   return new OrderByIndex(operations).exists();
@@ -17,9 +17,11 @@ export function hasOrderByIndex(operations: readonly Operation[]): boolean {
 class OrderByIndex {
   /** By index. Calls that share an entry change places as they are tried. */
   readonly #answered: Operation[];
-  /** Those without an answer, first those whose value nobody was told of: they are missed least. Deletes last: they undo what stands before them. */
+  /**
+   * Unanswered operations. Writes that no client saw come first. Deletes come last, because they undo earlier writes.
+   */
   readonly #hidden: readonly Operation[];
-  /** When the first of the answered operations from this place on was over. */
+  /** For each position, the earliest return among the answered operations from there on. */
   readonly #overAt: number[] = [Number.POSITIVE_INFINITY];
   readonly #placed = new Set<Operation>();
   #trials = 0;
@@ -39,13 +41,13 @@ class OrderByIndex {
     return this.#place(0, ABSENT);
   }
 
-  /** Whether the answered operations from this place on can follow a register of this state. */
+  /** Whether the answered operations from position `at` on can follow this state. */
   #place(at: number, state: RegisterState): boolean {
     if (at === this.#answered.length) return true;
     if (++this.#trials > TRIALS_MAX) return false;
     const end = this.#endOfEntry(at);
     const left = this.#answered.slice(at, end);
-    // Who is called later than one of those that are left is over cannot stand before it.
+    // An operation cannot be placed before one that returned before it was called.
     const overAt = Math.min(this.#overAt[end] as number, ...left.map(({ returnedAt }) => returnedAt));
     const isNext = left.some((operation, i) => {
       const after = operation.calledAt <= overAt ? stepRegister(state, operation.call, operation.answer) : undefined;
@@ -70,7 +72,7 @@ class OrderByIndex {
     });
   }
 
-  /** Reads stand behind the entry, one by one. */
+  /** Returns the end of the writes that share an entry. Each read is a group of its own. */
   #endOfEntry(at: number): number {
     const { call, answer } = this.#answered[at] as Operation;
     let end = at + 1;
@@ -87,7 +89,7 @@ class OrderByIndex {
   }
 }
 
-/** By index; what reads the state up to an index comes behind what was done there. */
+/** Sorts by index. A read comes after the writes at its index. */
 function byIndex(a: Operation, b: Operation): number {
   const isRead = ({ call }: Operation) => Number(call.f === 'read');
   return (a.answer?.index ?? 0) - (b.answer?.index ?? 0) || isRead(a) - isRead(b) || a.calledAt - b.calledAt;

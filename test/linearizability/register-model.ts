@@ -1,21 +1,21 @@
 import type { Answer, Call } from './history.js';
 
-/** A register as it should be. */
+/** The state of a correct register. */
 export interface RegisterState {
-  /** Null where there is none. */
+  /** Null if absent. */
   readonly value: string | null;
-  /** Version of the value, or of the last one before it that is known: the register's own one is higher then. */
+  /** The last known version. If `isKnown` is false, the real version is higher. */
   readonly version: number;
   readonly isKnown: boolean;
 }
 
-/** Where every register begins. */
+/** The initial state. */
 export const ABSENT: RegisterState = { value: null, version: 0, isKnown: true };
 
 /**
- * The register after a call that was answered so; undefined if it could not have answered that. Versions only rise, by any number: writes to other
- * registers are counted with those to this one.
- * @param answer undefined: any answer will do
+ * Returns the state after a call, or undefined if the result is impossible. A version may rise by any amount, because
+ * all registers share one sequence.
+ * @param answer undefined if the outcome is unknown
  */
 export function stepRegister(state: RegisterState, call: Call, answer: Answer | undefined): RegisterState | undefined {
   const written = writtenBy(state, call);

@@ -4,12 +4,12 @@ import type { Answer, Call, HistoryStep } from './history.js';
 
 /** A call and the register that it is for. */
 export type KeyedCall = Call & { readonly key: string };
-/** What came of a call: an answer, surely nothing, or nobody knows. */
+/** A result, a definite failure, or an unknown outcome. */
 export type Outcome = Answer | 'fail' | 'info';
-/** Makes a call on the system under test, as the client with this number. Throws where it is answered what makes no sense. */
+/** Sends a call to the system under test, as the given client. Throws if the response is invalid. */
 export type Ask = (process: number, call: KeyedCall) => Promise<Outcome>;
 
-/** A checker takes many short histories better: operations after which a key makes room for a new one. */
+/** A key is retired after this many operations, because short histories are easier to check. */
 const operationsOfKey = 150;
 /** Milliseconds between two calls of one client: after an answer, and after a refusal. */
 const thinkMs = [2, 12] as const;
@@ -17,26 +17,26 @@ const refusedMs = 50;
 
 /** Which registers there are, and how busy they are. */
 export interface WorkloadOptions {
-  /** Stands in front of the names of keys, where several workloads make one history. */
+  /** Keeps keys apart if several workloads share a history. */
   readonly keyPrefix?: string;
-  /** Keys that are in use at one time; one after the other they make room for new ones. */
+  /** Number of keys in use at a time. */
   readonly keysAtOnce?: number;
-  /** The system has just one register, with this name, and it takes so many calls in all: then clients are done. */
+  /** Use only this register, and stop after `operationsMax` calls. */
   readonly onlyRegister?: { readonly key: string; readonly operationsMax: number };
   /** Number of the last client before this workload. */
   readonly processesBefore?: number;
-  /** Milliseconds between an answer and the next call of a client, from and to. */
+  /** Minimum and maximum pause between the calls of a client. */
   readonly thinkMs?: readonly [number, number];
 }
 
-/** What clients asked, and what they were answered, in one order. Values are unique. */
+/** Generates calls with unique values, and records their history. */
 export class Workload {
   readonly history: HistoryStep[] = [];
   readonly counts = { ok: 0, fail: 0, info: 0 };
   readonly keys: string[] = [];
   #operations = 0;
   #processes: number;
-  /** The latest value of a key that anybody has seen: a cas that expects it has a chance. */
+  /** The latest value seen for each key, so that a cas can succeed. */
   readonly #seen = new Map<string, string>();
 
   constructor(
@@ -51,7 +51,7 @@ export class Workload {
     return this.#processes;
   }
 
-  /** One client that goes on until `signal`. @throws Error where it is answered what makes no sense */
+  /** Runs one client until `signal`. @throws Error if a response is invalid */
   async client(ask: Ask, signal: AbortSignal): Promise<void> {
     let process = ++this.#processes;
     while (!signal.aborted && !this.#isDone()) {
@@ -62,14 +62,14 @@ export class Workload {
     }
   }
 
-  /** One write by a client of its own; whether it was acknowledged. */
+  /** Writes once as a new client. Returns whether the write was acknowledged. */
   async write(ask: Ask, key: string): Promise<boolean> {
     if (!this.keys.includes(key)) this.keys.push(key);
     const process = ++this.#processes;
     return (await this.#operate(ask, process, { f: 'write', key, value: `${process}` })) === 'ok';
   }
 
-  /** A last read of every key, each until it is answered: what was acknowledged must be there. False where `signal` came before. */
+  /** Reads every key, retrying until it succeeds. Returns false if `signal` aborts first. */
   async finalReads(ask: Ask, signal: AbortSignal): Promise<boolean> {
     const process = ++this.#processes;
     for (const key of this.keys) {
@@ -94,7 +94,6 @@ export class Workload {
         f === 'write' ? call.value : f === 'cas' && answer.swapped ? call.to : (answer.value ?? answer.prev);
       if (typeof value === 'string') this.#seen.set(key, value);
     }
-    // A read that nobody answered says nothing, but the client has still given it up.
     const type = typeof answer === 'string' ? answer : 'ok';
     this.counts[type]++;
     return type;

@@ -5,13 +5,13 @@ import type { Ask, KeyedCall, Outcome } from '../linearizability/workload.js';
 import { type Body, Code } from './node/protocol.js';
 import type { Router } from './router.js';
 
-/** A client waits so long for an answer, in milliseconds: longer than a node does, which then says more. */
+/** Longer than the node's own timeout, so that the client gets the node's error. */
 const answerMs = 4500;
-/** Codes that say that nothing was done. Another definite one has no place in this workload. */
+/** Codes that mean the call had no effect. Other definite errors are unexpected in this workload. */
 const failed: ReadonlySet<unknown> = new Set([Code.temporarilyUnavailable]);
 const unknown: ReadonlySet<unknown> = new Set([Code.timeout, Code.crash]);
 
-/** Calls go to any node, each to another one. */
+/** Sends each call to a random node. */
 export function askAnyNode(router: Router, random: Random): Ask {
   return async (process, call) => {
     const request = { ...bodyOf(call), explain: true };
@@ -33,7 +33,7 @@ function bodyOf(call: KeyedCall): Body {
   }
 }
 
-/** What an answer says, in the words of a history. @throws Error where it is none that the call can have */
+/** Converts a response to an outcome. @throws Error if the response does not fit the call */
 export function answerOf({ f }: Call, body: Body | undefined): Outcome {
   if (body === undefined) return 'info';
   const { type, code } = body;

@@ -20,22 +20,22 @@ export interface CampaignOptions {
 /** How a run went. */
 export interface CampaignResult {
   readonly history: readonly HistoryStep[];
-  /** Why it is not as it should be; undefined where it is. */
+  /** Undefined if the run passed. */
   readonly failure: string | undefined;
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly keys: number;
   readonly harm: Readonly<Record<string, number>>;
-  /** Messages between nodes to which something was done. */
+  /** Counts of messages affected by link faults. */
   readonly links: Readonly<Record<string, number>>;
-  /** Messages that were carried, by their type. */
+  /** Counts of routed messages, by type. */
   readonly carried: Readonly<Record<string, number>>;
 }
 
-/** Milliseconds that a healed cluster has to answer a read of every key: many elections, on a machine that has much else to do. */
+/** Time for a healed cluster to answer a read of every key. Allows many elections on a busy machine. */
 const recoveryMs = 45_000;
 const clientsOfNode = 2;
 
-/** Real nodes under faults, clients that go on meanwhile, and the judgement of what they saw. */
+/** Runs clients against real nodes under faults, and checks their history. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignResult> {
   const { seed, seconds } = options;
   const links = new LinkFaults(seededRandom(seed));
@@ -66,7 +66,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   };
 }
 
-/** Resolves with a sentence where the cluster did not come back. */
+/** Resolves with an error message if the cluster did not recover. */
 async function play(
   router: Router,
   nemesis: Nemesis,

@@ -18,7 +18,7 @@ const all = Array.from({ length: 1000 }, (_, at) => String(at));
 
 test('a link without faults carries everything once and in order', () => expect(sent({}).lines).toEqual(all));
 
-test('a link loses, duplicates, replays and reorders as it is told', () => {
+test('a link loses, duplicates, replays and reorders as configured', () => {
   expect(sent({ lose: 0.5 }).lines.length).toBeLessThan(600);
   expect(new Set(sent({ duplicate: 0.5 }).lines).size).toBe(1000);
   expect(sent({ duplicate: 0.5 }).lines.length).toBeGreaterThan(1400);
@@ -30,13 +30,13 @@ test('a link loses, duplicates, replays and reorders as it is told', () => {
   expect(reordered.toSorted((left, right) => Number(left) - Number(right))).toEqual(all);
 });
 
-test('the same seed does the same', () => {
+test('the same seed gives the same faults', () => {
   const profile = { lose: 0.2, duplicate: 0.2, replay: 0.2, jitterMs: 30 };
   expect(sent(profile, 5).lines).toEqual(sent(profile, 5).lines);
   expect(sent(profile, 5).lines).not.toEqual(sent(profile, 6).lines);
 });
 
-test('a cut goes one way, until it is healed', () => {
+test('a cut affects one direction until it is healed', () => {
   const faults = new LinkFaults(seededRandom(1));
   faults.cut('a', 'b');
   expect(faults.deliveries('a', 'b', 'x')).toEqual([]);

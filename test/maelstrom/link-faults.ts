@@ -1,23 +1,22 @@
 import type { Random } from '../../src/base/random.js';
 
-/** What a network does to messages between nodes. Probabilities are from 0 to 1. */
+/** The faults of a link. Probabilities are from 0 to 1. */
 export interface LinkProfile {
-  /** Every message takes so long, in milliseconds. */
   readonly delayMs: number;
-  /** And up to so much longer, each another time: so they come in another order. */
+  /** Maximum random extra delay. It reorders messages. */
   readonly jitterMs: number;
   readonly lose: number;
   readonly duplicate: number;
-  /** Chance that some message that was sent before, perhaps long before, comes again. */
+  /** Probability that an earlier message is delivered again. */
   readonly replay: number;
 }
 
 export const perfect: LinkProfile = { delayMs: 0, jitterMs: 0, lose: 0, duplicate: 0, replay: 0 };
 
-/** Messages of a link that may come again. */
+/** Messages kept for replay, per link. */
 const rememberedMax = 300;
 
-/** One line on its way. */
+/** A line in flight. */
 export interface Delivery {
   readonly line: string;
   readonly afterMs: number;
@@ -36,7 +35,7 @@ export class LinkFaults {
     this.#profiles.set(`${from} ${to}`, profile);
   }
 
-  /** Nothing goes from one to the other; the way back is another link. */
+  /** Cuts one direction. */
   cut(from: string, to: string): void {
     this.#cuts.add(`${from} ${to}`);
   }
@@ -46,7 +45,7 @@ export class LinkFaults {
     this.#cuts.clear();
   }
 
-  /** What arrives when this is sent. */
+  /** Returns the deliveries that sending this line causes. */
   deliveries(from: string, to: string, line: string): readonly Delivery[] {
     const link = `${from} ${to}`;
     const remembered = this.#remember(link, line);
@@ -76,7 +75,7 @@ export class LinkFaults {
     return delayMs + this.random() * jitterMs;
   }
 
-  /** Every now and then one of the old ones makes room, so that some are really old. */
+  /** Replaces a random message when full, so that some very old ones remain. */
   #remember(link: string, line: string): readonly string[] {
     const sent = this.#sent.get(link) ?? [];
     this.#sent.set(link, sent);

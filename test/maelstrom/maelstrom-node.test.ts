@@ -15,7 +15,7 @@ const router = new Router({
 });
 let clients = 0;
 
-/** A request until it is answered otherwise than by "not now"; each time by a new client, whose first request it is. */
+/** Retries while the node is temporarily unavailable, as a new client each time. */
 async function ask(dest: string, body: Body): Promise<Body | undefined> {
   while (true) {
     const answer = await router.request(`c${++clients}`, dest, body, 10_000);
@@ -35,8 +35,8 @@ afterAll(async () => {
   folder.remove();
 });
 
-describe('the workload lin-kv, asked of any node', () => {
-  test('reads what was written, and says so where there is nothing', async () => {
+describe('the lin-kv workload, on any node', () => {
+  test('reads a written value, and reports a missing key', async () => {
     expect(await ask('n1', { type: 'read', key: 'a' })).toEqual({ type: 'error', code: 20 });
     expect(await ask('n2', { type: 'write', key: 'a', value: [1, { b: null }] })).toEqual({ type: 'write_ok' });
     expect(await ask('n3', { type: 'read', key: 'a' })).toEqual({ type: 'read_ok', value: [1, { b: null }] });
@@ -51,7 +51,7 @@ describe('the workload lin-kv, asked of any node', () => {
     expect(await ask('n2', { type: 'read', key: { x: 2, y: 1 } })).toMatchObject({ value: 'object' });
   });
 
-  test('swaps where the value is as expected, and names what else it is', async () => {
+  test('swaps if the value matches, and reports a mismatch or a missing key', async () => {
     expect(await ask('n1', { type: 'cas', key: 'b', from: 1, to: 2 })).toEqual({ type: 'error', code: 20 });
     await ask('n1', { type: 'write', key: 'b', value: 1 });
     expect(await ask('n2', { type: 'cas', key: 'b', from: 2, to: 3 })).toEqual({ type: 'error', code: 22 });
@@ -59,7 +59,7 @@ describe('the workload lin-kv, asked of any node', () => {
     expect(await ask('n1', { type: 'read', key: 'b' })).toEqual({ type: 'read_ok', value: 2 });
   });
 
-  test('makes a missing key where it may, and still compares one that is there', async () => {
+  test('creates a missing key on request, and still compares an existing one', async () => {
     const cas = (from: number, to: number) =>
       ask('n2', { type: 'cas', key: 'c', from, to, create_if_not_exists: true });
     expect(await cas(1, 2)).toEqual({ type: 'cas_ok' });
@@ -68,7 +68,7 @@ describe('the workload lin-kv, asked of any node', () => {
     expect(await ask('n1', { type: 'read', key: 'c' })).toMatchObject({ value: 3 });
   });
 
-  test('explains its answers to whoever asks for it, and to nobody else', async () => {
+  test('adds version, index and previous value with explain', async () => {
     const first = await ask('n1', { type: 'write', key: 'd', value: 'x', explain: true });
     expect(first).toEqual({ type: 'write_ok', prev: null, version: expect.any(Number), index: expect.any(Number) });
     const version = Number(first?.['version']) + 1;
@@ -91,7 +91,7 @@ describe('the workload lin-kv, asked of any node', () => {
   });
 });
 
-test('a request that comes twice is applied once', async () => {
+test('a duplicated request is applied once', async () => {
   const process = new MaelstromProcess(['--log-level', 'warn'], (line) => lines.push(JSON.parse(line)));
   const lines: { body: Body }[] = [];
   const say = (id: number, body: Body) =>
@@ -108,7 +108,7 @@ test('a request that comes twice is applied once', async () => {
   while ((await answered(id, 1))[0]?.['code'] === 11);
   say(id + 1, { type: 'write', key: 'a', value: 'second', explain: true });
   await answered(id + 1, 1);
-  // The first one again, as a network may deliver it.
+  // The network delivers the first request again.
   say(id, { type: 'write', key: 'a', value: 'first', explain: true });
   const [once, twice] = await answered(id, 2);
   expect(twice).toEqual(once);
@@ -117,8 +117,8 @@ test('a request that comes twice is applied once', async () => {
   expect(await process.close()).toEqual({ exitCode: 0, signal: null });
 });
 
-describe('what is no message', () => {
-  test('is left out, and named on stderr alone', async () => {
+describe('invalid input', () => {
+  test('a line that is not a message is dropped, and logged on stderr', async () => {
     const lines: string[] = [];
     const process = new MaelstromProcess([], (line) => lines.push(line));
     for (const line of ['', 'no JSON', '[]', '{"src":1}', '{"src":"c1","dest":"n1","body":{}}']) process.write(line);
@@ -128,7 +128,7 @@ describe('what is no message', () => {
     expect(process.log.match(/is no message and is left out/g)).toHaveLength(4);
   });
 
-  test('and an option that there is not ends the program before it begins', async () => {
+  test('an invalid option exits 2', async () => {
     const process = new MaelstromProcess(['--tick-ms', 'soon'], () => {});
     expect(await process.ended).toEqual({ exitCode: 2, signal: null });
     expect(process.log).toContain('--tick-ms takes a whole number from 1 to 9999999, not "soon"');

@@ -4,12 +4,12 @@ import { fileURLToPath } from 'node:url';
 import { type Ending, ending } from '../end-to-end/binary.js';
 
 const program = fileURLToPath(new URL('./node/raftctl-maelstrom.js', import.meta.url));
-/** From the compiled place and from the source alike. */
+/** Works from the sources and from `dist`. */
 const binary = program.replace('/dist/test/', '/test/');
-/** Characters of the log that are kept, for whoever reads why a run failed. */
+/** Length of the log tail kept for failure messages. */
 const logCharacters = 8000;
 
-/** Processes that were started here and have not ended: these, and no others, are killed when the run ends early. */
+/** Child processes that are still running. They are killed if the run ends early. */
 const running = new Set<ChildProcess>();
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL');
@@ -27,7 +27,7 @@ export class MaelstromProcess {
     this.ended = ending(child);
     running.add(child);
     child.once('exit', () => running.delete(child));
-    // A process that was killed reads no more.
+    // Writing to a killed process fails.
     child.stdin.on('error', () => {});
     createInterface({ input: child.stdout }).on('line', onLine);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -39,13 +39,12 @@ export class MaelstromProcess {
     if (this.#child.stdin?.writable) this.#child.stdin.write(`${line}\n`);
   }
 
-  /** As a power cut for this process: it gets no word in. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     await this.ended;
   }
 
-  /** It stands still until it is thawed. */
+  /** Suspends the process until `thaw`. */
   freeze(): void {
     this.#child.kill('SIGSTOP');
   }
@@ -54,7 +53,7 @@ export class MaelstromProcess {
     this.#child.kill('SIGCONT');
   }
 
-  /** Nothing more is said to it: it ends by itself. */
+  /** Closes stdin, which makes the node exit. */
   async close(): Promise<Ending> {
     this.#child.stdin?.end();
     return this.ended;

@@ -11,7 +11,7 @@ import { errorBody } from './node/request-handler.js';
 
 const member = (id: number) => ({ id, name: `n${id}`, address: `n${id}`, addedIndex: 1 });
 
-/** One node's side of the network, in one of its lives. */
+/** The transport of one node process. */
 class End {
   readonly received: Message[] = [];
   readonly unreachable: number[] = [];
@@ -77,7 +77,7 @@ class End {
   }
 }
 
-/** Delivers everything, as often as it is told, and keeps it. */
+/** Delivers each message `copies` times, and records it. */
 class Network {
   readonly ends = new Map<string, End>();
   readonly log: Envelope[] = [];
@@ -126,7 +126,7 @@ describe('messages between nodes', () => {
     expect(right.received.map(({ term }) => term)).toEqual([3, 4]);
   });
 
-  test('may come twice, but not from before a restart of who sent them', async () => {
+  test('may be duplicated, but are dropped if the sender has restarted since', async () => {
     const network = new Network();
     const [left, right] = [start(network, 1, 100), start(network, 2, 200)];
     await connected(left, right);
@@ -140,7 +140,7 @@ describe('messages between nodes', () => {
     const again = start(network, 1, 101);
     await connected(again);
     while (network.of('raft_hello').every(({ src, body }) => src !== 'n2' || body['yours'] !== 101)) await turns();
-    // Not even where an old hello comes before it.
+    // Replaying the old hello first makes no difference.
     for (const hello of network.of('raft_hello').filter(({ body }) => body['life'] === 100)) right.take(hello);
     await turns();
     right.take(old);
@@ -150,7 +150,7 @@ describe('messages between nodes', () => {
     expect(right.received.at(-1)?.term).toBe(5);
   });
 
-  test('nor to an earlier life of who gets them', async () => {
+  test('are dropped if the receiver has restarted since', async () => {
     const network = new Network();
     const [left, right] = [start(network, 1, 100), start(network, 2, 200)];
     await connected(left, right);
@@ -164,7 +164,7 @@ describe('messages between nodes', () => {
     expect(again.received).toEqual([]);
   });
 
-  test('are left out where they are of somebody else, or cannot be read', async () => {
+  test('are dropped if they have the wrong sender or cannot be decoded', async () => {
     const network = new Network();
     const [left, right] = [start(network, 1, 100), start(network, 2, 200)];
     await connected(left, right);
@@ -186,7 +186,7 @@ describe('a snapshot', () => {
     },
   };
 
-  test('arrives in parts, each written once, even where everything comes twice', async () => {
+  test('arrives in parts that are written once, even if every message is duplicated', async () => {
     const network = new Network();
     const [left, right] = [start(network, 1, 100), start(network, 2, 200)];
     await connected(left, right);
@@ -197,7 +197,7 @@ describe('a snapshot', () => {
     expect([right.chunks, sent, right.staged.length]).toEqual([['one', 'two', 'three'], [3, 6, 11], 1]);
   });
 
-  test('that cannot be written fails for its sender, and the next one is taken', async () => {
+  test('that cannot be written fails for its sender, and the next one is accepted', async () => {
     const network = new Network();
     const [left, right] = [start(network, 1, 100), start(network, 2, 200)];
     await connected(left, right);
@@ -208,17 +208,17 @@ describe('a snapshot', () => {
     expect([right.chunks, right.staged.length]).toEqual([['one', 'two', 'three'], 1]);
   });
 
-  test('is not sent to who is not there', async () => {
+  test('is not sent to a disconnected peer', async () => {
     const left = start(new Network(), 1, 100);
     await expect(left.transport.sendSnapshot(message, source, () => {})).rejects.toThrow('node 2 is not connected');
   });
 });
 
 describe('a request to another node', () => {
-  test('takes the answer of that node to this request, and no other', async () => {
+  test('accepts only the matching response from that node', async () => {
     const asked: { id: number | undefined }[] = [];
     const calls = new Calls(1000, (_, body) => asked.push({ id: body.msg_id }));
-    // As one of an earlier life, and of somebody else.
+    // One response is from before a restart, and one is from the wrong node.
     const answer = calls.call('n2', { type: 'raft_forward' }, 60_000);
     const id = asked[0]?.id ?? 0;
     expect(id).toBeGreaterThan(1000);
@@ -228,7 +228,7 @@ describe('a request to another node', () => {
     expect(await answer).toMatchObject({ type: 'right' });
   });
 
-  test('fails with the code of the answer; one that is not known says nothing for sure', async () => {
+  test('fails with the code of the response, and treats an unknown code as indefinite', async () => {
     const sent: (number | undefined)[] = [];
     const calls = new Calls(0, (_, body) => sent.push(body.msg_id));
     const [known, unknown] = [calls.call('n2', { type: 'x' }, 60_000), calls.call('n2', { type: 'x' }, 60_000)];
@@ -238,7 +238,7 @@ describe('a request to another node', () => {
     await expect(unknown).rejects.toMatchObject({ code: 13 });
   });
 
-  test('that is not answered in time may have been carried out', async () => {
+  test('has an unknown outcome if it times out', async () => {
     const calls = new Calls(0, () => {});
     await expect(calls.call('n2', { type: 'x' }, 1)).rejects.toMatchObject({ code: 0 });
   });

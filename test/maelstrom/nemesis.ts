@@ -4,7 +4,6 @@ import { oneOf, someOf } from '../base/choice.js';
 import { type LinkFaults, type LinkProfile, perfect } from './link-faults.js';
 import type { Router } from './router.js';
 
-/** What can be done to a cluster, one after the other. */
 export const faultKinds = [
   'crash',
   'pause',
@@ -26,13 +25,13 @@ const profiles: Partial<Record<FaultKind, Partial<LinkProfile>>> = {
   replay: { replay: 0.3, jitterMs: 20 },
 };
 
-/** Milliseconds that a fault lasts, and that the cluster then has for itself. */
+/** Range of the duration of a fault, and of the pause after it. */
 const faultMs = [600, 2500] as const;
 const peaceMs = [200, 1200] as const;
 
 /**
- * Does harm by a seed: one or two kinds of faults at a time, for a while, then all is healed for a while. The seed decides what is done and in
- * which order; how the processes take it is up to the machine.
+ * Injects one or two kinds of faults at a time, then heals them and pauses. The seed determines the faults and their
+ * order, but not the scheduling of the processes.
  */
 export class Nemesis {
   readonly done = new Map<FaultKind, number>();
@@ -46,7 +45,7 @@ export class Nemesis {
     private readonly random: Random,
   ) {}
 
-  /** Goes on until `signal`; heals what it has done before it resolves. */
+  /** Runs until `signal`, and heals all faults before it resolves. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && this.kinds.length > 0) {
       const kinds = new Set([oneOf(this.random, this.kinds), oneOf(this.random, this.kinds)]);
@@ -94,7 +93,7 @@ export class Nemesis {
     }
   }
 
-  /** Cuts these off from the others: both ways, or they are heard no more and hear. */
+  /** Cuts the links from the group to the other nodes, and optionally those back. */
   #partition(group: readonly string[], bothWays: boolean): void {
     for (const inside of group) {
       for (const outside of this.router.nodes.filter((name) => !group.includes(name))) {
@@ -104,7 +103,7 @@ export class Nemesis {
     }
   }
 
-  /** One to `max` nodes, any of them that are there. */
+  /** Picks one to `max` running nodes. */
   #some(max: number): readonly string[] {
     const there = this.router.nodes.filter((name) => !this.#stopped.includes(name) && !this.#frozen.includes(name));
     return someOf(this.random, there, max);

@@ -10,19 +10,19 @@ export interface RouterOptions {
   readonly faults: LinkFaults;
 }
 
-/** Longest that a node may take to say that it has begun, in milliseconds. */
+/** Timeout for the response to `init`. */
 const initMs = 30_000;
 
 /**
- * Maelstrom's part in a test: starts the processes of the nodes, tells each who it is, and carries every message from its sender to its
- * receiver. What happens to messages between nodes is for `LinkFaults` to say; those of clients arrive.
+ * A replacement for Maelstrom: starts and initializes the node processes, and routes their messages. `LinkFaults`
+ * applies to messages between nodes. Client messages always arrive.
  */
 export class Router {
-  /** Messages that were carried, by the type of their body. */
+  /** Counts of routed messages, by type. */
   readonly carried = new Map<string, number>();
-  /** Resolves with a sentence when a node has ended that nobody has killed, or has written what is no message. */
+  /** Resolves with an error message if a node exits unexpectedly or writes an invalid line. */
   readonly broken: Promise<string>;
-  /** Aborted then. */
+  /** Aborts when `broken` resolves. */
   readonly gone: AbortSignal;
   readonly #broken = deferred<string>();
   readonly #processes = new Map<string, MaelstromProcess>();
@@ -51,7 +51,7 @@ export class Router {
       this.#broken.resolve(`${name} has ended with ${exitCode ?? signal}\n${process.log}`);
     });
     const answer = await this.request(`r-${name}`, name, { type: 'init', node_id: name, node_ids: this.nodes }, initMs);
-    // One that was killed meanwhile has no answer, and needs none.
+    // A node that was killed meanwhile need not respond.
     if (answer?.type === 'init_ok' || this.#killed.has(process)) return;
     this.#broken.resolve(`${name} has not begun: ${JSON.stringify(answer)}\n${process.log}`);
   }
@@ -72,7 +72,7 @@ export class Router {
     this.#processes.get(name)?.thaw();
   }
 
-  /** Asks a node as a client does. Undefined where there is no answer in time. */
+  /** Sends a client request. Returns undefined on timeout. */
   request(client: string, dest: string, body: Body, timeoutMs: number): Promise<Body | undefined> {
     const id = ++this.#lastId;
     const key = `${client} ${id}`;
@@ -88,7 +88,7 @@ export class Router {
     });
   }
 
-  /** Lets every node end by itself. Returns a sentence on those that did not end well. */
+  /** Stops all nodes. Returns an error message if one does not exit cleanly. */
   async close(): Promise<string | undefined> {
     const endings = await Promise.all(
       [...this.#processes].map(async ([name, process]) => {

@@ -14,6 +14,7 @@ export class ClusterClock {
   readonly #tickers = new Map<number, () => void>();
   readonly #waiters = new Set<() => void>();
   readonly #timer = setInterval(() => this.#tickIfIdle(), 1);
+  readonly #timeouts = new Set<{ dueMs: number; run: () => void }>();
   #inFlight = 0;
   #skippedTicks = 0;
   #isWakeScheduled = false;
@@ -29,6 +30,11 @@ export class ClusterClock {
       this.#finish();
       run();
     });
+  }
+
+  /** Like `setTimeout`, in cluster time. */
+  later(run: () => void, delayMs: number): void {
+    this.#timeouts.add({ dueMs: this.nowMs + delayMs, run });
   }
 
   /** Stops the clock until the promise settles. */
@@ -66,6 +72,11 @@ export class ClusterClock {
     this.#skippedTicks = 0;
     this.nowMs += tickMs;
     for (const tick of [...this.#tickers.values()]) tick();
+    for (const timeout of this.#timeouts) {
+      if (timeout.dueMs > this.nowMs) continue;
+      this.#timeouts.delete(timeout);
+      timeout.run();
+    }
     this.#wake();
   }
 

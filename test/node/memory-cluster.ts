@@ -114,27 +114,25 @@ class MemoryTransport implements Transport {
   links(): readonly LinkStatus[] {
     return this.peers
       .filter((peer) => peer.id !== this.id)
-      .map(({ id, address }) => ({
-        id,
-        address,
-        connected: this.reach(id) !== undefined,
-        lastSeenMs: undefined,
-        rttMs: undefined,
-        error: this.obstacle(id) ?? '',
-        instance: this.reach(id)?.identity?.instance,
-        abilities: this.abilitiesOf(id),
-        declinesLeadership: this.reach(id)?.identity?.declinesLeadership,
-        space: this.reach(id)?.identity?.space,
-        saysAddress: this.reach(id)?.identity?.address,
-        hasMoved: this.reach(id)?.identity?.hasMoved,
-      }));
-  }
-
-  /** As it was told when there last was a connection. */
-  private abilitiesOf(id: number): NodeAbilities | undefined {
-    const said = this.reach(id)?.identity?.abilities ?? this.heard.get(id);
-    if (said !== undefined) this.heard.set(id, said);
-    return said;
+      .map(({ id, address }) => {
+        const obstacle = this.obstacle(id);
+        const other = obstacle === undefined ? this.network.ends.get(id)?.identity : undefined;
+        if (other?.abilities !== undefined) this.heard.set(id, other.abilities);
+        return {
+          id,
+          address,
+          connected: obstacle === undefined,
+          lastSeenMs: undefined,
+          rttMs: undefined,
+          error: obstacle ?? '',
+          instance: other?.instance,
+          abilities: this.heard.get(id),
+          declinesLeadership: other?.declinesLeadership,
+          space: other?.space,
+          saysAddress: other?.address,
+          hasMoved: other?.hasMoved,
+        };
+      });
   }
 
   /** Links look at what the other side wants as it is now. */
@@ -228,6 +226,7 @@ export class MemoryCluster {
       nodeId: id,
       stateMachine: 'kv',
       logger: silentLogger,
+      later: (run, delayMs) => clock.later(run, delayMs),
       freeBytes: async () => this.freeBytes.get(id) ?? Number.MAX_SAFE_INTEGER,
     });
     const store = await clock.during(opening);

@@ -4,22 +4,22 @@ import { newConfChangeSingle } from '../../src/raft/conf-change.js';
 import type { Network } from './network.js';
 import type { SimNode } from './sim-node.js';
 
-/** What actions act on. */
+/** The simulated state that actions change. */
 export interface World {
   readonly random: Random;
-  /** The node with id i stands at i - 1. */
+  /** Node i is at index i - 1. */
   readonly nodes: readonly SimNode[];
   readonly network: Network;
-  /** Data that no proposal had before. */
+  /** Returns a unique payload. */
   freshData(): Uint8Array;
 }
 
-/** One thing that happens. @returns what it was, in a few words, or undefined where it could not happen */
+/** One step of a run. Returns a short description, or undefined if it was not possible. */
 export type Action = (world: World) => string | undefined;
 
 const NO_CONTEXT = new Uint8Array();
 
-/** Things that happen in any group, and how often in comparison. */
+/** Normal actions, with their relative frequency. */
 export const DAILY_ACTIONS: readonly (readonly [weight: number, action: Action])[] = [
   [400, deliver],
   [150, flush],
@@ -34,7 +34,7 @@ export const DAILY_ACTIONS: readonly (readonly [weight: number, action: Action])
   [1, forgetLeader],
 ];
 
-/** Things that should not happen. */
+/** Faults and their repairs, with their relative frequency. */
 export const FAULTS: readonly (readonly [weight: number, action: Action])[] = [
   [4, crash],
   [8, restart],
@@ -44,7 +44,7 @@ export const FAULTS: readonly (readonly [weight: number, action: Action])[] = [
   [1, reportUnreachable],
 ];
 
-/** One of the actions, the heavier ones more often. */
+/** Picks an action by weight. */
 export function draw(random: Random, actions: readonly (readonly [weight: number, action: Action])[]): Action {
   let left = randomInt(
     random,
@@ -58,7 +58,7 @@ export function draw(random: Random, actions: readonly (readonly [weight: number
   throw new Error('no action was drawn');
 }
 
-/** Lets one packet arrive. The sender of a snapshot hears how it fared, as from a real transport. */
+/** Delivers one packet. Reports the result of a snapshot to its sender, as a real transport does. */
 export function deliver({ network, nodes }: World): string | undefined {
   const delivery = network.next();
   if (delivery === undefined) return undefined;

@@ -1,24 +1,24 @@
 import type { ConfState, Entry, HardState, Snapshot } from '../../src/gen/raft/v1/raft.js';
 
-/** What one write brings to a disk; its parts are written together. */
+/** One atomic write. */
 export interface Batch {
   readonly hardState?: HardState | undefined;
   readonly snapshot?: Snapshot | undefined;
   readonly entries?: readonly Entry[] | undefined;
-  /** Where the state machine stands after this batch. */
+  /** The state machine after this batch. */
   readonly applied?: AppliedState | undefined;
-  /** A snapshot of this node's own, and the log up to there given up. */
+  /** Stores a local snapshot and compacts the log. */
   readonly compactTo?: { readonly snapshot: Snapshot; readonly keep: number } | undefined;
 }
 
-/** The state machine: a hash over all that it applied, so that two nodes differ as soon as one entry does. */
+/** The state machine is a hash of all applied entries, so one different entry makes two nodes differ. */
 export interface AppliedState {
   readonly index: number;
   readonly hash: string;
   readonly confState: ConfState;
 }
 
-/** The state machine as a snapshot has it. */
+/** Reads the state machine from a snapshot. */
 export function appliedStateOf(snapshot: Snapshot): AppliedState {
   const { index, confState } = metadataOf(snapshot);
   return { index, hash: new TextDecoder().decode(snapshot.data), confState };
@@ -49,7 +49,7 @@ export class DiskImage {
     return this.base.index + this.entries.length;
   }
 
-  /** Undefined below the base and behind the end. */
+  /** Undefined before the base and after the last index. */
   term(index: number): number | undefined {
     return index === this.base.index ? this.base.term : this.entries[index - this.base.index - 1]?.term;
   }
@@ -87,7 +87,7 @@ export class DiskImage {
     if (term === undefined) throw new Error(`no entry ${to} to compact to`);
     this.entries = this.entries.slice(to - this.base.index);
     this.base = { index: to, term };
-    // A commit index need not be written whenever it moves, but it must not be left behind the log.
+    // The stored commit index may lag, but never below the compacted part of the log.
     this.hardState = { ...this.hardState, commit: Math.max(this.hardState.commit, metadataOf(snapshot).index) };
   }
 }

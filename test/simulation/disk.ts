@@ -5,17 +5,15 @@ import type { RaftState, Storage } from '../../src/raft/storage.js';
 import { type Batch, DiskImage, metadataOf } from './disk-image.js';
 
 /**
- * A disk that shows at once what was written to it and keeps it only once it is flushed: a crash takes back what was not, save a first
- * part of it, as it pleases.
- *
- * Batches become durable in the order in which they were written.
+ * A disk on which writes are visible at once, but durable only after a flush. Batches become durable in order. A crash
+ * keeps any prefix of the unflushed batches.
  */
 export class Disk implements Storage {
-  /** What the node reads. */
+  /** The content that the node reads. */
   visible: DiskImage;
-  /** What is left after a crash at the worst moment. */
+  /** The content that survives any crash. */
   durable: DiskImage;
-  /** A newer snapshot was asked for than there is. */
+  /** The core has asked for a newer snapshot. */
   snapshotWanted = false;
   readonly #pending: Batch[] = [];
 

@@ -3,7 +3,7 @@ import { confStateEqual } from '../../src/raft/conf-change.js';
 import type { RaftLog } from '../../src/raft/raft-log.js';
 import type { AppliedState } from './disk-image.js';
 
-/** A rule of Raft does not hold. The run ends here. */
+/** A broken Raft invariant. It ends the run. */
 export class Violation extends Error {
   override readonly name = 'Violation';
 }
@@ -15,21 +15,18 @@ export function hold(condition: boolean, rule: string, facts: () => string): ass
 
 interface Committed {
   readonly term: number;
-  /** Of the leader that committed it. */
+  /** The term of the leader that committed the entry. */
   readonly committedIn: number;
   readonly payload: string;
 }
 
-/** What is looked at of a node that leads. */
+/** The parts of a leader that the ledger checks. */
 interface Leading {
   readonly term: number;
   readonly raftLog: Pick<RaftLog, 'firstIndex' | 'term'>;
 }
 
-/**
- * What was true at some time on some node and must never become false, as an observer sees it that knows all nodes. It only ever adds, and
- * compares what comes with what is there.
- */
+/** An append-only record of facts from all nodes that must stay true. Each new fact is checked against it. */
 export class Ledger {
   readonly #leaders = new Map<number, number>();
   readonly #votes = new Map<string, number>();
@@ -39,14 +36,14 @@ export class Ledger {
   readonly #configurations = new Map<number, ConfState>();
   committedIndex = 0;
 
-  /** I1, election safety: one leader a term, over the whole run. */
+  /** I1, election safety: at most one leader per term. */
   leads(id: number, term: number): void {
     const other = this.#leaders.get(term) ?? id;
     hold(other === id, 'I1 election safety', () => `nodes ${other} and ${id} both lead term ${term}`);
     this.#leaders.set(term, id);
   }
 
-  /** Who leads a term; undefined: nobody yet. */
+  /** The leader of a term, if there was one. */
   leaderOf(term: number): number | undefined {
     return this.#leaders.get(term);
   }
@@ -55,7 +52,7 @@ export class Ledger {
     return this.#leaders.size;
   }
 
-  /** A vote that has left a node holds for ever, across its crashes too. */
+  /** A vote that was sent is final, even across crashes. */
   sends(message: Message): void {
     if (message.msgType !== MessageType.REQUEST_VOTE_RESPONSE || message.reject) return;
     const key = `${message.from}@${message.term}`;
@@ -68,12 +65,12 @@ export class Ledger {
     this.#votes.set(key, message.to);
   }
 
-  /** For whom a node has voted, as far as its answer has left it; undefined: nobody. */
+  /** The candidate to which a node has sent its vote, if any. */
   votedFor(id: number, term: number): number | undefined {
     return this.#votes.get(`${id}@${term}`);
   }
 
-  /** I2, log matching: index and term say what the entry is, and what the term before it is, and so all that came before. */
+  /** I2, log matching: index and term determine the entry and the previous term, and so the whole prefix. */
   stores(id: number, entry: Entry, previousTerm: number): void {
     const key = `${entry.term}/${entry.index}`;
     const content = `${previousTerm} ${payloadOf(entry)}`;
@@ -82,25 +79,25 @@ export class Ledger {
     this.#entries.set(key, content);
   }
 
-  /** Takes an entry for committed by the leader of a term; the next one after `committedIndex`. */
+  /** Records the entry after `committedIndex` as committed. */
   commits(entry: Entry, committedIn: number): void {
     this.#committed.set(entry.index, { term: entry.term, committedIn, payload: payloadOf(entry) });
     this.committedIndex = entry.index;
   }
 
-  /** The first committed index is that of the snapshot all begin with. */
+  /** Sets the index of the initial snapshot. */
   begins(index: number): void {
     this.committedIndex = index;
   }
 
-  /** Term of a committed entry; undefined where it was committed before the run. */
+  /** The term of a committed entry. Undefined if it was committed before the run. */
   committedTerm(index: number): number | undefined {
     return this.#committed.get(index)?.term;
   }
 
   /**
-   * I3, leader completeness: who leads a term has all that was committed in the terms before it. One that is elected late, by votes that were long
-   * on their way, may lack what a newer term has committed meanwhile.
+   * I3, leader completeness: a leader has all entries committed in earlier terms. A leader elected by delayed votes may
+   * lack entries that a later term has committed.
    */
   isComplete(id: number, { term, raftLog }: Leading): void {
     for (let index = raftLog.firstIndex(); index <= this.committedIndex; index++) {
@@ -140,7 +137,7 @@ export class Ledger {
   }
 }
 
-/** What an entry says, without its place. */
+/** The type and data of an entry, as text. */
 export function payloadOf({ entryType, data }: Entry): string {
   return `${EntryType[entryType]} ${Array.from(data, (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
 }

@@ -1,15 +1,15 @@
 import { type Random, randomInt } from '../../src/base/random.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 
-/** How bad the network is, each as a probability a message. */
+/** Fault probabilities per message. */
 export interface NetworkFaults {
   readonly lose: number;
   readonly duplicate: number;
-  /** Takes any message that is under way rather than the oldest. */
+  /** Delivers a random message in flight instead of the oldest. */
   readonly reorder: number;
 }
 
-/** What comes off the network: a message, or word to the sender of a snapshot that it was lost, which a real transport gives as well. */
+/** A message, or a report to the sender that its snapshot was lost. */
 export type Delivery =
   | { readonly kind: 'message'; readonly message: Message }
   | { readonly kind: 'lost-snapshot'; readonly from: number; readonly to: number };
@@ -18,7 +18,7 @@ interface Packet {
   readonly from: number;
   readonly to: number;
   readonly snapshot: boolean;
-  /** Undefined: lost. Only snapshots are missed by anybody. */
+  /** Undefined for a lost snapshot. Other lost messages are not queued. */
   readonly bytes: Uint8Array | undefined;
 }
 
@@ -26,7 +26,7 @@ interface Packet {
 export class Network {
   faults: NetworkFaults = { lose: 0, duplicate: 0, reorder: 0 };
   readonly #underWay: Packet[] = [];
-  /** Links on which nothing passes, as `from>to`. */
+  /** Cut links, as `from>to`. */
   readonly #cut = new Set<string>();
 
   constructor(readonly random: Random) {}
@@ -43,7 +43,7 @@ export class Network {
     this.#underWay.push({ from, to, snapshot, bytes: lost ? undefined : Message.encode(message).finish() });
   }
 
-  /** Takes one packet off the network; undefined where none is under way, or it was lost and nobody misses it. */
+  /** Takes one packet off the network. Returns undefined if nothing is in flight or the message was lost. */
   next(): Delivery | undefined {
     const at = this.random() < this.faults.reorder ? randomInt(this.random, 0, this.#underWay.length) : 0;
     const packet = this.#underWay[at];
@@ -70,7 +70,7 @@ export class Network {
     }
   }
 
-  /** All links are whole again. */
+  /** Restores all links. */
   heal(): void {
     this.#cut.clear();
   }

@@ -7,7 +7,7 @@ import { hold, type Ledger } from './ledger.js';
 import type { Network } from './network.js';
 import type { Observer, SimNode } from './sim-node.js';
 
-/** What a node had come to when it was last looked at, in this life. */
+/** A node's state at its last check. */
 interface Progress {
   readonly life: object;
   readonly leads: boolean;
@@ -18,7 +18,7 @@ interface Progress {
   readonly configuration: Configuration;
 }
 
-/** Looks at every node whenever it has moved, and holds what it sees against the rules and against all that was seen before. */
+/** Checks the invariants whenever a node changes. */
 export class Watch implements Observer {
   readonly #last = new Map<number, Progress>();
   constructor(
@@ -27,7 +27,7 @@ export class Watch implements Observer {
     readonly ledger: Ledger,
   ) {}
 
-  /** What leaves a node must be true for ever, so it must be on its disk. */
+  /** A vote or an acknowledgement must be durable before it is sent. */
   send(message: Message): void {
     this.ledger.sends(message);
     const { durable } = this.#nodeOf(message.from).disk;
@@ -98,7 +98,7 @@ export class Watch implements Observer {
     this.ledger.reaches(node.id, state);
   }
 
-  /** I6: nothing that a node has come to is taken back; after a crash, nothing that was durable. */
+  /** I6: term, vote, commit and applied never go back. After a crash, this holds for their durable values. */
   #checkMonotonic({ id, disk }: SimNode, now: Progress): void {
     const last = this.#last.get(id);
     const { hardState, applied } = disk.durable;
@@ -112,7 +112,7 @@ export class Watch implements Observer {
     hold(now.applied <= now.commit, 'I6 applied <= commit', facts);
   }
 
-  /** I1, I3 and I8, where a node leads. */
+  /** Checks I1, I3 and I8 on a leader. */
   #checkLeader(node: SimNode, last: Progress | undefined): void {
     if (node.alive === undefined) return;
     const { raft } = node.alive;
@@ -129,7 +129,7 @@ export class Watch implements Observer {
     this.ledger.isComplete(node.id, raft);
   }
 
-  /** I5: what is committed is durable on a quorum of the configuration of the leader that commits it, whatever the nodes say. */
+  /** I5: a committed entry is on the disks of a quorum of the leader's configuration. */
   #checkCommit(node: SimNode, commit: number): void {
     if (node.alive === undefined) return;
     const { raft } = node.alive;
@@ -164,7 +164,7 @@ export class Watch implements Observer {
   }
 }
 
-/** Counted here by itself: the core's own arithmetic is under test. */
+/** Independent of the core's quorum code, which is under test. */
 function isQuorum({ voters }: Configuration, holds: ReadonlyMap<number, boolean>): boolean {
   return [voters.incoming, voters.outgoing].every(({ ids }) => {
     return ids.length === 0 || ids.filter((id) => holds.get(id)).length * 2 > ids.length;

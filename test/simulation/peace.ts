@@ -4,15 +4,15 @@ import { hold } from './ledger.js';
 import type { SimNode } from './sim-node.js';
 import type { Simulation } from './simulation.js';
 
-/** Rounds of ticks, messages and writes within which a group at peace must agree: many election time-outs. */
+/** Rounds within which a healed group must converge. This allows many election timeouts. */
 const ROUNDS_MAX = 1500;
 
-/** Rounds after which those are turned off that are no members any more. By then every node has heard of the newest term. */
+/** Rounds after which removed nodes are stopped. By then every node knows the newest term. */
 const PATIENCE_ROUNDS = 200;
 
 /**
- * Everything is repaired and nothing else goes wrong: every node is up, every message arrives, every write is flushed. Then a leader
- * must be found, a proposal committed, and every member come to the same log and state (I12). What was committed before must all be there.
+ * Heals all faults and checks liveness (I12). The group must elect a leader, commit a proposal, and reach the same log
+ * and state on every member.
  */
 export function awaitPeace(simulation: Simulation): void {
   const { network, nodes, trace } = simulation;
@@ -29,7 +29,7 @@ export function awaitPeace(simulation: Simulation): void {
     const raft = leaderOf(simulation)?.alive?.raft;
     if (raft === undefined) continue;
     if (round > PATIENCE_ROUNDS) turnOffStrangers(simulation, raft.tracker.conf.members());
-    // One that was removed and has come back waits for a snapshot that knows it; applications make new ones now and then.
+    // A node that was removed and added again needs a snapshot that includes it. Applications take them periodically.
     if (round > PATIENCE_ROUNDS) simulation.nodes[raft.id - 1]?.compact();
     if (proposed?.term !== raft.term || raft.tracker.conf.isJoint()) {
       proposed = proposeLast(simulation, raft.id);
@@ -45,7 +45,7 @@ export function awaitPeace(simulation: Simulation): void {
   );
 }
 
-/** One tick for everybody, and all that follows from it. */
+/** Ticks every node once, then delivers messages and flushes writes. */
 function playRound(simulation: Simulation): void {
   const { nodes } = simulation;
   for (const node of nodes) {
@@ -67,10 +67,7 @@ function flushAll({ nodes }: Simulation): void {
   }
 }
 
-/**
- * Nodes that were removed, as whoever runs them would: they go on campaigning, or leading others without taking proposals, and neither is
- * the group's to stop.
- */
+/** Stops removed nodes, as an operator would. They may keep campaigning or leading, which the group cannot prevent. */
 function turnOffStrangers({ nodes }: Simulation, members: ReadonlySet<number>): void {
   for (const node of nodes) {
     if (node.alive !== undefined && !members.has(node.id)) node.crash(node.disk.pendingCount);
@@ -83,7 +80,7 @@ function leaderOf({ nodes }: Simulation): SimNode | undefined {
   return leaders.sort((left, right) => (right.alive?.raft.term ?? 0) - (left.alive?.raft.term ?? 0))[0];
 }
 
-/** Proposes a last command, or to leave a joint configuration that nobody else would leave. @returns what to wait for */
+/** Proposes a final command and returns its position. In a joint configuration, proposes to leave it instead. */
 function proposeLast(simulation: Simulation, leaderId: number): { term: number; index: number } | undefined {
   const leader = simulation.nodes[leaderId - 1];
   if (leader?.alive === undefined) return undefined;

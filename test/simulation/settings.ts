@@ -3,22 +3,22 @@ import { type Random, randomInt } from '../../src/base/random.js';
 import { type Config, defaultConfig } from '../../src/raft/config.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
 
-/** What a run is made of; all of it follows from the seed. */
+/** The settings of a run, derived from its seed. */
 export interface Settings {
   /** Voters at the beginning, with the ids from 1 on. */
   readonly voters: number;
-  /** Ids that can be in the group at all. */
+  /** The highest node id. */
   readonly nodesMax: number;
-  /** Whether nodes go on while their disk writes (`advanceAppendAsync`), or wait for it (`advance`). */
+  /** Whether nodes continue during a write (`advanceAppendAsync`), or wait for it (`advance`). */
   readonly asynchronous: boolean;
-  /** Things that happen before the group is left in peace. */
+  /** Steps before all faults are healed. */
   readonly steps: number;
-  /** How often, out of a thousand steps, something bad happens to a node or a link. */
+  /** Faults per thousand steps. */
   readonly faultsPerMille: number;
   readonly lose: number;
   readonly duplicate: number;
   readonly reorder: number;
-  /** What differs from the default configuration, for all nodes alike. */
+  /** Overrides of the default configuration, for all nodes. */
   readonly config: Partial<Config>;
 }
 

@@ -18,28 +18,24 @@ const KEEP_ENTRIES = 3;
 
 /** A write that is not durable yet. */
 interface Unflushed {
-  /** Ready that it belongs to; undefined: a snapshot of the node's own. */
+  /** The number of its Ready. Undefined for a local snapshot. */
   readonly number: number | undefined;
-  /** What may leave the node only afterwards. */
+  /** Messages to send after the flush. */
   readonly messages: readonly Message[];
 }
 
-/** Who is told of what a node does; each may end the run. */
+/** Receives the events of a node. Each method may throw to end the run. */
 export interface Observer {
   send(message: Message): void;
-  /** Entries are about to be written: behind the snapshot, if there is one, or what the disk shows. */
+  /** Called before entries are appended. They follow the snapshot if there is one, otherwise the visible log. */
   stores(node: SimNode, entries: readonly Entry[], snapshot: Snapshot | undefined): void;
-  /** The core may have moved; before anything is made of it. */
+  /** Called when the core may have changed, before its Ready is handled. */
   moved(node: SimNode): void;
   applies(node: SimNode, entry: Entry): void;
   reaches(node: SimNode, state: AppliedState): void;
 }
 
-/**
- * One node of a run: the core, a disk, and a state machine; what a real node does around the core, without time and files.
- *
- * `alive` is undefined while the node is down.
- */
+/** A minimal node around the core, with a simulated disk and state machine. `alive` is undefined while it is down. */
 export class SimNode {
   readonly disk: Disk;
   alive: RawNode | undefined;
@@ -63,14 +59,14 @@ export class SimNode {
     this.work();
   }
 
-  /** The power fails; as many of the pending writes have made it to the disk. */
+  /** Cuts the power. The first `survivors` pending writes reach the disk. */
   crash(survivors: number): void {
     this.alive = undefined;
     this.#unflushed = [];
     this.disk.crash(survivors);
   }
 
-  /** Gives the node one input, and carries what comes of it. A refusal is an answer, unless it says that a healthy node has lost something. */
+  /** Gives the core one input and handles its output. Ignores refusals, except the kinds in `failures`. */
   input(act: (node: RawNode) => void): void {
     if (this.alive === undefined) return;
     try {
@@ -92,7 +88,7 @@ export class SimNode {
     this.work();
   }
 
-  /** Makes a snapshot of what is applied, and gives up the log before it. */
+  /** Takes a snapshot of the applied state and compacts the log. */
   compact(): void {
     this.disk.snapshotWanted = false;
     const { applied, snapshot } = this.disk.visible;
@@ -104,7 +100,7 @@ export class SimNode {
     this.#unflushed.push({ number: undefined, messages: [] });
   }
 
-  /** Carries every Ready there is. */
+  /** Handles all pending Readys. */
   work(): void {
     while (this.alive?.hasReady()) {
       const node = this.alive;
@@ -142,7 +138,7 @@ export class SimNode {
     node.advanceApply();
   }
 
-  /** One batch for all that the Ready brings, the state machine's writes among it. */
+  /** Writes the Ready and the state machine's changes in one batch. */
   #write(node: RawNode, { hs, snapshot, entries, committedEntries }: Ready): void {
     const start = snapshot === undefined ? this.disk.visible.applied : appliedStateOf(snapshot);
     if (snapshot !== undefined) this.observer.reaches(this, start);
@@ -151,7 +147,7 @@ export class SimNode {
     this.disk.write({ hardState: hs, snapshot, entries, applied });
   }
 
-  /** Applies entries, one after the other, and changes the configuration where they say so. */
+  /** Applies entries in order, including configuration changes. */
   #apply(node: RawNode, start: AppliedState, entries: readonly Entry[]): AppliedState {
     let state = start;
     for (const entry of entries) {

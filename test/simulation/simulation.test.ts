@@ -8,8 +8,8 @@ import { simulate } from './simulation.js';
 const SEEDS = 50;
 const STEPS = 1500;
 
-describe('any run', () => {
-  test(`of ${SEEDS} keeps the rules, and comes to agree`, () => {
+describe('the core simulation', () => {
+  test(`keeps the invariants and converges for ${SEEDS} seeds`, () => {
     let committed = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       const outcome = simulate(seed, STEPS);
@@ -17,17 +17,17 @@ describe('any run', () => {
       expect(outcome.failure?.error.message, again).toBeUndefined();
       committed += outcome.committed;
     }
-    // A simulation in which nothing happens would hold every rule.
+    // An empty run would prove nothing.
     expect(committed).toBeGreaterThan(SEEDS * 10);
   });
 
-  test('is the same again for the same seed, and another for another', () => {
+  test('is determined by its seed', () => {
     const digests = [11, 12, 13].map((seed) => simulate(seed, STEPS).digest);
     expect([11, 12, 13].map((seed) => simulate(seed, STEPS).digest)).toEqual(digests);
     expect(new Set(digests).size).toBe(3);
   });
 
-  test('goes as it does when nobody listens, while it is traced', () => {
+  test('is not changed by tracing', () => {
     const names = new Set<string>();
     const { digest } = simulate(11, STEPS, ({ name, nid }) => {
       expect(Number(nid)).toBeGreaterThan(0);
@@ -55,14 +55,14 @@ describe('the observer notices', () => {
     expect(() => ledger.leads(2, 4)).toThrow(Violation);
   });
 
-  test('an entry that differs at the same index and term, or follows on another', () => {
+  test('two entries with the same index and term but different data or predecessors', () => {
     const ledger = new Ledger();
     ledger.stores(1, entry(2, 7, 1), 1);
     expect(() => ledger.stores(2, entry(2, 7, 9), 1)).toThrow('I2');
     expect(() => ledger.stores(2, entry(2, 7, 1), 2)).toThrow('I2');
   });
 
-  test('an entry that is applied and was never committed, or is another than was', () => {
+  test('an applied entry that was not committed, or differs from the committed one', () => {
     const ledger = new Ledger();
     ledger.commits(entry(2, 7, 1), 2);
     ledger.applies(1, entry(2, 7, 1));
@@ -70,7 +70,7 @@ describe('the observer notices', () => {
     expect(() => ledger.applies(1, entry(3, 7, 1))).toThrow('I4');
   });
 
-  test('a leader that lacks what was committed before its term, but not what a newer term has committed meanwhile', () => {
+  test('a leader that lacks an entry committed in an earlier term, but not one committed in a later term', () => {
     const ledger = new Ledger();
     ledger.begins(6);
     ledger.commits(entry(2, 7, 1), 4);
@@ -96,7 +96,7 @@ describe('the observer notices', () => {
 });
 
 describe('a disk', () => {
-  test('takes a batch whole: what it cuts off is gone, what it compacts is covered by its snapshot', () => {
+  test('truncates on a conflicting append, compacts up to a snapshot, and refuses a gap', () => {
     const confState = { voters: [1], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
     const image = new DiskImage({ data: new Uint8Array(), metadata: { index: 1, term: 1, confState } });
     const entries = (term: number, from: number, to: number) =>

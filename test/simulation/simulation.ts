@@ -9,7 +9,7 @@ import { drawSettings, type Settings } from './settings.js';
 import { SimNode } from './sim-node.js';
 import { Trace } from './trace.js';
 
-/** What came of a run. */
+/** The result of a run. */
 export interface Outcome {
   readonly seed: number;
   /** Hash of all that happened. */
@@ -18,16 +18,15 @@ export interface Outcome {
   readonly committed: number;
   /** Terms that had a leader. */
   readonly leaders: number;
-  /** Undefined: all rules held. */
+  /** Undefined if all invariants held. */
   readonly failure: { readonly error: Error; readonly tail: readonly string[] } | undefined;
 }
 
-/** Steps of a run where nothing else is said. */
 export const STEPS_DEFAULT = 4000;
 
 /**
- * Plays one run: chaos for as many steps, then peace, in which the group must come to agree. Nothing but the seed decides.
- * @param tracer takes the events of all nodes, in the order they happen
+ * Runs `steps` steps with faults, then heals the group and waits for it to converge. The seed determines everything.
+ * @param tracer receives the events of all nodes, in order
  */
 export function simulate(seed: number, steps = STEPS_DEFAULT, tracer?: Tracer): Outcome {
   const simulation = new Simulation(seed, steps, tracer);
@@ -48,7 +47,7 @@ export function simulate(seed: number, steps = STEPS_DEFAULT, tracer?: Tracer): 
   };
 }
 
-/** All that a run consists of. */
+/** The state of one run. */
 export class Simulation implements World {
   readonly trace = new Trace();
   readonly ledger = new Ledger();
@@ -87,7 +86,7 @@ export class Simulation implements World {
     awaitPeace(this);
   }
 
-  /** Lets one thing happen, and writes down what it was and what it led to. */
+  /** Runs one action, and records it with the resulting state of all nodes. */
   act(action: Action): void {
     const what = action(this);
     if (what === undefined) return;

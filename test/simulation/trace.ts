@@ -1,7 +1,7 @@
 /** Lines kept to be shown when a run fails. */
 const TAIL_MAX = 60;
 
-/** What happened in a run, as a hash of all its lines: the same seed must give the same one. */
+/** A running hash of all events of a run. The same seed must give the same hash. */
 export class Trace {
   #hash = 0x811c9dc5;
   #lines = 0;

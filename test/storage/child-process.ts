@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
-import ts from 'typescript';
+import { transformSync } from 'rolldown/utils';
 import { afterThisFile } from '../clean-up.js';
 
 /** The rooms that a store needs, and the scripts that tests let play with one. */
@@ -34,9 +34,8 @@ function transpile(folder: string): string {
       if (!name.endsWith('.ts')) continue;
       const source = join(room, name);
       const target = join(folder, source.replace(/\.ts$/, '.js'));
-      const options = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2023, verbatimModuleSyntax: true };
       mkdirSync(dirname(target), { recursive: true });
-      writeFileSync(target, ts.transpileModule(readFileSync(source, 'utf8'), { compilerOptions: options }).outputText);
+      writeFileSync(target, transformSync(source, readFileSync(source, 'utf8')).code);
     }
   }
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}');

@@ -8,19 +8,19 @@ import {
 import type { Answer } from '../linearizability/history.js';
 import type { Ask, KeyedCall, Outcome } from '../linearizability/workload.js';
 
-/** What a cluster under torture agrees on. */
+/** The state machine of the cluster. */
 export type MachineName = 'kv' | 'register';
 
-/** A client gives a call up after this, in milliseconds: longer than most elections. */
+/** Call timeout, longer than most elections. */
 const callMs = 5000;
 
-/** Clients of the real library, each with a session of its own, and what they have been told beside what their calls asked. */
+/** Clients of the real library, each with its own session, and their statistics. */
 export class Clients {
-  /** Terms in which a change was acknowledged: that many leaders have done some work. */
+  /** Terms in which a write was acknowledged. */
   readonly terms = new Set<number>();
-  /** How often a call was refused or given up, by the code of the error. */
+  /** Counts of failed calls, by error code. */
   readonly errors = new Map<string, number>();
-  /** Each of them, a line with the time by the clock of the history. */
+  /** One log line per failed call, on the same clock as the history. */
   readonly refusals: string[] = [];
   readonly #clients: Client[] = [];
 
@@ -29,7 +29,7 @@ export class Clients {
     private readonly machine: MachineName,
   ) {}
 
-  /** A further client. It reads linearizably. */
+  /** Creates a client with linearizable reads. */
   open(): Ask {
     const client = createClient({ endpoints: this.endpoints, timeoutMs: callMs });
     this.#clients.push(client);
@@ -49,7 +49,9 @@ export class Clients {
     for (const client of this.#clients.splice(0)) client.close();
   }
 
-  /** The client says of every error whether something was changed: it is held to that. @throws whatever is no operating error */
+  /**
+   * Takes the outcome from the error's `changed`, so that the history checks that field. Rethrows unexpected errors.
+   */
   #outcomeOf(process: number, { f, key }: KeyedCall, thrown: unknown): Outcome {
     if (!(thrown instanceof RaftctlError) || thrown.code === 'E_INTERNAL') throw thrown;
     const { code, message, changed } = thrown;
@@ -61,7 +63,7 @@ export class Clients {
   }
 }
 
-/** An answer, and of a change the term in which it was made. */
+/** A result, with the term if the call was a write. */
 type TermedAnswer = Answer & { readonly term?: number };
 
 async function askKv({ kv }: Client, call: KeyedCall): Promise<TermedAnswer> {

@@ -5,7 +5,7 @@ import { seededRandom } from '../../src/base/random.js';
 import { Flow } from './flow.js';
 import { Links } from './links.js';
 
-/** Two ends of a connection that goes through a proxy: what is written to `near` comes out of `far`, over the link from 1 to 2. */
+/** The ends of a proxied connection. Bytes written to `near` reach `far` over the link from 1 to 2. */
 let near: Socket;
 let far: Socket;
 let links: Links;
@@ -50,7 +50,7 @@ test('bytes go both ways', async () => {
   expect(await received(near)).toBe('answer');
 });
 
-test('a link that is cut one way carries nothing that way and everything the other way, and once healed what was held up', async () => {
+test('a cut holds back bytes in one direction, and delivers them after healing', async () => {
   links.cutFrom([1]);
   let heard = '';
   far.on('data', (bytes) => {
@@ -59,7 +59,7 @@ test('a link that is cut one way carries nothing that way and everything the oth
   near.write('held up');
   far.write('goes through');
   expect(await received(near)).toBe('goes through');
-  // A second exchange over the whole way: had anything come through, it would be here by now.
+  // After a second exchange, any leaked bytes would have arrived.
   far.write('again');
   expect(await received(near)).toBe('again');
   expect(heard).toBe('');
@@ -68,7 +68,7 @@ test('a link that is cut one way carries nothing that way and everything the oth
   expect(heard).toBe('held up');
 });
 
-test('over a link that is cut nobody learns that the other end is gone', async () => {
+test('a cut also holds back the close of the connection', async () => {
   links.cutFrom([1]);
   let isClosed = false;
   far.once('close', () => {
@@ -82,7 +82,7 @@ test('over a link that is cut nobody learns that the other end is gone', async (
   await once(far, 'close');
 });
 
-test('a slow link takes its time, and keeps the order', async () => {
+test('a slow link delays bytes and keeps their order', async () => {
   links.between(1, 2).slow({ delayMs: 40, jitterMs: 30, bytesPerSecond: 1e9 });
   const begun = performance.now();
   let heard = '';
@@ -99,7 +99,7 @@ test('a slow link takes its time, and keeps the order', async () => {
   expect(performance.now() - begun).toBeGreaterThanOrEqual(39);
 });
 
-test('a narrow link lets no more through than it can', async () => {
+test('a link limits its bandwidth', async () => {
   links.between(1, 2).slow({ delayMs: 0, jitterMs: 0, bytesPerSecond: 100_000 });
   const begun = performance.now();
   let count = 0;
@@ -112,7 +112,7 @@ test('a narrow link lets no more through than it can', async () => {
   expect(performance.now() - begun).toBeGreaterThanOrEqual(199);
 });
 
-test('a sender that sends more than a link carries is held back, and all of it arrives', async () => {
+test('a link applies backpressure and loses nothing', async () => {
   links.cutFrom([1]);
   const bytes = 32 * 1024 * 1024;
   near.end(Buffer.alloc(bytes));

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Link } from './links.js';
 
-/** Bytes that wait here; beyond, the sender is not read from, and notices. */
+/** Buffer limit. Above it, the source is paused. */
 const waitingBytesMax = 256 * 1024;
 
 /** A piece of a stream, or its end. */
@@ -11,7 +11,7 @@ interface Piece {
   readonly dueMs: number;
 }
 
-/** One direction of a connection: carries what comes from one socket to another, as its link lets it. */
+/** One direction of a connection. Copies bytes between two sockets, subject to the faults of a link. */
 export class Flow {
   readonly #waiting: Piece[] = [];
   readonly #stopListening: () => void;
@@ -20,7 +20,7 @@ export class Flow {
   #timer: NodeJS.Timeout | undefined;
   #isOver = false;
 
-  /** @param link undefined: nothing is done to it */
+  /** @param link undefined for a connection without faults */
   constructor(
     private readonly source: Socket,
     private readonly sink: Socket,
@@ -70,7 +70,7 @@ export class Flow {
     clearTimeout(this.#timer);
     this.#stopListening();
     this.#waiting.length = 0;
-    // Nobody listens any more, and a socket that is not read from never notices that it was closed.
+    // Discard the rest. A paused socket would never notice that it was closed.
     this.source.resume();
   }
 }

@@ -3,7 +3,7 @@ import { Flow } from './flow.js';
 import type { Links } from './links.js';
 import { dialledBy } from './socket-owner.js';
 
-/** Where a node is found by others, and where it listens. */
+/** The advertised port and the real port of a node. */
 export interface ProxiedNode {
   readonly id: number;
   readonly publicPort: number;
@@ -11,14 +11,14 @@ export interface ProxiedNode {
 }
 
 /**
- * Stands in front of one node, at the address that the cluster knows. A connection that another node has dialled goes over the links between
- * the two, one for each direction; any other one, as of a client, goes through untouched.
+ * A TCP proxy at a node's advertised address. Connections from other nodes are subject to link faults in each
+ * direction. Client connections pass unchanged.
  */
 export class LinkProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
-  /** @param processes of the nodes that run, by their id */
+  /** @param processes returns the pids of the running nodes, by node id */
   constructor(
     private readonly node: ProxiedNode,
     private readonly links: Links,
@@ -47,7 +47,7 @@ export class LinkProxy {
     const outgoing = connect({ port: this.node.port, host: '127.0.0.1', noDelay: true });
     for (const socket of [incoming, outgoing]) {
       this.#sockets.add(socket);
-      // Its end follows, and is all that the other side learns.
+      // A close event follows, and only that is passed on.
       socket.on('error', () => {});
       socket.once('close', () => this.#sockets.delete(socket));
     }

@@ -1,16 +1,14 @@
 import { type Random, randomInt } from '../../src/base/random.js';
 
-/** How a link treats bytes while it is not as it should be. */
+/** The properties of a slow link. */
 export interface LinkProfile {
-  /** Everything takes so long, in milliseconds. */
   readonly delayMs: number;
-  /** And up to so much longer. The order stays, as it does with TCP. */
+  /** Maximum random extra delay. Bytes stay in order, as with TCP. */
   readonly jitterMs: number;
-  /** What goes through in a second. */
   readonly bytesPerSecond: number;
 }
 
-/** One directed link between two nodes: all bytes from one to the other, whoever has dialled. */
+/** All traffic from one node to another, regardless of which one opened the connection. */
 export class Link {
   #isCut = false;
   #profile: LinkProfile | undefined;
@@ -22,12 +20,12 @@ export class Link {
     return this.#isCut;
   }
 
-  /** From now on nothing arrives, neither bytes nor that there will be no more. What is on its way arrives once this is healed. */
+  /** Holds back bytes and connection closes until `heal`. */
   cut(): void {
     this.#isCut = true;
   }
 
-  /** As a link in which the latency of each piece is drawn anew. */
+  /** Delays each chunk by a random time. */
   slow(profile: LinkProfile): void {
     this.#profile = profile;
   }
@@ -38,13 +36,13 @@ export class Link {
     for (const go of this.#waiting) go();
   }
 
-  /** Has this called whenever the link is healed, until what is returned is called. */
+  /** Registers a listener for `heal`. Returns a function that removes it. */
   onHeal(go: () => void): () => void {
     this.#waiting.add(go);
     return () => this.#waiting.delete(go);
   }
 
-  /** Milliseconds that so many bytes are on their way, and that the link is busy with them. */
+  /** Returns the latency and the transmission time of a chunk. */
   timeOf(bytes: number): { readonly latencyMs: number; readonly busyMs: number } {
     if (this.#profile === undefined) return { latencyMs: 0, busyMs: 0 };
     const { delayMs, jitterMs, bytesPerSecond } = this.#profile;
@@ -69,12 +67,12 @@ export class Links {
     return link;
   }
 
-  /** Cuts what goes from these to the others. */
+  /** Cuts the links from the group to the other nodes. */
   cutFrom(group: readonly number[]): void {
     this.#acrossBorder(group, (inside, outside) => this.between(inside, outside).cut());
   }
 
-  /** Cuts what goes from the others to these. */
+  /** Cuts the links from the other nodes to the group. */
   cutTo(group: readonly number[]): void {
     this.#acrossBorder(group, (inside, outside) => this.between(outside, inside).cut());
   }

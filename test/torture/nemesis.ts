@@ -4,7 +4,6 @@ import { oneOf, someOf } from '../base/choice.js';
 import { canTellOwners } from './socket-owner.js';
 import { reserves, type TorturedCluster } from './tortured-cluster.js';
 
-/** What can be done to a cluster. */
 export const faultKinds = [
   'kill',
   'kill-all',
@@ -19,7 +18,7 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
-/** How often each is drawn, against the others. */
+/** Relative frequency of each fault. */
 const weights: Readonly<Record<FaultKind, number>> = {
   kill: 20,
   'kill-all': 2,
@@ -33,32 +32,32 @@ const weights: Readonly<Record<FaultKind, number>> = {
   clock: 1,
 };
 
-/** Milliseconds that a fault lasts, and that the cluster then has for itself. */
+/** Range of the duration of a fault, and of the pause after it. */
 const faultMs = [300, 2500] as const;
 const peaceMs = [100, 2000] as const;
-/** Milliseconds into its start at which a node is killed again. */
+/** Range of the time after which a starting node is killed again. */
 const startMs = [0, 900] as const;
 
-/** What was done, beside how often each kind of fault was drawn. */
+/** Statistics of the injected faults. */
 export interface Harm {
   readonly faults: Map<FaultKind, number>;
-  /** Processes killed one by one, those of them that led, and times that all were killed at once. */
+  /** Kills of single nodes. `leaderKills` counts those that hit the leader. */
   kills: number;
   leaderKills: number;
   killsOfAll: number;
-  /** Everything that was done, a line each, with the time by the clock of the history. */
+  /** One log line per action, on the same clock as the history. */
   readonly timeline: string[];
 }
 
 /**
- * Does harm by a seed: one or two kinds of faults at a time, for a while, then all is healed for a while. The seed decides what is done, to
- * whom and in which order, as far as this does not hang on who leads; how the processes take it is up to the machine.
+ * Injects one or two kinds of faults at a time, then heals them and pauses. The seed determines the faults and their
+ * order. It does not determine which node leads, or the scheduling of the processes.
  */
 export class Nemesis {
   readonly harm: Harm = { faults: new Map(), kills: 0, leaderKills: 0, killsOfAll: 0, timeline: [] };
   readonly #kinds: readonly FaultKind[];
   readonly #frozen = new Set<number>();
-  /** Nodes that come back with another clock. */
+  /** Nodes that will restart with a skewed clock. */
   readonly #mistimed = new Set<number>();
 
   constructor(
@@ -75,7 +74,7 @@ export class Nemesis {
     this.#kinds = possible.flatMap((kind) => Array.from({ length: weights[kind] }, () => kind));
   }
 
-  /** Goes on until `signal`, and leaves the last fault as it is. */
+  /** Runs until `signal`. Does not heal the last fault. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && this.#kinds.length > 0) {
       const kinds = new Set([oneOf(this.random, this.#kinds), oneOf(this.random, this.#kinds)]);
@@ -90,7 +89,7 @@ export class Nemesis {
     }
   }
 
-  /** Lifts all faults, and has every node serve again. */
+  /** Removes all faults, and restarts the nodes that are down. */
   async heal(): Promise<void> {
     const { cluster } = this;
     this.#note('heal');
@@ -104,7 +103,7 @@ export class Nemesis {
     this.#note(down.length === 0 ? 'healed' : `healed, nodes ${down.join(', ')} serve again`);
   }
 
-  /** All at once, as when the power is cut. */
+  /** Kills all nodes at once. */
   async killAll(): Promise<void> {
     this.harm.killsOfAll++;
     this.#note('kill all');
@@ -166,7 +165,7 @@ export class Nemesis {
     await this.cluster.kill([id]);
   }
 
-  /** Killed, and killed again while it starts. */
+  /** Kills a node, and kills it again while it starts. */
   async #crashLoop(): Promise<void> {
     const [victim] = await this.#victims(1);
     if (victim === undefined) return;
@@ -207,7 +206,7 @@ export class Nemesis {
     }
   }
 
-  /** To one of the levels at which a node behaves otherwise: no writes, no entries, nothing at all. */
+  /** Fills disks to one of three levels: the node refuses writes, refuses entries, or cannot write at all. */
   async #fillDisks(): Promise<void> {
     const mebibyte = 1024 * 1024;
     for (const { id } of await this.#victims(this.cluster.ids.length)) {
@@ -218,7 +217,7 @@ export class Nemesis {
     }
   }
 
-  /** A minority is killed, and comes back with another clock until it is killed the next time. */
+  /** Kills a minority. These nodes run with a skewed clock until they are killed again. */
   async #otherClocks(): Promise<void> {
     for (const { id, leads } of await this.#victims(Math.floor((this.cluster.ids.length - 1) / 2))) {
       await this.#kill(id, leads);
@@ -226,7 +225,7 @@ export class Nemesis {
     }
   }
 
-  /** Half of the time the leader alone; otherwise one to `max` of the nodes that are there, whoever leads. */
+  /** Picks the leader half of the time, otherwise one to `max` running nodes. */
   async #victims(max: number): Promise<readonly { readonly id: number; readonly leads: boolean }[]> {
     const there = this.cluster.running.filter((id) => !this.#frozen.has(id));
     const leader = await this.cluster.leader();
@@ -236,7 +235,7 @@ export class Nemesis {
     return ids.map((id) => ({ id, leads: id === leader }));
   }
 
-  /** Nodes that a border is drawn around: never all, down or not. */
+  /** Picks one side of a partition. It may include nodes that are down, but never all nodes. */
   async #group(): Promise<readonly number[]> {
     const { ids } = this.cluster;
     const leader = await this.cluster.leader();

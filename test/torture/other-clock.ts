@@ -3,16 +3,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Random, randomInt } from '../../src/base/random.js';
 
-/** From the compiled place and from the source alike. */
+/** Works from the sources and from `dist`. */
 const source = fileURLToPath(new URL('other-clock.c', import.meta.url)).replace('/dist/test/', '/test/');
-/** The wall clock of a node may be wrong by so much, in seconds. */
+/** Maximum error of a node's wall clock. */
 const offsetSecondsMax = 3600;
 
-/** Clocks that run otherwise than that of the machine, each for one process. */
+/** Gives single processes a skewed clock. */
 export class OtherClocks {
   private constructor(private readonly library: string) {}
 
-  /** @returns why there can be none here, where that is so */
+  /** Compiles the shim. Returns the reason if that is not possible on this machine. */
   static make(folder: string): OtherClocks | string {
     if (process.platform !== 'linux') return `clocks are set on Linux only, this is ${process.platform}`;
     const library = join(folder, 'other-clock.so');
@@ -22,7 +22,7 @@ export class OtherClocks {
     return status === 0 ? new OtherClocks(library) : `cc: ${error?.message ?? stderr.trim()}`;
   }
 
-  /** Shell commands that give a process another clock: from half as fast to twice as fast, and wrong by up to an hour. */
+  /** Returns shell commands that set a clock rate from 0.5 to 2, and an offset of up to an hour. */
   setup(random: Random): string {
     const rate = 2 ** (random() * 2 - 1);
     const offset = randomInt(random, -offsetSecondsMax, offsetSecondsMax + 1);

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Mutant } from '../simulation/cluster/mutants.js';
 
-/** Bugs that are put into the compiled modules of real nodes as they are read: the torture must find each. */
+/** Bugs that are patched into the compiled modules of real nodes. The torture test must find each. */
 export const plantedBugs: readonly Mutant[] = [
   {
     name: 'early-promises',
@@ -54,12 +54,12 @@ export const plantedBugs: readonly Mutant[] = [
   },
 ];
 
-/** Name of the environment variable that says which. */
+/** The environment variable that selects the bug. */
 export const plantedBugVariable = 'PLANTED_BUG';
 
-/** Shell commands behind which a node has one of these. */
+/** Returns shell commands that plant a bug in the node started after them. */
 export function setupWithBug(name: string): string {
-  // The hooks run in the nodes, without the test runner: only their compiled form will do.
+  // The hooks run outside vitest, so they must be the compiled files.
   const hooks = fileURLToPath(new URL('../../dist/test/torture/plant.js', import.meta.url)).replace(
     '/dist/dist/',
     '/dist/',

@@ -1,8 +1,8 @@
 import { load as loadMutated } from '../simulation/cluster/module-hooks.js';
 
 /*
- * Hooks of the module loader that change modules as they are read, and leave all imports as they are. The program is bundled, and has no
- * modules any more: a node with a bug runs the command from the modules that the bundle is made of.
+ * Loader hooks that patch modules and leave imports unchanged. The bundle has no separate modules, so a node with a
+ * planted bug runs from the unbundled files.
  */
 export { initialize } from '../simulation/cluster/module-hooks.js';
 

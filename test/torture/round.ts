@@ -13,21 +13,20 @@ import { type FaultKind, type Harm, Nemesis } from './nemesis.js';
 import { TorturedCluster } from './tortured-cluster.js';
 
 export interface RoundOptions {
-  /** All that is drawn of this round. */
+  /** Determines all random choices of the round. */
   readonly seed: number;
   readonly nodes: number;
   readonly seconds: number;
   readonly machine: MachineName;
   readonly faults: readonly FaultKind[];
-  /** For all that the nodes leave; gone after a round that went well. */
+  /** Folder for data and logs. It is removed if the round passes. */
   readonly folder: string;
-  /** Stands in front of this round's keys. */
   readonly keyPrefix: string;
   /** Number of the last client of the rounds before. */
   readonly processesBefore: number;
   /** Shell commands that run before each node, in its process. */
   readonly setup?: string;
-  /** Ends the round early, as if its time was over. */
+  /** Ends the faults early. The checks still run. */
   readonly signal?: AbortSignal;
 }
 
@@ -37,7 +36,7 @@ export interface RoundResult {
   readonly machine: MachineName;
   readonly settings: string;
   readonly history: readonly HistoryStep[];
-  /** Why it is not as it should be; undefined where it is. */
+  /** Undefined if the round passed. */
   readonly failure: string | undefined;
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
   /** Changes that were acknowledged. */
@@ -49,29 +48,29 @@ export interface RoundResult {
   readonly refusals: readonly string[];
   /** Terms in which a change was acknowledged. */
   readonly leaders: number;
-  /** Longest time between two acknowledged changes, and from the last fault to the next one. */
+  /** Longest time between two acknowledged writes. `recoveryMs` is the time from the last fault to a write. */
   readonly longestGapMs: number;
   readonly recoveryMs: number;
-  /** Nodes whose states were held against each other at the end, and found the same. */
+  /** Number of nodes whose final states were compared and equal. */
   readonly compared: number;
-  /** What this machine does not allow. */
+  /** Faults that this machine does not support. */
   readonly missing: readonly string[];
 }
 
-/** Clients at a time. More than eight on one key make a history that is hard to judge. */
+/** With more than eight concurrent clients on one key, a history is too expensive to check. */
 const clientCount = 6;
 const registerName = 'register';
-/** A register has one history, which checkers must be able to read. */
+/** The register has a single history, which must stay short enough to check. */
 const registerOperationsMax = 1900;
-/** Milliseconds that a healed cluster has: many elections, on a machine that has much else to do. */
+/** Time for a healed cluster to respond. Allows many elections on a busy machine. */
 const healedMs = 45_000;
 
-/** Most rounds have a hash table, whose many keys take more calls. */
+/** Most rounds use the hash table, because its many keys allow more calls. */
 export function machineOf(seed: number): MachineName {
   return seed % 4 === 3 ? 'register' : 'kv';
 }
 
-/** Real processes under faults, clients that go on meanwhile, and the judgement of what is left. */
+/** Runs clients against real processes under faults, then checks the history and the final state. */
 export async function playRound(options: RoundOptions): Promise<RoundResult> {
   const random = seededRandom(options.seed);
   const { flags, settings } = drawSettings(random);
@@ -92,7 +91,7 @@ export async function playRound(options: RoundOptions): Promise<RoundResult> {
   }
 }
 
-/** Ticks, and how soon a node forgets its log: rare paths are frequent under some of them. */
+/** Picks the tick and the snapshot settings. Some of them make rare code paths frequent. */
 function drawSettings(random: () => number): { readonly flags: readonly string[]; readonly settings: string } {
   const tick = oneOf(random, ['20ms', '50ms', '100ms']);
   const snapshotEntries = oneOf(random, ['40', '400', '100000']);
@@ -119,7 +118,7 @@ class Round {
     this.#nemesis = new Nemesis(cluster, faults, seededRandom(seed + 2));
     this.#clients = new Clients(cluster.endpoints, machine);
     const registers = { key: `${keyPrefix}${registerName}`, operationsMax: registerOperationsMax };
-    // So that the calls which a register may take last for the whole round.
+    // Spread the register's limited calls over the whole round.
     const thinkMs = (2 * clientCount * seconds * 1000) / registerOperationsMax;
     this.#workload = new Workload(seededRandom(seed + 3), {
       ...{ keyPrefix, processesBefore },
@@ -127,7 +126,7 @@ class Round {
     });
   }
 
-  /** Resolves with a sentence where something is not as it should be. */
+  /** Resolves with an error message if the round fails. */
   async play(): Promise<string | undefined> {
     const { broken } = this.cluster;
     const gone = new Promise<never>((_, reject) => {
@@ -138,11 +137,11 @@ class Round {
       const found = await Promise.race([played, gone]);
       return found ?? checkHistory(this.#workload.history) ?? lostWrites(this.#workload.history);
     } catch (thrown) {
-      // What was broken first is why the rest went wrong.
+      // Report the first failure, which caused the others.
       const why: unknown = broken.aborted ? broken.reason : thrown;
       return why instanceof Error ? (why.stack ?? why.message) : String(why);
     } finally {
-      // Whatever it does, it has done before the cluster is taken down.
+      // Let the round finish before the cluster is closed.
       await played.catch(() => {});
       this.#clients.close();
     }
@@ -178,7 +177,7 @@ class Round {
     return stopped ?? (await this.#afterwards(asks[0] as Ask));
   }
 
-  /** The time of faults, and until clients are served again. */
+  /** Injects faults, heals them, and waits until a write succeeds. */
   async #underFaults(asks: readonly Ask[]): Promise<string | undefined> {
     const { seconds, signal: early } = this.options;
     const faults = new AbortController();
@@ -207,7 +206,7 @@ class Round {
     const key = `${keyPrefix}${machine === 'register' ? registerName : 'healed'}`;
     for (;;) {
       this.cluster.broken.throwIfAborted();
-      // A node that has met a full disk may end when there is room again.
+      // A node whose disk was full may still exit after space is freed.
       if (this.cluster.running.length < this.cluster.ids.length) await this.#nemesis.heal();
       const isServed = await this.#workload.write(ask, key);
       this.#recoveryMs = performance.now() - healedAt;
@@ -216,7 +215,7 @@ class Round {
     }
   }
 
-  /** All nodes killed once more: what is read then comes from their disks. */
+  /** Kills all nodes once more, so that the final reads come from their disks. */
   async #afterwards(ask: Ask): Promise<string | undefined> {
     await this.#nemesis.killAll();
     await this.#nemesis.heal();
@@ -230,7 +229,9 @@ class Round {
     return undefined;
   }
 
-  /** `cluster verify`, again where a node could not be compared, as after a snapshot that it took instead of the entry. */
+  /**
+   * Runs `cluster verify`. Retries if a node could not be compared, for example because a snapshot skipped the index.
+   */
   async #compareStates(): Promise<string | undefined> {
     const { cluster } = this;
     for (const until = performance.now() + healedMs; ; ) {

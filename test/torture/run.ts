@@ -55,7 +55,7 @@ async function main(): Promise<void> {
   for (let seed = firstSeed; ; seed++) {
     const result = await playRound({
       ...{ seed, nodes, seconds, faults, signal: interrupted },
-      // By the seed, so that a round is the same when it is played alone.
+      // Depends on the seed, so that the round can be replayed alone.
       machine: machine === 'both' ? machineOf(seed) : machine,
       folder: join(folder, `seed-${seed}`),
       keyPrefix: `${seed}/`,
@@ -89,7 +89,7 @@ async function main(): Promise<void> {
   process.exit();
 }
 
-/** The first Ctrl-C ends the round in order, its checks included; disks are unmounted in any case. */
+/** The first Ctrl-C ends the round after its checks, and the second exits at once. Both unmount the disks. */
 function untilInterrupted(): AbortSignal {
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 const diskMiB = 96;
 
 /**
- * A file system of its own for one node, in a file: flushes are real, and it can be filled up. Whoever makes one removes it, since it stays
- * mounted when this process is gone.
+ * A loop-mounted file system for one node. Flushes are real, and it can be filled. The caller must remove it, because a
+ * mount outlives the process.
  */
 export class SmallDisk {
   readonly path: string;
@@ -20,14 +20,14 @@ export class SmallDisk {
     this.#filler = join(this.path, 'filler');
   }
 
-  /** Mounts one on an empty folder. @returns why there can be none here, where that is so */
+  /** Mounts a disk on an empty folder. Returns the reason if that is not possible on this machine. */
   static make(folder: string, name: string): SmallDisk | string {
     if (process.platform !== 'linux') return `small disks are made on Linux only, this is ${process.platform}`;
     const disk = new SmallDisk(folder, name);
     const image = disk.#image;
     for (const [program, ...args] of [
       ['truncate', '-s', `${diskMiB}M`, image],
-      // No share for root, who may run this.
+      // Reserve no blocks for root, because the test may run as root.
       ['mkfs.ext4', '-q', '-m', '0', image],
       ['mount', '-o', 'loop', image, disk.path],
     ] as const) {
@@ -40,12 +40,12 @@ export class SmallDisk {
     return disk;
   }
 
-  /** Takes all of its room but this. */
+  /** Fills the disk until only `leftBytes` are free. */
   fill(leftBytes: number): void {
     const { bavail, bsize } = statfsSync(this.path);
     const bytes = bavail * bsize - leftBytes;
     if (bytes <= 0) return;
-    // Where it does not fit, as the node writes meanwhile, the file is as large as it could be.
+    // If the node writes meanwhile, this fails, but still takes all remaining space.
     spawnSync('fallocate', ['-l', String(bytes), this.#filler]);
   }
 
@@ -53,7 +53,7 @@ export class SmallDisk {
     rmSync(this.#filler, { force: true });
   }
 
-  /** Takes it away. Nothing may be open on it. */
+  /** Unmounts and deletes the disk. No file on it may be open. */
   remove(): void {
     process.off('exit', this.#unmount);
     this.#unmount();

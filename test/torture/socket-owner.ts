@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
-/** Whether the system says whose a socket is. */
+/** Whether the system reports which process owns a socket. */
 export const canTellOwners = process.platform === 'linux';
 
 /**
- * Which of these processes has dialled a connection that was accepted here, both ends being on this machine; undefined: none of them, or it
- * is gone already. As Linux says, by the socket's inode: so a proxy knows who speaks without a word of the protocol.
+ * Returns which of these processes opened an accepted local connection, if any. Looks up the socket's inode in `/proc`,
+ * so the proxy need not parse the protocol.
  */
 export function dialledBy(accepted: Socket, pids: readonly number[]): number | undefined {
   if (!canTellOwners) return undefined;
@@ -28,7 +28,7 @@ function hexOf(port: number | undefined): string {
   return (port ?? 0).toString(16).toUpperCase().padStart(4, '0');
 }
 
-/** What the descriptors of a process lead to; nothing where it has ended. */
+/** Returns the targets of a process's file descriptors. Empty if it has exited. */
 function openFiles(pid: number): readonly string[] {
   const folder = `/proc/${pid}/fd`;
   try {

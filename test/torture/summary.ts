@@ -1,6 +1,6 @@
 import type { RoundResult } from './round.js';
 
-/** What a run has come to, all its rounds together. */
+/** The totals of all rounds. */
 interface Sum {
   readonly rounds: number;
   readonly failed: number;
@@ -16,7 +16,7 @@ interface Sum {
   /** Terms in which a change was acknowledged. */
   readonly leaders: number;
   readonly longestGapMs: number;
-  /** From the last fault to the next acknowledged change; the middle of the rounds, and the worst. */
+  /** Time from the last fault to the next acknowledged write. */
   readonly recoveryMs: { readonly median: number; readonly worst: number };
   /** States that were hashed, and equal to the others of their cluster. */
   readonly compared: number;
@@ -49,7 +49,7 @@ export function sumOf(results: readonly RoundResult[], elapsedMs: number): Sum {
   };
 }
 
-/** One round, on a line. */
+/** Formats one round as a line. */
 export function lineOfRound({ seed, machine, settings, operations, acknowledged, harm, ...rest }: RoundResult): string {
   const verdict = rest.failure === undefined ? 'ok  ' : 'FAIL';
   const calls = `${operations.ok} answered, ${operations.fail} refused, ${operations.info} unknown`;
@@ -58,7 +58,7 @@ export function lineOfRound({ seed, machine, settings, operations, acknowledged,
   return `${verdict} ${seed} ${machine} (${settings}): ${calls}, ${acknowledged} changes; ${kills}; ${rest.leaders} leaders; ${times}`;
 }
 
-/** All rounds, for people. */
+/** Formats the totals. */
 export function textOfSum(sum: Sum): string {
   const { operations, recoveryMs } = sum;
   const list = (counts: Readonly<Record<string, number>>) =>

@@ -23,22 +23,22 @@ function play(options: Pick<RoundOptions, 'seed' | 'seconds' | 'faults' | 'setup
 
 const minutes = 60_000;
 
-test('three real nodes lose nothing that was acknowledged, and agree, whatever is done to them', {
+test('three real nodes under all faults lose no acknowledged write, and end in the same state', {
   timeout: 4 * minutes,
 }, async () => {
   const [seed, seconds] = [Date.now() % 1_000_000, 8];
   const { failure, acknowledged, compared, harm, leaders } = await play({ seed, seconds, faults: faultKinds });
   const again = `again: npm run torture -- --minutes 0 --seed ${seed} --round-seconds ${seconds}`;
   expect(failure, again).toBeUndefined();
-  // A run in which nothing happens says nothing.
+  // An empty run would prove nothing.
   expect(acknowledged, again).toBeGreaterThan(0);
   expect([...harm.faults.keys()]).not.toEqual([]);
   expect(leaders).toBeGreaterThan(0);
   expect(compared).toBe(3);
 });
 
-describe('the torture can fail', () => {
-  test('on nodes that answer reads from a database that is behind', { timeout: 8 * minutes }, async () => {
+describe('planted bugs', () => {
+  test('the torture test finds stale reads', { timeout: 8 * minutes }, async () => {
     const setup = setupWithBug('late-reads');
     const found: string[] = [];
     for (let seed = 1; found.length === 0 && seed <= 8; seed++) {
@@ -48,7 +48,7 @@ describe('the torture can fail', () => {
     expect(found).toEqual([expect.stringMatching(/^key .*(a read was answered from index|is not linearizable)/)]);
   });
 
-  test.each(plantedBugs)('on nodes with other bugs, whose place in the code is still there: $what', ({ changes }) => {
+  test.each(plantedBugs)('the bug still matches the code: $what', ({ changes }) => {
     for (const change of changes) {
       const path = fileURLToPath(new URL(`../../dist/src/${change.file}.js`, import.meta.url));
       expect(mutate(readFileSync(path, 'utf8'), [change])).toContain(change.to);

@@ -19,42 +19,41 @@ export interface TorturedClusterOptions {
   readonly machine: MachineName;
   /** More flags of `raftctl node start`. */
   readonly flags: readonly string[];
-  /** Where everything of the cluster is kept. */
+  /** Folder for data and logs. */
   readonly folder: string;
   readonly random: Random;
   /** Shell commands that run before each node, in its process. */
   readonly setup?: string;
 }
 
-/** What a disk must keep free, for the small ones: below the first a node takes no writes, below the second no entries. */
+/** Reserves for the small disks. Below the first a node refuses writes, and below the second it refuses entries. */
 export const reserves = { spaceMiB: 16, appendMiB: 6 } as const;
 
-/** A node serves well before this, on any machine. */
 const startMsMax = 60_000;
 
-/** How a process may end: `up`, not at all. */
+/** The expected state of a process. One that is `up` must not exit. */
 type Wanted = 'up' | 'killed' | 'stopped';
 
-/** A node as it is to be found: its process, and what is meant to become of it. */
+/** One run of a node process, and its expected state. */
 interface Life {
   readonly process: NodeProcess;
   wanted: Wanted;
 }
 
-/** What a node that fails its own rules leaves on stderr, whatever its exit code; and a stack, which only a full disk excuses. */
+/** Output on stderr that fails the round, whatever the exit code. A stack trace is allowed only after a full disk. */
 const alarming = /AssertionError|E_INTERNAL|E_CORRUPT|Node\.js v\d+|unhandled/i;
 const stack = /^ {4}at .*\d+:\d+/m;
 
-/** A cluster of real processes, on disks and behind links to which harm can be done. */
+/** A cluster of real processes whose disks, links and clocks can be made faulty. */
 export class TorturedCluster {
   readonly links: Links;
   readonly disks: ReadonlyMap<number, SmallDisk>;
   readonly clocks: OtherClocks | undefined;
-  /** What this machine does not allow, a sentence each. */
+  /** Faults that this machine does not support, with the reasons. */
   readonly missing: readonly string[];
   readonly #lives = new Map<number, Life>();
   readonly #fullDisks = new Set<number>();
-  /** Nodes that may have met a full disk in this life. */
+  /** Nodes whose disk has been full since they started. */
   readonly #outOfSpace = new Set<number>();
   readonly #proxies: readonly LinkProxy[];
   readonly #client: Client;
@@ -85,7 +84,7 @@ export class TorturedCluster {
     this.#client = createClient({ endpoints: this.endpoints, timeoutMs: 1500 });
   }
 
-  /** All nodes started, bootstrapped, and with a leader. */
+  /** Starts and bootstraps all nodes, and waits for a leader. */
   static async start(options: TorturedClusterOptions): Promise<TorturedCluster> {
     const cluster = new TorturedCluster(options, await freePorts(options.ids.length * 2));
     try {
@@ -109,7 +108,7 @@ export class TorturedCluster {
     return this.ids.map((id) => this.#address(id));
   }
 
-  /** Ends when a process has ended that was not to, or otherwise than it was to; the reason says which, and how. */
+  /** Aborts if a process exits unexpectedly. The reason has the details. */
   get broken(): AbortSignal {
     return this.#broken.signal;
   }
@@ -118,7 +117,7 @@ export class TorturedCluster {
     return join(this.options.folder, `node-${id}`, 'data');
   }
 
-  /** Processes of the nodes that are up, frozen ones too. */
+  /** Ids of the running nodes, including suspended ones. */
   get running(): readonly number[] {
     return [...this.#lives].filter(([, { wanted }]) => wanted === 'up').map(([id]) => id);
   }
@@ -166,7 +165,7 @@ export class TorturedCluster {
     await Promise.all(lives.map(({ process }) => process.kill()));
   }
 
-  /** As an operator stops them, all at the same moment. */
+  /** Sends SIGTERM to all these nodes at once. */
   async stop(ids: readonly number[]): Promise<void> {
     const lives = ids.map((id) => this.#lifeOf(id)).filter(({ wanted }) => wanted === 'up');
     for (const life of lives) life.wanted = 'stopped';
@@ -181,7 +180,7 @@ export class TorturedCluster {
     this.#lifeOf(id).process.thaw();
   }
 
-  /** @param leftBytes with none left, the node may end: it cannot write */
+  /** @param leftBytes if 0, the node is allowed to exit */
   fillDisk(id: number, leftBytes: number): void {
     if (leftBytes === 0) {
       this.#fullDisks.add(id);
@@ -195,7 +194,7 @@ export class TorturedCluster {
     this.#fullDisks.clear();
   }
 
-  /** Who leads, as far as the nodes that answer know. */
+  /** The leader's id, if a reachable node knows it. */
   async leader(): Promise<number | undefined> {
     return this.#client.leader().then(
       ({ leader }) => leader.id,
@@ -212,7 +211,7 @@ export class TorturedCluster {
     return (await this.run<Data>(args)).data;
   }
 
-  /** Ends all processes. @param keep whether what the nodes had on their disks stays in the folder */
+  /** Kills all processes. @param keep whether to keep the nodes' data in the folder */
   async close(keep: boolean): Promise<void> {
     this.#client.close();
     await this.kill([...this.#lives.keys()]);
@@ -234,7 +233,7 @@ export class TorturedCluster {
     const asWanted =
       (wanted === 'killed' && how.signal === 'SIGKILL') ||
       (wanted === 'stopped' && how.exitCode === 0) ||
-      // LMDB now and then aborts the process behind a write that was refused, before the node can end in order.
+      // After a failed write, LMDB sometimes aborts the process before the node can stop cleanly.
       (metFullDisk && (how.exitCode === 1 || how.signal === 'SIGABRT'));
     const line = alarming.exec(process.stderr) ?? (metFullDisk ? null : stack.exec(process.stderr));
     if (asWanted && line === null) {

@@ -1,14 +1,14 @@
 import { type Deferred, deferred } from '../../../src/base/deferred.js';
 import { type Body, Code, RequestError } from './protocol.js';
 
-/** Requests of this node to others, each with its answer. */
+/** Matches this node's requests to other nodes with their responses. */
 export class Calls {
   #lastId: number;
   readonly #waiting = new Map<number, { readonly dest: string; readonly answer: Deferred<Body> }>();
 
   /**
-   * @param life of this node: a number that is higher in each of its lives than it counts to in the one before, so that an answer to a
-   * request of an earlier life, which a network may still deliver, is the answer to none of this one
+   * @param life the first message id. It must exceed all ids from before a restart, so that a late response matches no
+   * new request.
    */
   constructor(
     life: number,
@@ -18,8 +18,8 @@ export class Calls {
   }
 
   /**
-   * Asks another node.
-   * @throws RequestError with the code of the answer, or `timeout` where there is none in time
+   * Sends a request to another node.
+   * @throws RequestError with the code of the response, or `timeout`
    */
   async call(dest: string, body: Body, timeoutMs: number): Promise<Body> {
     const id = ++this.#lastId;
@@ -38,7 +38,7 @@ export class Calls {
     }
   }
 
-  /** Takes an answer; one that nobody waits for any more, or of somebody else, is left out. */
+  /** Handles a response. Drops it if it is late or from the wrong node. */
   onAnswer(src: string, body: Body): void {
     const waiting = this.#waiting.get(body.in_reply_to ?? 0);
     if (waiting?.dest !== src) return;
@@ -47,7 +47,7 @@ export class Calls {
   }
 }
 
-/** A code that is not known may mean anything: it counts as one that says nothing for sure. */
+/** An unknown code counts as an indefinite error. */
 function errorOf({ type: _, msg_id: __, in_reply_to: ___, code, text, ...fields }: Body): RequestError {
   const known = Object.values(Code).find((one) => one === code);
   const sentence = typeof text === 'string' ? text : `error ${String(code)}`;

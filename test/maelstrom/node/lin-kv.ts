@@ -8,26 +8,26 @@ import { type Body, Code, RequestError } from './protocol.js';
 type KvOp = NonNullable<KvCommand['op']>;
 type Condition = NonNullable<Extract<KvOp, { $case: 'compareAndSet' }>['value']['expect']>['condition'];
 
-/** What became of a command, and where it stands in the log. */
+/** The result of a command, with its log index. */
 type Outcome = KvResult & { readonly index: number };
 
-/** A request of a client of the workload lin-kv. */
+/** A client request of the lin-kv workload. */
 export interface KvRequest {
   readonly client: string;
   readonly body: Body;
 }
 
 /**
- * The workload lin-kv over the replicated hash table: `read`, `write`, `cas`. Every change has a session of the client and its `msg_id`: a
- * request that the network delivers twice is applied once.
+ * Implements `read`, `write` and `cas` on the replicated hash table. The client name and `msg_id` form a session, so a
+ * duplicated request is applied once.
  *
- * With `explain: true`, which Maelstrom never asks for, an answer says what a strict checker wants to know beside: `prev`, `version` and `index`.
+ * With `explain: true`, a response also has `prev`, `version` and `index`, for our stricter checker.
  */
 export class LinKv {
   constructor(private readonly node: Pick<NodeApi, 'propose' | 'query'>) {}
 
   /**
-   * Answers from this node's own state, after a quorum has confirmed that it is fresh; a follower asks its leader for that.
+   * Reads the local state linearizably (ReadIndex).
    * @throws RequestError keyDoesNotExist, malformedRequest
    * @throws RaftctlError as `NodeApi.query`
    */
@@ -58,8 +58,8 @@ export class LinKv {
   }
 
   /**
-   * Where the key is missing and may be made, making it is a second command: one condition cannot say both. Commands whose condition did not
-   * hold have changed nothing, so that only the last one counts.
+   * Creating a missing key takes a second command, because one condition cannot express both cases. A command whose
+   * condition fails changes nothing, so only the last one counts.
    */
   async #compareAndSet(request: KvRequest, signal: AbortSignal): Promise<Body> {
     const { body } = request;
@@ -86,7 +86,7 @@ export class LinKv {
     }
   }
 
-  /** @param step which of the commands that a request may need: each is a proposal of its own */
+  /** @param step numbers the proposals of one request */
   async #propose({ client, body }: KvRequest, step: number, op: KvOp, signal: AbortSignal): Promise<Outcome> {
     const { result, index } = await this.node.propose(
       {
@@ -109,13 +109,13 @@ function explain(body: Body, facts: Readonly<Record<string, unknown>>): Readonly
   return body['explain'] === true ? facts : {};
 }
 
-/** Sequences of a session begin with 1, ids of messages perhaps with 0. */
+/** Session sequences start at 1, but message ids may start at 0. */
 function sequenceOf({ msg_id: id = -1 }: Body): number {
   if (id < 0) throw new RequestError(Code.malformedRequest, 'a change needs a msg_id of 0 or more');
   return id + 1;
 }
 
-/** Keys are any JSON; the hash table has texts. */
+/** Maelstrom keys are any JSON, but our keys are strings. */
 function keyOf(body: Body): string {
   return usable(JSON.stringify(sorted(fieldOf(body, 'key'))), checkKey);
 }
@@ -130,7 +130,7 @@ function fieldOf(body: Body, field: string): unknown {
   return value;
 }
 
-/** The same with the fields of objects in one order, so that equal keys are equal texts. */
+/** Sorts the fields of objects, so that equal keys give equal strings. */
 function sorted(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(sorted);

@@ -2,12 +2,12 @@ import type { Readable, Writable } from 'node:stream';
 import type { Logger } from '../../../src/base/logger.js';
 import { type Body, type Envelope, parseEnvelope } from './protocol.js';
 
-/** Characters of a line, at most: a chunk of a snapshot takes a third of a million. */
+/** A snapshot chunk needs about 350,000 characters. */
 const lineCharactersMax = 8 * 1024 * 1024;
-/** Bytes that wait for the reader of the output; past it messages between nodes are dropped, which Raft sends again. */
+/** Limit of buffered output. Above it, messages between nodes are dropped, and Raft resends them. */
 const waitingBytesMax = 16 * 1024 * 1024;
 
-/** Messages as lines of JSON, on two streams. What is no message is named in the log and left out: nobody can be answered. */
+/** Reads and writes messages as JSON lines. Logs and drops invalid lines. */
 export class LineChannel {
   #rest = '';
   #skipping = false;
@@ -18,12 +18,12 @@ export class LineChannel {
     private readonly logger: Logger,
   ) {}
 
-  /** Whether the reader of the output is so far behind that nothing should be said that can be said later. */
+  /** Whether the output buffer is over its limit. */
   get congested(): boolean {
     return this.output.writableLength > waitingBytesMax;
   }
 
-  /** Hands over each message; resolves when there are no more, or nobody reads the answers any more. */
+  /** Calls `onMessage` for each message. Resolves when the input ends or the output is closed. */
   receive(onMessage: (message: Envelope) => void): Promise<void> {
     return new Promise((resolve) => {
       this.output.once('error', () => resolve());

@@ -7,13 +7,12 @@ import { admit } from '../../../src/transport/admission.js';
 import { makeHello } from '../../../src/transport/hello.js';
 import type { Body } from './protocol.js';
 
-/** A peer that has said nothing for so long is taken for gone, in milliseconds. */
+/** A peer that is silent for this long counts as disconnected. */
 const silenceMs = 1000;
 
-/** What is known of a peer. */
 interface Link {
   readonly member: Member;
-  /** The latest life of the peer that was heard of; 0 where none was. */
+  /** The peer's latest known `life`, or 0. */
   life: number;
   heardMs: number | undefined;
   hello: PeerHello | undefined;
@@ -21,9 +20,10 @@ interface Link {
   error: string;
 }
 
-/** What belongs to a node while it runs. */
 export interface LinkOptions {
-  /** Begin of this process, milliseconds since 1970-01-01 UTC: a later life has a higher number. */
+  /**
+   * Start time of this process in Unix milliseconds. It identifies one run of the node, and rises with each restart.
+   */
   readonly life: number;
   readonly clock: MonotonicClock;
   readonly logger: Logger;
@@ -31,9 +31,8 @@ export interface LinkOptions {
 }
 
 /**
- * Who the peers are, and whether they are there. Nodes say hello to each other again and again; by that they know that the other is there,
- * and in which of its lives. What was said in, or to, another life than the latest is no message of this connection: a network that delivers
- * old messages must not bring back those of before a restart.
+ * Tracks which peers are connected. Nodes send hellos periodically, each with the sender's `life`. A message is
+ * accepted only if it has the current `life` of both ends. So the network cannot replay messages from before a restart.
  */
 export class Links {
   readonly #links = new Map<number, Link>();
@@ -59,18 +58,18 @@ export class Links {
     for (const link of this.#links.values()) this.#sayHello(link);
   }
 
-  /** Name in the network of a peer that is there; undefined where it is not. */
+  /** Returns the network name of a peer, or undefined if it is disconnected. */
   destOf(id: number): string | undefined {
     const link = this.#links.get(id);
     return link !== undefined && this.#isLive(link) ? link.member.address : undefined;
   }
 
-  /** What everything that is said to a peer carries, so that it is taken in these two lives alone. */
+  /** The fields that tie a message to the current run of both nodes. */
   lives(id: number): { readonly life: number; readonly yours: number } {
     return { life: this.options.life, yours: this.#links.get(id)?.life ?? 0 };
   }
 
-  /** Id of the peer that has said this, in its latest life and to this one; undefined where it is not to be listened to. */
+  /** Returns the sender's id, or undefined if the message must be dropped. */
   speakerOf(src: string, { life, yours }: Body): number | undefined {
     const link = this.#byName(src);
     if (link?.hello === undefined) return undefined;

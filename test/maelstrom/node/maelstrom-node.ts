@@ -11,7 +11,7 @@ import { KvMachine } from '../../../src/state-machine/index.js';
 import { openStore } from '../../../src/storage/index.js';
 import { MaelstromTransport, type MaelstromTransportOptions } from './maelstrom-transport.js';
 
-/** Who a node is, as Maelstrom says at the beginning. */
+/** The node names from Maelstrom's `init` message. */
 export interface Cast {
   readonly self: string;
   readonly all: readonly string[];
@@ -19,7 +19,7 @@ export interface Cast {
 
 export interface MaelstromNodeOptions {
   readonly cast: Cast;
-  /** Folder that has one data directory a node. */
+  /** The parent folder of the nodes' data directories. */
   readonly dataDir: string;
   readonly tickMs: number;
   readonly snapshotEntries: number;
@@ -29,7 +29,7 @@ export interface MaelstromNodeOptions {
 
 const clock = () => performance.now();
 
-/** A whole node of raftctl: core, loop, LMDB and the hash table; only the network is Maelstrom's. */
+/** A complete raftctl node on Maelstrom's network. */
 export class MaelstromNode {
   private constructor(
     readonly raft: RaftNode,
@@ -38,8 +38,8 @@ export class MaelstromNode {
   ) {}
 
   /**
-   * Opens the data directory and starts the node. Every node makes the same cluster, of all that were named.
-   * @throws RaftctlError as `openStore`, or E_ALREADY_BOOTSTRAPPED where the data is of other nodes
+   * Opens the data directory and starts the node. Every node bootstraps the same cluster.
+   * @throws RaftctlError as `openStore`, or E_ALREADY_BOOTSTRAPPED if the data belongs to another cluster
    */
   static async start(options: MaelstromNodeOptions): Promise<MaelstromNode> {
     const { cast, logger, tickMs, snapshotEntries } = options;
@@ -90,7 +90,7 @@ export function nameOf({ all }: Pick<Cast, 'all'>, id: number): string | undefin
   return all.toSorted()[id - 1];
 }
 
-/** The same on every node, as the names are: names are addresses in this network. */
+/** Depends only on the names, so it is the same on every node. Names serve as addresses. */
 function bootstrapSpec(names: readonly string[]): BootstrapSpec {
   const members = names.toSorted().map((name, at) => ({ id: at + 1, name, address: name, addedIndex: 0 }));
   return {

@@ -9,18 +9,18 @@ import { type LinkOptions, Links } from './links.js';
 import { Code, type Envelope, RequestError } from './protocol.js';
 import { receivedPart, SnapshotParts } from './snapshot-parts.js';
 
-/** How often nodes say that they are there, in milliseconds. */
+/** Interval between hellos. */
 const helloMs = 200;
 
 export interface MaelstromTransportOptions extends LinkOptions {
   readonly calls: Calls;
-  /** Whether messages had better be dropped than queued. */
+  /** Whether to drop messages instead of queueing them. */
   readonly congested: () => boolean;
 }
 
 /**
- * The network between nodes, over Maelstrom's. Messages may be lost, delayed, delivered twice, and in any order: all of that goes to the core
- * as it comes, except over a restart of either end (`Links`).
+ * The transport over Maelstrom's network. Messages may be lost, delayed, duplicated or reordered. All reach the core as
+ * they arrive, except those from before a restart (see `Links`).
  */
 export class MaelstromTransport implements Transport {
   #links: Links | undefined;
@@ -91,7 +91,7 @@ export class MaelstromTransport implements Transport {
     this.#links?.onHello(src, body);
   }
 
-  /** Messages of a peer's core. What is not for this node, or from somebody else than it says, is left out. */
+  /** Passes a peer's messages to the core. Drops those with the wrong sender or receiver. */
   onBatch({ src, body }: Envelope): void {
     const from = this.#links?.speakerOf(src, body);
     if (from === undefined) return;
@@ -104,8 +104,8 @@ export class MaelstromTransport implements Transport {
   }
 
   /**
-   * One part of a snapshot; resolves when it is written, the last one when the whole file is verified and staged.
-   * @throws RequestError where it does not fit to what was sent before
+   * Resolves when the part is written. For the last part, resolves when the file is verified and staged.
+   * @throws RequestError if the part is out of order
    */
   async onSnapshotPart({ src, body }: Envelope): Promise<void> {
     const from = this.#links?.speakerOf(src, body);

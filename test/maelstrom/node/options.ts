@@ -2,9 +2,9 @@ import { parseArgs } from 'node:util';
 import { messageOf, RaftctlError } from '../../../src/base/errors.js';
 import { type LogLevel, logLevels } from '../../../src/daemon/daemon-options.js';
 
-/** What the program is told on its command line; whatever is left out has a default. */
+/** The command-line options. */
 export interface MaelstromOptions {
-  /** Folder that gets one data directory a node. Undefined: a temporary one, for one life. */
+  /** The parent folder of the nodes' data directories. If undefined, a temporary folder is used. */
   readonly dataDir: string | undefined;
   readonly tickMs: number;
   readonly snapshotEntries: number;
@@ -21,7 +21,7 @@ A node for Maelstrom's workload lin-kv: messages on stdin and stdout, one a line
   --log-level LEVEL      ${logLevels.join(', ')} (default: info)
 `;
 
-/** Reads the arguments; undefined where only help is wanted. @throws RaftctlError E_USAGE */
+/** Parses the arguments. Returns undefined for `--help`. @throws RaftctlError E_USAGE */
 export function readOptions(args: readonly string[]): MaelstromOptions | undefined {
   const values = parse(args);
   if (values.help === true) return undefined;

@@ -1,4 +1,4 @@
-/** What a message says. Fields beside these are those of its type. */
+/** The body of a message. Its other fields depend on the type. */
 export interface Body {
   readonly type: string;
   readonly msg_id?: number;
@@ -13,7 +13,7 @@ export interface Envelope {
   readonly body: Body;
 }
 
-/** Error codes of the protocol. `timeout` and `crash` leave open whether anything was done, or will be; the others say: nothing. */
+/** Error codes of the protocol. `timeout` and `crash` are indefinite. All others mean the request had no effect. */
 export const Code = {
   timeout: 0,
   nodeNotFound: 1,
@@ -38,7 +38,7 @@ export class RequestError extends Error {
   constructor(
     readonly code: Code,
     message: string,
-    /** What the answer says beside code and text. */
+    /** Additional fields of the response. */
     readonly fields: Readonly<Record<string, unknown>> = {},
   ) {
     super(message);
@@ -50,7 +50,7 @@ export class RequestError extends Error {
   }
 }
 
-/** Reads a line. Returns a sentence where it is no message. */
+/** Parses a line. Returns an error message if it is invalid. */
 export function parseEnvelope(line: string): Envelope | string {
   let message: unknown;
   try {

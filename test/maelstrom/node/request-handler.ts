@@ -4,11 +4,11 @@ import type { Calls } from './calls.js';
 import { type KvRequest, LinKv } from './lin-kv.js';
 import { type Body, Code, RequestError } from './protocol.js';
 
-/** How long a request may take, in milliseconds; whoever passes one on waits a little longer, for an answer that says more. */
+/** Request timeouts. A forwarding node waits a little longer, so that it gets the leader's error. */
 const requestMs = 3000;
 const forwardMs = 3500;
 
-/** What a node did not begin with, and can be asked again. */
+/** Errors of requests that had no effect and can be retried. */
 const unavailable: ReadonlySet<string> = new Set([
   'E_NOT_LEADER',
   'E_NO_LEADER',
@@ -19,10 +19,7 @@ const unavailable: ReadonlySet<string> = new Set([
   'E_STOPPED',
 ]);
 
-/**
- * Answers the requests of clients. A read is answered by whoever is asked. A change is made by the leader: another node passes it on, once, and
- * the answer back.
- */
+/** Handles client requests. Any node serves reads. A follower forwards a write to the leader, once. */
 export class RequestHandler {
   readonly #kv: LinKv;
 
@@ -44,7 +41,7 @@ export class RequestHandler {
     }
   }
 
-  /** The answer to a change that another node has passed on. Never rejects. */
+  /** Handles a forwarded write. Never rejects. */
   async answerForwarded(request: KvRequest): Promise<Body> {
     try {
       return await this.#changeHere(request);
@@ -53,7 +50,7 @@ export class RequestHandler {
     }
   }
 
-  /** A read that has failed has done nothing, whatever it has failed of. */
+  /** A read has no effect, so every failure is definite. */
   async #read(request: KvRequest): Promise<Body> {
     try {
       return await this.#kv.read(request, AbortSignal.timeout(requestMs));
@@ -87,8 +84,8 @@ export class RequestHandler {
   }
 
   /**
-   * Asks the leader. Its "not now" is none of the client's: the network may deliver the request once more, when that node can do it. What a
-   * command has met in the log stays as it is, since the session answers a second one alike.
+   * Forwards a write. "Temporarily unavailable" becomes indefinite, because the network may deliver the request again
+   * later. Results from the log stay definite, because the session returns the same result for a duplicate.
    */
   async #forward(dest: string, { client, body }: KvRequest): Promise<Body> {
     try {
@@ -102,13 +99,13 @@ export class RequestHandler {
   }
 }
 
-/** Who is to be asked instead, where the change was not begun because this is not the leader. */
+/** Returns the leader's id if the write was refused because this node is not the leader. */
 function leaderIn(thrown: unknown): number | undefined {
   const isElsewhere = thrown instanceof RaftctlError && thrown.code === 'E_NOT_LEADER' && thrown.changed === 'no';
   return isElsewhere ? thrown.leaderHint?.id : undefined;
 }
 
-/** The body that says what was thrown. What is not known to have changed nothing is no definite error. */
+/** Converts an error to a response. The code is definite only if the request is known to have had no effect. */
 export function errorBody(thrown: unknown): Body {
   if (thrown instanceof RequestError) return thrown.body;
   return new RequestError(codeOf(thrown), messageOf(thrown)).body;

@@ -11,10 +11,7 @@ import { type MaelstromOptions, readOptions, usage } from './options.js';
 import { type Body, Code, type Envelope, isBody, RequestError } from './protocol.js';
 import { errorBody, RequestHandler } from './request-handler.js';
 
-/**
- * A node in the foreground, until its input ends, a signal comes, or it cannot go on.
- * @returns exit code
- */
+/** Runs a node until its input ends, a signal arrives, or it fails. Returns the exit code. */
 export async function runMaelstrom(args: readonly string[]): Promise<number> {
   process.umask(0o077);
   try {
@@ -40,7 +37,7 @@ async function run(options: MaelstromOptions): Promise<number> {
   }
 }
 
-/** Everything between the two streams. */
+/** Dispatches the messages from stdin, and writes the responses to stdout. */
 class MaelstromProgram {
   readonly #channel: LineChannel;
   readonly #life = Date.now();
@@ -110,7 +107,7 @@ class MaelstromProgram {
     }
   }
 
-  /** Maelstrom asks once. Asked again, with the same names, a node is what it is. */
+  /** Maelstrom sends `init` once. Repeating it with the same names changes nothing. */
   async #init({ node_id: self, node_ids: all }: Body): Promise<Body> {
     if (typeof self !== 'string' || !isNames(all) || !all.includes(self)) {
       throw new RequestError(Code.malformedRequest, 'init takes node_id, one of the different names in node_ids');
@@ -123,7 +120,7 @@ class MaelstromProgram {
     try {
       await this.#starting;
     } catch (thrown) {
-      // Nothing that is said to it will ever be answered otherwise.
+      // The node could never serve a request, so exit.
       this.logger.error('the node cannot start', { reason: messageOf(thrown) });
       this.#end(thrown instanceof RaftctlError ? thrown.exitCode : 1);
       throw thrown;
@@ -154,7 +151,7 @@ class MaelstromProgram {
 }
 
 function isNames(names: unknown): names is readonly string[] {
-  // A name is a folder, too.
+  // The name is also used as a folder name.
   const isName = (name: unknown) => typeof name === 'string' && /^[\w-]{1,64}$/.test(name);
   return Array.isArray(names) && names.every(isName) && new Set(names).size === names.length;
 }

@@ -3,20 +3,20 @@ import { Message, MessageType } from '../../../src/gen/raft/v1/raft.js';
 import type { SnapshotSink, SnapshotSource, TransportEvents } from '../../../src/node/index.js';
 import { type Body, Code, RequestError } from './protocol.js';
 
-/** How long the answer to one part may take, in milliseconds; to the last one, which loads the file, longer. */
+/** Timeouts for one part. The last part takes longer, because it loads the file. */
 const partMs = 3000;
 const lastPartMs = 30_000;
 
-/** A piece of a snapshot on its way: the core's message first, chunks of the file, and an end. */
+/** A snapshot is sent as the Raft message, then the chunks of the file, then an end marker. */
 type Piece = { readonly message: string } | { readonly chunk: string } | { readonly end: true };
-/** Which part it is: of which snapshot of its sender, numbered upwards over all its lives, and the how manyth of that, from 0. */
+/** `stream` numbers a sender's snapshots, and rises across restarts. `part` counts from 0 within a snapshot. */
 type Part = { readonly stream: number; readonly part: number } & Piece;
 
 interface Incoming {
   readonly stream: number;
   readonly message: Message;
   readonly sink: SnapshotSink;
-  /** Number of the part that is to come; undefined where the snapshot is given up. */
+  /** The next expected part, or undefined if the snapshot was aborted. */
   next: number | undefined;
 }
 
@@ -33,16 +33,14 @@ export function receivedPart({ stream, part, message, chunk, end }: Body): Part 
   );
 }
 
-/**
- * Snapshot files in parts, each sent when the one before is answered. A part that comes twice is written once.
- */
+/** Transfers snapshots, with one part in flight at a time. A duplicated part is written once. */
 export class SnapshotParts {
   readonly #incoming = new Map<number, Incoming>();
   readonly #turns = new Map<number, Promise<void>>();
 
   #lastStream: number;
 
-  /** @param life of this node: a number that is higher in each of its lives than it counts to in the one before */
+  /** @param life the first stream number. It must exceed all numbers from before a restart. */
   constructor(
     life: number,
     private readonly events: TransportEvents,
@@ -69,7 +67,7 @@ export class SnapshotParts {
     await call({ stream, part, end: true }, lastPartMs);
   }
 
-  /** Takes a part of the peer `from`, after those that came before it. @throws RequestError where it does not fit to them */
+  /** Handles the parts from one peer sequentially. @throws RequestError if the part is out of order */
   take(from: number, self: number, part: Part): Promise<void> {
     const turn = (this.#turns.get(from) ?? Promise.resolve()).then(() => this.#take(from, self, part));
     this.#turns.set(

@@ -5,20 +5,20 @@ import type { ClusterSimulation } from './cluster-simulation.js';
 import { GOOD_NETWORK } from './network.js';
 import type { SimulatedNode } from './node.js';
 
-/** Election time-outs within which a cluster that is left in peace must agree: sixty of the slowest clock. */
+/** Election timeouts within which a healed cluster must converge. That is 60 on the slowest clock. */
 const PEACE_ELECTIONS_MAX = 120;
-/** Election time-outs that the last call of a run may take, and that are waited for it. */
+/** Timeouts of the final calls, in election timeouts: for one call, and for all together. */
 const CALL_ELECTIONS_MAX = 5;
 const WAIT_ELECTIONS_MAX = 15;
-/** Events within which it must: members that answer each other for ever take many more, and hardly any time. */
+/** Events within which the cluster must converge. An endless message loop takes many events but little time. */
 const PEACE_EVENTS_MAX = 100_000;
-/** Between two looks whether it has come to that. */
+/** Interval between convergence checks. */
 const LOOK_MS = 250;
 
 /**
- * Everything is repaired that can be, and nothing else goes wrong. Then a leader must be found, a joint configuration left, a write acknowledged
- * and read back, and every member have applied the same (I12). Where a quorum is lost for good, which the operators of this run can bring
- * about by leaving too few whole voters, nothing is owed, and it is counted.
+ * Heals all faults and checks liveness (I12). The cluster must elect a leader, leave a joint configuration, acknowledge
+ * a write and read it back. Every member must reach the same index. If too few undamaged voters remain for a quorum,
+ * the run is only counted.
  */
 export async function awaitAgreement(simulation: ClusterSimulation): Promise<void> {
   const { network, nodes, time, counters } = simulation;
@@ -54,7 +54,7 @@ export async function awaitAgreement(simulation: ClusterSimulation): Promise<voi
   hold(false, 'I12 the cluster agrees once it is left in peace', () => describe(simulation, isProven));
 }
 
-/** What an operator has to lift by hand: changes that wait for it, nodes that were drained, and elections that are paused. */
+/** Does the operator's part: undrains the node, resumes its elections, and leaves a joint configuration. */
 function lift({ running, machine }: SimulatedNode): void {
   if (running === undefined) return;
   const { node, store } = running;
@@ -66,7 +66,7 @@ function lift({ running, machine }: SimulatedNode): void {
   });
 }
 
-/** Whether so many voters are damaged that there can be no quorum any more. */
+/** Whether too few undamaged voters remain for a quorum. */
 function isQuorumLost(simulation: ClusterSimulation): boolean {
   const configuration = simulation.configuration();
   if (configuration === undefined) return false;
@@ -91,7 +91,9 @@ async function proves(simulation: ClusterSimulation, client: SimulatedClient): P
   return written === true;
 }
 
-/** Whether every whole member has applied all that is committed. One with an older disk may have been taken out instead. */
+/**
+ * Whether every undamaged member has applied all committed entries. A node with an older disk may be excluded instead.
+ */
 function membersAgree(simulation: ClusterSimulation): boolean {
   const configuration = simulation.configuration();
   if (configuration === undefined) return false;

@@ -3,22 +3,22 @@ import type { Random } from '../../../src/base/random.js';
 import type { RaftNode } from '../../../src/node/raft-node.js';
 import type { ClientWorld } from './client.js';
 
-/** That there is no answer. `refused`: what was asked for has surely not been done, or not by this attempt. */
+/** An attempt without a result. `refused` means that this attempt had no effect. */
 export interface Failure {
   readonly kind: 'refused' | 'unknown';
   /** The leader's id, as far as the node knew it. */
   readonly leader: number | undefined;
-  /** Whether it is no use to ask again. */
+  /** Whether a retry is pointless. */
   readonly isFinal: boolean;
 }
 
-/** What came of one attempt. */
+/** The result of one attempt. */
 export type Outcome<T> = { readonly kind: 'answered'; readonly answer: T } | Failure;
 
 /**
- * Asks one node, over a network that may lose the question or the answer.
- * @param target its position among the nodes
- * @param attemptMs until the attempt is given up
+ * Sends a request to one node. The request or the response may be lost.
+ * @param target index into the nodes
+ * @param attemptMs timeout
  */
 export async function attempt<T>(
   { time, nodes, settings }: ClientWorld,
@@ -52,7 +52,7 @@ export async function attempt<T>(
   return outcome;
 }
 
-/** What an error says of the attempt that it ended. */
+/** Classifies the error of an attempt. */
 export function failureOf(thrown: unknown): Failure {
   if (!(thrown instanceof RaftctlError)) throw thrown;
   const leader = thrown.leaderHint?.id === 0 ? undefined : thrown.leaderHint?.id;

@@ -10,35 +10,35 @@ import type { SimulatedNode } from './node.js';
 import type { Dialect } from './state-machines.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** What clients do, and how patient they are. */
+/** The workload and the timeouts of clients. */
 export interface ClientSettings {
   readonly thinkMs: number;
-  /** Until a call is given up. */
+  /** Timeout of a call, including retries. */
   readonly patienceMs: number;
-  /** Until one attempt of a call is. */
+  /** Timeout of one attempt. */
   readonly attemptMs: number;
-  /** Between two of them, about. */
+  /** Approximate pause between attempts. */
   readonly pauseMs: number;
   /** Whether reads may be answered within the leader's lease. */
   readonly leaseReads: boolean;
   /** Milliseconds for which a key is used before another takes its place. */
   readonly keyMs: number;
   readonly keys: number;
-  /** Probability that a request, or its answer, is lost on the way. */
+  /** Probability that a request or its response is lost. */
   readonly lose: number;
 }
 
 /** Milliseconds between two calls of a reader, at most. */
 const READER_THINK_MS = 80;
 
-/** Milliseconds until a reader asks somebody else. */
+/** A reader tries another node after this time. */
 const READER_ATTEMPT_MS = 150;
 
-/** Probability that a client has several changes to make at once, and how many. */
+/** Probability and maximum size of a batch of concurrent writes. */
 const TOGETHER_CHANCE = 0.3;
 const TOGETHER_MAX = 8;
 
-/** What all clients of a run share. */
+/** The state that all clients of a run share. */
 export interface ClientWorld {
   readonly time: VirtualTime;
   readonly nodes: readonly SimulatedNode[];
@@ -46,20 +46,20 @@ export interface ClientWorld {
   readonly settings: ClientSettings;
   readonly counters: Counters;
   record(step: HistoryStep): void;
-  /** A number that no client has had. */
+  /** Returns an unused client number. */
   nextProcess(): number;
   /** Resolves with the next node that begins to lead. */
   nextLeader(): Promise<number>;
-  /** Whether clients are to go on. */
+  /** Whether clients should keep running. */
   readonly isOpen: boolean;
 }
 
 type AnyChange = Exclude<Call, { f: 'read' }>;
 
-/** Notes how a call has ended. */
+/** Records the end of a call. */
 type End = (type: 'ok' | 'fail' | 'info', answer?: Answer) => void;
 
-/** One of several changes that are made at once. */
+/** One write of a batch. */
 interface Change {
   readonly key: string;
   readonly call: AnyChange;
@@ -69,18 +69,18 @@ interface Change {
 }
 
 /**
- * A client as the real one is: it follows hints to the leader, tries again with the same number in its session, and gives up in the end. One
- * call at a time; when it does not know what became of one it goes on under a new name.
+ * Imitates the real client: follows leader hints, retries with the same sequence, and finally times out. After an
+ * unknown outcome it continues under a new name.
  */
 export class SimulatedClient {
   #process: number;
   #sequence = 0;
   #calls = 0;
   #target: number;
-  /** A reader that stays with a node as long as it answers, also when that leads no more. */
+  /** A reader that stays with a node while it responds, even after that node has lost the leadership. */
   readonly #isLoyal: boolean;
 
-  /** @param isReader mostly reads, often, and from any node, wherever the leader is */
+  /** @param isReader whether the client mostly reads, at a high rate and from any node */
   constructor(
     private readonly world: ClientWorld,
     private readonly random: Random,
@@ -91,12 +91,12 @@ export class SimulatedClient {
     this.#isLoyal = isReader && random() < 0.5;
   }
 
-  /** Calls until there is to be no more. */
+  /** Makes calls until the workload ends. */
   async run(): Promise<void> {
     const { time, settings } = this.world;
     while (this.world.isOpen) {
       const pause = time.sleep(this.random() * (this.isReader ? READER_THINK_MS : settings.thinkMs));
-      // Who only wants to read asks anybody, and a new leader at once.
+      // A reader picks a random node, or a new leader as soon as it is elected.
       if (this.isReader && !this.#isLoyal)
         this.#target = await Promise.race([pause.then(() => this.#anyTarget()), this.world.nextLeader()]);
       else await pause;
@@ -106,7 +106,7 @@ export class SimulatedClient {
     }
   }
 
-  /** One call, to its end. @returns its answer; undefined where there is none */
+  /** Makes one call, with retries. Returns undefined if it fails. */
   async call(key: string, call: Call, patienceMs: number): Promise<Answer | undefined> {
     const { time } = this.world;
     const end = this.#begin(this.#process, key, call);
@@ -121,7 +121,7 @@ export class SimulatedClient {
       }
       isUnknown ||= outcome.kind === 'unknown';
       this.#turnTo(outcome);
-      // Without a session the same again might do it twice.
+      // Without a session, a retry could be applied twice.
       const mayRepeat = call.f === 'read' || session !== undefined || !isUnknown;
       if (outcome.isFinal || !mayRepeat) break;
       await this.#pauseBetweenAttempts();
@@ -132,8 +132,8 @@ export class SimulatedClient {
   }
 
   /**
-   * Several changes of one session. Of those that have no answer yet some are sent together, and others the next time, so that the groups overlap
-   * and have gaps. To a history each is the call of a process of its own, as none waits for another.
+   * Makes concurrent writes in one session. Each attempt sends a random subset of the unanswered ones, so batches
+   * overlap and have gaps. The history records each write as its own process.
    */
   async #changeTogether(): Promise<void> {
     const { time, settings } = this.world;
@@ -161,7 +161,7 @@ export class SimulatedClient {
     if (waiting.some(({ isUnknown }) => isUnknown)) this.#rename();
   }
 
-  /** Made before they are on their way: a node that was paused takes them when this client has another name. */
+  /** Built before sending, because a paused node may receive them after this client has changed its name. */
   #proposalsOf(changes: readonly Change[], lowestPending: number): Proposal[] {
     const clientId = `client ${this.#process}`;
     return changes.map(({ key, call, sequence }) => ({
@@ -171,7 +171,7 @@ export class SimulatedClient {
     }));
   }
 
-  /** @returns what came of each */
+  /** Returns the outcome of each proposal. */
   #proposeMany(node: RaftNode, changes: readonly Change[], proposals: readonly Proposal[]): Promise<Outcome<Answer>[]> {
     const { dialect, counters } = this.world;
     const outcomes: Outcome<Answer>[] = [];
@@ -212,7 +212,7 @@ export class SimulatedClient {
     };
   }
 
-  /** Nobody knows what became of a call: what was proposed under the old name may still come. */
+  /** Needed after an unknown outcome, because a proposal under the old name may still be applied. */
   #rename(): void {
     this.#process = this.world.nextProcess();
     this.#sequence = 0;
@@ -228,7 +228,7 @@ export class SimulatedClient {
     return attempt(this.world, this.random, this.#target, attemptMs, ask);
   }
 
-  /** Who only wants to read does not wait while there is a new leader to ask. */
+  /** A reader ends its pause early if a new leader is elected. */
   async #pauseBetweenAttempts(): Promise<void> {
     const pause = this.world.time.sleep((0.1 + this.random()) * this.world.settings.pauseMs);
     if (!this.isReader || this.#isLoyal) await pause;

@@ -23,18 +23,18 @@ const JOINT_CRASH_CHANCE = 0.3;
 const JOINT_CRASH_MS_MAX = 60;
 const QUIET_ELECTIONS = 5;
 
-/** Which run. */
+/** These options determine a run completely. */
 export interface RunOptions {
   readonly seed: number;
   readonly profile: ProfileName;
   /** Virtual milliseconds of chaos. */
   readonly chaosMs: number;
-  /** Faults that are left out, by their number in the run: how a failing run is made smaller. */
+  /** The numbers of faults to skip. Used to shrink a failing run. */
   readonly withoutFaults?: ReadonlySet<number>;
   readonly tracer?: Tracer | undefined;
 }
 
-/** What came of a run. */
+/** The result of a run. */
 export interface Outcome {
   readonly options: RunOptions;
   readonly profile: Profile;
@@ -43,17 +43,17 @@ export interface Outcome {
   readonly counters: Counters;
   readonly events: number;
   readonly checks: number;
-  /** Faults that were done. */
+  /** Number of injected faults. */
   readonly faults: number;
-  /** Faults that were drawn, done or not: they have the numbers below this. */
+  /** Number of drawn faults, including skipped ones. They are numbered from 0. */
   readonly faultNumbers: number;
   readonly virtualMs: number;
   readonly history: readonly HistoryStep[];
-  /** Undefined: all rules held. */
+  /** Undefined if all invariants held. */
   readonly failure: { readonly error: Error; readonly tail: readonly string[] } | undefined;
 }
 
-/** Plays one run: chaos, then peace, in which the cluster must come to agree. Nothing but the options decides. */
+/** Runs a cluster under faults, then heals it and waits for it to converge. */
 export async function simulateCluster(options: RunOptions): Promise<Outcome> {
   const simulation = new ClusterSimulation(options);
   const rejected = (reason: unknown) => simulation.fail(reason instanceof Error ? reason : new Error(String(reason)));
@@ -78,7 +78,7 @@ export async function simulateCluster(options: RunOptions): Promise<Outcome> {
   };
 }
 
-/** All that a run consists of. */
+/** The state of one run. */
 export class ClusterSimulation {
   readonly random: Random;
   readonly profile: Profile;
@@ -93,7 +93,7 @@ export class ClusterSimulation {
   readonly dialect: Dialect;
   failure: Error | undefined;
   faultsDone = 0;
-  /** Until then no other fault is done. */
+  /** No fault is injected before this time. */
   #quietUntilMs = 0;
   faultNumber = 0;
   #isOpen = true;
@@ -148,13 +148,13 @@ export class ClusterSimulation {
     hold(why === undefined, 'I7 linearizable', () => `${why}`);
   }
 
-  /** Milliseconds of an election time-out at least, by a clock that goes right: the measure of how long what is done to a cluster lasts. */
+  /** The minimum election timeout on a correct clock. Fault durations are multiples of it. */
   get electionMs(): number {
     const { tickMs, electionTicks } = this.profile.config;
     return tickMs * electionTicks;
   }
 
-  /** Lets time pass, and looks at what happens. Ends early where a rule does not hold. @throws what went wrong */
+  /** Advances virtual time, and checks the invariants after each event. Throws the first failure. */
   async advance(ms: number, isOver: () => boolean = () => false): Promise<void> {
     const behind = () => {
       try {
@@ -167,13 +167,13 @@ export class ClusterSimulation {
     if (this.failure !== undefined) throw this.failure;
   }
 
-  /** Somebody repairs what can be repaired, and no other fault is done for some election timeouts. */
+  /** Repairs the cluster, and suspends faults for some election timeouts. */
   quieten(): void {
     this.#quietUntilMs = this.time.nowMs + QUIET_ELECTIONS * this.electionMs;
     this.#repair();
   }
 
-  /** The first thing that goes wrong ends the run. */
+  /** Records a failure. The first one ends the run. */
   fail(reason: Error): void {
     this.failure ??= reason;
   }
@@ -195,7 +195,7 @@ export class ClusterSimulation {
     return applied.sort((a, b) => b.configIndex - a.configIndex)[0]?.confState;
   }
 
-  /** Somebody bootstraps a node, once it runs, as one of another cluster of the same members. */
+  /** Bootstraps a node into another cluster with the same members, after it has started. */
   foundOtherCluster(node: SimulatedNode): void {
     const own = this.#spec();
     const members = own.members.map(({ instance: _, ...member }) => member);
@@ -205,7 +205,7 @@ export class ClusterSimulation {
     });
   }
 
-  /** Now and then the leader ends in the short time in which a configuration is joint: the next one must leave it. */
+  /** Sometimes crashes the leader during the short joint phase, so that the next leader must leave it. */
   #endLeaderOf(random: Random): void {
     if (!this.#isOpen || this.profile.faults['process crash'] === undefined || random() > JOINT_CRASH_CHANCE) return;
     this.time.in(random() * JOINT_CRASH_MS_MAX, () => {
@@ -218,7 +218,7 @@ export class ClusterSimulation {
     });
   }
 
-  /** Waits in virtual time for something that was asked of a node. */
+  /** Advances virtual time until the promise resolves. */
   async #drive(asked: Promise<unknown>): Promise<void> {
     let isOver = false;
     asked.then(
@@ -254,7 +254,7 @@ export class ClusterSimulation {
     }
   }
 
-  /** Somebody has seen what is wrong. */
+  /** Heals the network and restarts crashed nodes. */
   #repair(): void {
     if (!this.#isOpen) return;
     if (this.network.hasCuts) this.network.heal();
@@ -323,7 +323,7 @@ export class ClusterSimulation {
     };
   }
 
-  /** A source of chance of its own, so that one part of a run does not change the draws of another. */
+  /** Returns an independent generator, so that one part of a run does not change the random choices of another. */
   #fork(): Random {
     return seededRandom(randomInt(this.random, 0, 2 ** 32));
   }

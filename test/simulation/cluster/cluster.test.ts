@@ -20,8 +20,8 @@ vi.mock('node:timers/promises', () => import('./substitutes/timers-promises.js')
 const SEEDS = 10;
 const CHAOS_MS = 5000;
 
-describe('a cluster of whole nodes under faults', () => {
-  test(`keeps the rules over ${SEEDS} seeds, and comes to agree in peace`, async () => {
+describe('a simulated cluster under faults', () => {
+  test(`keeps the invariants and converges for ${SEEDS} seeds`, async () => {
     const counters = new Counters();
     for (let seed = 1; seed <= SEEDS; seed++) {
       const profile = profileOf(seed);
@@ -30,13 +30,13 @@ describe('a cluster of whole nodes under faults', () => {
       expect(outcome.failure?.error.message, again).toBeUndefined();
       counters.addAll(outcome.counters);
     }
-    // A simulation in which nothing happens would keep every rule.
+    // An empty run would prove nothing.
     for (const what of ['leader elected', 'change acknowledged', 'read answered', 'agreed in peace', 'hello refused']) {
       expect(counters.of(what), what).toBeGreaterThan(0);
     }
   });
 
-  test('goes the same way again for the same seed, and another for another', async () => {
+  test('is determined by its seed', async () => {
     const digests = async () => {
       const found: string[] = [];
       for (const seed of [3, 4]) {
@@ -50,7 +50,7 @@ describe('a cluster of whole nodes under faults', () => {
     expect(new Set(first).size).toBe(2);
   });
 
-  test('keeps them through half an hour of a cluster with long time-outs and little to do, of which months can be played', async () => {
+  test('keeps the invariants for half a virtual hour of the long profile', async () => {
     const { failure, virtualMs, counters, history } = await simulateCluster({
       ...{ seed: 2, profile: 'long', chaosMs: 1_800_000 },
     });
@@ -59,7 +59,7 @@ describe('a cluster of whole nodes under faults', () => {
     expect([counters.of('agreed in peace'), history.length > 100]).toEqual([1, true]);
   });
 
-  test('goes on without the faults that are left out, which is how a failing run is made smaller', async () => {
+  test('skips the faults that shrinking leaves out', async () => {
     const options = { seed: 5, profile: 'network', chaosMs: 3000 } as const;
     const whole = await simulateCluster(options);
     const withoutFaults = new Set(Array.from({ length: whole.faultNumbers }, (_, number) => number));
@@ -70,20 +70,20 @@ describe('a cluster of whole nodes under faults', () => {
 });
 
 describe('the profiles', () => {
-  test('have all faults between them, and every seed has one', () => {
+  test('exist for every seed', () => {
     expect(PROFILES.length).toBeGreaterThan(3);
     for (let seed = 0; seed < 20; seed++) expect(PROFILES).toContain(profileOf(seed));
     expect(Object.keys(FAULTS).length).toBeGreaterThan(15);
   });
 
-  test('are mixed: a seed always has the same one, and most are long where all are asked for', () => {
+  test('depend only on the seed, and are mostly long in the mixture "all"', () => {
     const names = Array.from({ length: 100 }, (_, seed) => profileOf(seed, 'all'));
     expect(names.filter((name) => name === 'long').length).toBe(80);
     expect(names).toEqual(Array.from({ length: 100 }, (_, seed) => profileOf(seed, 'all')));
     expect(profileOf(7, 'disk')).toBe('disk');
   });
 
-  test('are told which rare paths were never met', () => {
+  test('report the rare paths that were never reached', () => {
     const counters = new Counters();
     const countOf = (what: string) => counters.of(what);
     const all = missedSometimes(countOf).length;
@@ -104,7 +104,7 @@ describe('two configurations', () => {
     ['share a half', configuration([1, 2]), configuration([3, 4], [1, 2])],
     ['are a joint one and where it leads to', configuration([3, 4], [1, 2]), configuration([3, 4])],
     ['are a joint one and where it came from', configuration([3, 4], [1, 2]), configuration([1, 2])],
-  ])('may follow each other where they %s', (_, before, after) => {
+  ])('may follow each other if they %s', (_, before, after) => {
     expect(() => checkSuccession(before, after, 9)).not.toThrow();
   });
 
@@ -114,7 +114,7 @@ describe('two configurations', () => {
     ['have a learner that votes', configuration([1, 2]), configuration([1, 2], [], [2])],
     ['are joint both, and not the same', configuration([3, 4], [1, 2]), configuration([3, 5], [1, 2])],
     ['leave nobody', configuration([1]), configuration([])],
-  ])('may not where they %s', (_, before, after) => {
+  ])('may not follow each other if they %s', (_, before, after) => {
     expect(() => checkSuccession(before, after, 9)).toThrow('I8');
   });
 });

@@ -26,17 +26,17 @@ const USAGE = `npm run sim -- [options]: plays clusters of whole nodes under fau
   --json FILE     writes the figures
 `;
 
-/** `stride` and `quiet` are for the processes of `--jobs`; `mutant` is read before this is loaded. */
+/** `stride` and `quiet` are for the child processes of `--jobs`. run.ts reads `mutant` before it loads this file. */
 const OPTIONS = {
   ...{ seed: text, seeds: text, minutes: text, jobs: text, twice: text, profile: text, seconds: text, without: text },
   ...{ history: text, trace: text, json: text, mutant: text, stride: text },
   ...{ shrink: flag, 'keep-going': flag, quiet: flag },
 } as const;
 
-/** Runs after which the figures so far are written, as a run of hours may be ended. */
+/** Results are written periodically, because a long run may be interrupted. */
 const RUNS_BETWEEN_FIGURES = 10;
 
-/** Which seeds are played. */
+/** The range of seeds to run. */
 interface Which {
   readonly first: number;
   readonly seeds: number;
@@ -157,7 +157,7 @@ function commandFor({ seed, profile, chaosMs, withoutFaults }: RunOptions): stri
   return `npm run sim -- --seed ${seed} --profile ${profile} --seconds ${chaosMs / 1000}${left}`;
 }
 
-/** The file that was asked for, where one was. */
+/** Opens the trace file, if one was requested. */
 function openTrace(path: string | undefined): { readonly tracer: Tracer; close(): void } | undefined {
   if (path === undefined) return undefined;
   const file = openSync(path, 'w');

@@ -1,4 +1,4 @@
-/** How often things happened: what was done to the cluster, and which rare paths it took. */
+/** Counts injected faults and rare code paths. */
 export class Counters {
   readonly counts = new Map<string, number>();
 

@@ -5,7 +5,7 @@ import { decodeLogRecord, logKey } from '../../../src/storage/log/log-record.js'
 import type { Machine } from './machine.js';
 import { textOf } from './ordered-table.js';
 
-/* What a node has on its disk, read from there: its own word is under test. */
+/* Reads a node's state directly from its disk, because the node's own reports are under test. */
 
 function metaRecord(machine: Machine, name: string): Uint8Array | undefined {
   const key = Buffer.from(name);
@@ -19,26 +19,26 @@ export function durableHardState(machine: Machine): HardState {
   return record === undefined ? HardState.create() : HardState.decode(record);
 }
 
-/** Where the log on the disk begins and ends. */
+/** The bounds of the log on the disk. */
 export function durableBounds(machine: Machine): LogBounds {
   const record = metaRecord(machine, 'log-bounds');
   return record === undefined ? LogBounds.create() : LogBounds.decode(record);
 }
 
-/** Up to where the state on the disk is applied. */
+/** The applied state on the disk, including the journal. */
 export function durableApplied(machine: Machine): AppliedState {
   const record = metaRecord(machine, 'applied-state');
   return record === undefined ? AppliedState.create() : AppliedState.decode(record);
 }
 
-/** Up to where the state in the database is applied: it follows what is durable. */
+/** The applied state in the database, which lags the journal. */
 export function settledApplied({ tables }: Machine): AppliedState {
   const sealed = tables.get('meta')?.get('applied-state');
   const record = sealed === undefined ? undefined : unsealRecord(Buffer.from('applied-state'), sealed);
   return record === undefined ? AppliedState.create() : AppliedState.decode(record);
 }
 
-/** Term of an index as it is on the disk; of one that is compacted away as of now, that is the one that was committed. */
+/** The term at an index on the disk. Undefined if the index is outside the log. */
 export function durableTerm(machine: Machine, index: number): number | undefined {
   const { truncatedIndex, truncatedTerm, lastIndex } = durableBounds(machine);
   if (index === truncatedIndex) return truncatedTerm;

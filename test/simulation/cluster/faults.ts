@@ -2,10 +2,10 @@ import { type Random, randomInt } from '../../../src/base/random.js';
 import type { ClusterSimulation } from './cluster-simulation.js';
 import type { SimulatedNode } from './node.js';
 
-/** Something bad that is done to a cluster. @returns what, in a few words; undefined where it could not be done */
+/** Injects a fault. Returns a short description, or undefined if it was not possible. */
 export type Fault = (simulation: ClusterSimulation) => string | undefined;
 
-/** All faults there are, by the name under which profiles weigh them and counters count them. */
+/** All faults, by the names that profiles and counters use. */
 export const FAULTS = {
   'process crash': (simulation) => {
     const node = oneOf(
@@ -143,7 +143,7 @@ export const FAULTS = {
     const where = node?.machine.flipBit('log', LOG_END_ENTRIES);
     if (node === undefined || where === undefined) return undefined;
     node.damage = 'damaged';
-    // What is in memory hides it until the node has forgotten it.
+    // The entries in memory hide the damage until the node restarts.
     node.crash();
     time.in(random() * simulation.electionMs, () => node.start());
     return `flip a bit near the end of the log of n${node.id}, and start it again: ${where}`;
@@ -164,7 +164,7 @@ export const FAULTS = {
     if (node === undefined) return undefined;
     node.crash();
     const putBack = node.machine.copyDisk();
-    // In a later event: what the crash has left half done is over by then.
+    // Start in a later event, after the work that the crash interrupted has ended.
     time.in(DOWN_MS, () => node.start());
     const inMs = random() * 5 * electionMs;
     time.in(inMs, () => simulation.quieten());
@@ -202,7 +202,7 @@ export const FAULTS = {
     if (node === undefined) return undefined;
     for (const { id } of nodes) network.isolate(id, node.id);
     time.in((0.5 + random() * 1.5) * electionMs, () => {
-      // Whoever leads has not what it needs next.
+      // Compact all logs, so that the node needs a snapshot from any leader.
       for (const { machine, running } of nodes) {
         if (running !== undefined) machine.in(0, () => void running.node.triggerSnapshot(0).catch(() => {}));
       }
@@ -226,7 +226,7 @@ const DOWN_MS = 1;
 /** Entries that are near the end of a log. */
 const LOG_END_ENTRIES = 5;
 
-/** A voter whose loss the cluster survives, of which there is one a run at most: more damage than that is more than Raft is for. */
+/** Picks a voter whose loss the cluster survives. At most one voter per run is damaged. */
 function toDamage(simulation: ClusterSimulation): SimulatedNode | undefined {
   const { nodes, random } = simulation;
   const configuration = simulation.configuration();
@@ -240,8 +240,8 @@ function toDamage(simulation: ClusterSimulation): SimulatedNode | undefined {
 }
 
 /**
- * Whether another node leads, and hears all other voters. What a node has acknowledged is known to its leader first of all: if the leader ends before
- * anybody hears of it, nobody can know.
+ * Whether another node leads and reaches all other voters. Only the leader knows what a node has acknowledged, so
+ * without it the loss of entries cannot be detected.
  */
 function isSparedBy(simulation: ClusterSimulation, node: SimulatedNode): boolean {
   const { nodes, network, time } = simulation;

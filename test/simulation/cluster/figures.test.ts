@@ -15,7 +15,7 @@ function figuresOf(runs: number, counters: Record<string, number>) {
   };
 }
 
-test('figures of several processes are those of one that played all of their seeds', () => {
+test('the results of several processes add up', () => {
   const all = newFigures(1);
   addFigures(all, figuresOf(2, { 'leader elected': 3 }));
   addFigures(all, figuresOf(4, { 'leader elected': 1, 'fault: heal': 5 }));
@@ -26,7 +26,7 @@ test('figures of several processes are those of one that played all of their see
   expect(all.failures.map(({ seed }) => seed)).toEqual([2, 4]);
 });
 
-test('figures say how fast it went by the time of the processor, and how each failure comes again', () => {
+test('the results show the speed by CPU time, and the command that replays each failure', () => {
   const text = describeFigures(figuresOf(2, {}));
   expect(text).toContain('1800 times real time');
   expect(text).toContain('seed 2 of long: I4 equal state');

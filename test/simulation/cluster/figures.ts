@@ -2,11 +2,11 @@ import { renameSync, writeFileSync } from 'node:fs';
 import type { Outcome } from './cluster-simulation.js';
 import { missedSometimes } from './sometimes.js';
 
-/** How much was played, and what it took. */
+/** The size and the cost of some runs. */
 interface Amount {
   runs: number;
   simulatedHours: number;
-  /** Of the processor, of all threads. */
+  /** Summed over all threads. */
   cpuSeconds: number;
   events: number;
   checks: number;
@@ -28,7 +28,7 @@ export interface Figures {
   readonly firstSeed: number;
   readonly total: Amount;
   readonly profiles: Record<string, Amount>;
-  /** Seeds that were played a second time, and how many of them went another way. */
+  /** The number of repeated seeds, and how many gave a different result. */
   readonly playedTwice: { seeds: number; differed: number };
   readonly failures: Failed[];
   readonly counters: Record<string, number>;
@@ -46,7 +46,7 @@ export function newFigures(firstSeed: number): Figures {
   };
 }
 
-/** Counts a run. @param cpuSeconds what it took of the processor */
+/** Adds one run. */
 export function addRun(figures: Figures, outcome: Outcome, cpuSeconds: number): void {
   const { events, checks, faults, virtualMs, counters, history, options } = outcome;
   const operations = history.filter(({ type }) => type === 'ok').length;
@@ -55,7 +55,7 @@ export function addRun(figures: Figures, outcome: Outcome, cpuSeconds: number): 
   for (const [what, count] of counters.counts) addCount(figures, what, count);
 }
 
-/** Counts what another process has played. */
+/** Adds the results of another process. */
 export function addFigures(figures: Figures, other: Figures): void {
   for (const [profile, amount] of Object.entries(other.profiles)) addAmount(figures, profile, amount);
   for (const [what, count] of Object.entries(other.counters)) addCount(figures, what, count);
@@ -64,7 +64,7 @@ export function addFigures(figures: Figures, other: Figures): void {
   figures.failures.push(...other.failures);
 }
 
-/** In a few lines, as the command prints it. */
+/** Formats the results for the terminal. */
 export function describeFigures({ firstSeed, total, profiles, playedTwice, failures, counters }: Figures): string {
   const rare = missedSometimes((what) => counters[what] ?? 0);
   const { runs, simulatedHours, events, faults, operations, checks, cpuSeconds } = total;
@@ -86,7 +86,7 @@ export function describeFigures({ firstSeed, total, profiles, playedTwice, failu
   return `${lines.join('\n')}\n`;
 }
 
-/** Writes them as JSON, counters in the order of their names; whoever reads the file meanwhile has all of the one or of the other. */
+/** Writes the results as JSON, atomically. */
 export function writeFigures(path: string, figures: Figures, seconds: number): void {
   const { total, profiles, counters } = figures;
   const withSpeed = (amount: Amount) => ({ ...amount, timesRealTime: timesReal(amount) });

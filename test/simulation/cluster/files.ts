@@ -2,14 +2,14 @@ import { type Random, randomInt } from '../../../src/base/random.js';
 
 const SECTOR_BYTES = 512;
 
-/** A file, whatever its names are. */
+/** A file, independent of its names. */
 export interface Inode {
   content: Buffer;
-  /** What a crash leaves at least. */
+  /** The content that survives any crash. */
   durable: Buffer;
 }
 
-/** A change of a name that is not durable before its folder is flushed. */
+/** A directory change. It becomes durable when its folder is flushed. */
 interface Renaming {
   readonly folder: string;
   readonly path: string;
@@ -17,9 +17,9 @@ interface Renaming {
 }
 
 /**
- * The files of a machine. What is written is there at once and durable only once the file is flushed; names are durable once their folder
- * is. A crash leaves any beginning of what was not: names in the order in which they were changed, contents torn anywhere, the last block
- * of them perhaps garbage.
+ * The file system of a machine. Content is durable after the file is flushed, and names after their folder is flushed.
+ * A crash keeps any prefix of the unflushed name changes. Unflushed content may be torn anywhere, and its last block
+ * may be zeroed.
  */
 export class Files {
   readonly names = new Map<string, Inode>();
@@ -38,7 +38,7 @@ export class Files {
     return [...this.names.keys()].filter((path) => path.startsWith(start)).map((path) => path.slice(start.length));
   }
 
-  /** Gives a path a file, or takes it away. */
+  /** Links a file to a path, or unlinks the path. */
   name(path: string, inode: Inode | undefined): void {
     if (inode === undefined) this.names.delete(path);
     else this.names.set(path, inode);
@@ -67,7 +67,7 @@ export class Files {
     }
   }
 
-  /** Remembers the files as a crash has left them. @returns what puts them back */
+  /** Copies the durable files. Returns a function that restores them. */
   copy(): () => void {
     const copies = [...this.#durable].map(([path, inode]): [string, Inode] => [path, copyOf(inode)]);
     return () => {
@@ -98,7 +98,7 @@ export class Files {
     return left;
   }
 
-  /** Of a file that is written in place, each sector is as it was or as it was to be. */
+  /** After an in-place write, each sector has either its old or its new content. */
   #torn(content: Buffer, durable: Buffer): Buffer {
     if (content.length < durable.length || content === durable) return durable;
     const left = Buffer.from(durable);
@@ -111,7 +111,7 @@ export class Files {
   }
 }
 
-/** The file of a database follows from the machine. All others are written in place, so their bytes are copied. */
+/** The database file is derived from the machine. Other files are written in place, so their bytes are copied. */
 function copyOf(inode: Inode): Inode {
   if (Object.getPrototypeOf(inode) !== Object.prototype) return inode;
   const content = Buffer.from(inode.durable);

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { addFigures, type Figures, newFigures } from './figures.js';
 
-/** Milliseconds between two looks at what the processes have played. */
+/** Interval between progress reports. */
 const LOOK_MS = 60_000;
 
 /**
- * Plays seeds in several processes at once, each of them every so manieth one.
- * @param args of the command, without what says which seeds
- * @param onProgress told now and then what was played so far
+ * Distributes the seeds over several processes, round-robin.
+ * @param args the command's arguments, without those that select seeds
+ * @param onProgress called periodically with the results so far
  */
 export async function playInJobs(
   jobs: number,
@@ -40,7 +40,7 @@ export async function playInJobs(
   }
 }
 
-/** What it prints of runs that fail is printed here too. */
+/** Runs one child process. It prints its failures to our stdout. */
 async function playPart(file: string, args: readonly string[]): Promise<void> {
   const run = fileURLToPath(new URL('./run.js', import.meta.url));
   const child = spawn(process.execPath, [run, ...args, '--json', file, '--quiet'], { stdio: 'inherit' });

@@ -7,20 +7,20 @@ const tables = ['log', 'meta', 'state-a', 'state-b'];
 
 interface Journaled {
   readonly place: number;
-  /** Undefined where the record is removed. */
+  /** Undefined if the record is deleted. */
   readonly value: Uint8Array | undefined;
 }
 
 /** The newest records of a journal that its database does not have yet. */
 export class JournaledRecords {
   readonly #records = new Map<string, Journaled>();
-  /** On the disk before one that comes before them: a start goes on without them. */
+  /** Records that reached the disk before an earlier one. A restart would ignore them. */
   readonly #early = new Map<number, JournalRecord>();
   #id = 0;
-  /** Place of the first record that does not count yet. */
+  /** The position of the first missing record. */
   #next = 0;
 
-  /** The journal has written this to the disk. */
+  /** Called when a journal write becomes durable. */
   onWritten(bytes: Buffer): void {
     const record = recordAt(bytes, 0);
     if (record === undefined) return;
@@ -28,7 +28,7 @@ export class JournaledRecords {
     this.#count();
   }
 
-  /** The database has committed a record: the mark says what else it has. */
+  /** Called for each database write. The journal mark says which records the database now has. */
   onCommit(table: string, key: string, value: Uint8Array | undefined): void {
     if (table !== 'meta' || key !== 'journal' || value === undefined) return;
     const mark = unsealRecord(Buffer.from(key), value);

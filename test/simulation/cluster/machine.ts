@@ -4,23 +4,23 @@ import { JournaledRecords } from './journaled-records.js';
 import { OrderedTable } from './ordered-table.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** How long this machine's disk takes. */
+/** The latencies of a disk. */
 export interface DiskSpeed {
   readonly writeMs: number;
   readonly flushMs: number;
 }
 
-/** What may be wrong with a disk at a moment. */
+/** The current faults of a disk. */
 export interface DiskFaults {
-  /** Nothing more fits: writes fail, reads go on. */
+  /** Writes fail, and reads still work. */
   isFull: boolean;
-  /** Flushes that end before this moment end at it. */
+  /** No flush completes before this time. */
   stalledUntilMs: number;
-  /** The next flush fails, and nobody can say what of it is on the disk. */
+  /** The next flush fails. Its data may or may not be on the disk. */
   failsNextFlush: boolean;
 }
 
-/** Somebody who listens to what becomes durable. */
+/** Called for each write that the database commits. */
 export type CommitListener = (
   table: string,
   key: string,
@@ -28,29 +28,26 @@ export type CommitListener = (
   after: Uint8Array | undefined,
 ) => void;
 
-/**
- * A machine on which a node runs, or does not: its disk, which is there whether it runs or not, and its life, which ends in a crash. What was
- * asked for in one life never happens in the next one.
- */
+/** A machine with a disk and a power switch. Events scheduled before a crash never run after it. */
 export class Machine {
   readonly files: Files;
-  /** What is committed of the database. */
+  /** The committed content of the database. */
   tables = new Map<string, OrderedTable>();
-  /** What is durable and not there yet. */
+  /** Records that are durable in the journal, but not yet in the database. */
   journaled = new JournaledRecords();
   transaction = 0;
   readonly faults: DiskFaults = { isFull: false, stalledUntilMs: 0, failsNextFlush: false };
-  /** Number of the present life; none while the machine is off. */
+  /** Counts how often the machine was powered on. */
   life = 0;
   isOn = false;
-  /** Frozen until then: nothing happens on it, and all of it happens afterwards. */
+  /** Events on this machine are delayed until this time. */
   pausedUntilMs = 0;
   onCommit: CommitListener = () => {};
   /** Whether a bit of its disk was ever flipped. */
   hasFlippedBit = false;
-  /** Whether its disk has refused something in this life. */
+  /** Whether a disk operation has failed since the last start. */
   hasFailed = false;
-  /** Called before whatever happens on this machine. */
+  /** Called before each event on this machine. */
   onEvent: () => void = () => {};
 
   constructor(
@@ -62,7 +59,6 @@ export class Machine {
     this.files = new Files(random);
   }
 
-  /** Where its node keeps its data. */
   get dataDir(): string {
     return `${ROOT}/${this.id}`;
   }
@@ -74,7 +70,7 @@ export class Machine {
     this.hasFailed = false;
   }
 
-  /** From one moment to the next; what was not flushed is gone, or not, or in part. */
+  /** Cuts the power. Unflushed writes may be kept, lost or torn. */
   powerOff(): void {
     this.isOn = false;
     this.onPowerOff();
@@ -82,16 +78,16 @@ export class Machine {
     this.files.crash();
   }
 
-  /** What an open database does when the power goes. */
+  /** Set by the open database. */
   onPowerOff: () => void = () => {};
 
-  /** Lets something happen on this machine in so many milliseconds, unless this life is over by then. */
+  /** Schedules an event. It is dropped if the machine crashes first. */
   in(delayMs: number, run: () => void): void {
     const { life } = this;
     this.time.in(delayMs, () => this.#happen(life, run));
   }
 
-  /** Lets something happen on this machine in the present event, or once the machine goes on. */
+  /** Runs a callback now, or after the pause if the machine is paused. */
   now(run: () => void): void {
     this.#happen(this.life, run);
   }
@@ -106,7 +102,7 @@ export class Machine {
     }
   }
 
-  /** Asks the disk for something that takes as long as a write. */
+  /** Runs a disk operation with the latency of a write. */
   io<T>(act: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       this.in(this.random() * this.speed.writeMs, () => {
@@ -119,7 +115,7 @@ export class Machine {
     });
   }
 
-  /** Milliseconds that a flush that begins now takes. */
+  /** The duration of a flush that starts now. */
   flushMs(): number {
     const usualMs = this.speed.flushMs * (0.5 + this.random());
     return Math.max(usualMs, this.faults.stalledUntilMs - this.time.nowMs);
@@ -139,13 +135,13 @@ export class Machine {
     this.journaled.onCommit(table, key, value);
   }
 
-  /** What the node finds when it starts again. */
+  /** The value that the node would find after a restart. */
   durable(table: string, key: string): Uint8Array | undefined {
     const journaled = this.journaled.get(table, key);
     return journaled === undefined ? this.tables.get(table)?.get(key) : journaled.value;
   }
 
-  /** Remembers the disk as it is while the machine is off. @returns what puts it back, once */
+  /** Copies the disk of a machine that is off. Returns a function that restores it, once. */
   copyDisk(): () => void {
     const { transaction } = this;
     const tables = new Map([...this.tables].map(([name, table]) => [name, table.clone()]));
@@ -168,9 +164,9 @@ export class Machine {
   }
 
   /**
-   * Flips one bit of one record at rest.
-   * @param ofLast it is one of so many with the highest keys
-   * @returns where; undefined where there is nothing to flip
+   * Flips one bit of a stored record.
+   * @param ofLast picks among this number of records with the highest keys
+   * @returns the table and the key, or undefined if there is no record
    */
   flipBit(table: string, ofLast = Number.POSITIVE_INFINITY): string | undefined {
     const stored = this.tables.get(table);
@@ -190,7 +186,7 @@ export class Machine {
 const ROOT = '/simulated';
 const machines = new Map<string, Machine>();
 
-/** Makes these the machines that the substitutes of the file system and the database work on. */
+/** Registers the machines that the fake file system and database use. */
 export function install(all: readonly Machine[]): void {
   machines.clear();
   for (const machine of all) machines.set(machine.dataDir, machine);
@@ -203,7 +199,7 @@ export function machineOf(path: string): Machine {
   return machine;
 }
 
-/** An error as of the operating system. */
+/** Creates an error like those of the operating system. */
 export function systemError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${path}`), { code });
 }

@@ -3,8 +3,8 @@ import { fileURLToPath } from 'node:url';
 import { type Mutant, mutate } from './mutants.js';
 
 /*
- * Hooks of the module loader, which make simulated machines of the real storage: what it imports of the system is another module, and no line
- * of it knows. With a mutant, one or more modules are read with a change in them.
+ * Loader hooks that run the unchanged storage code on simulated disks, by redirecting its imports. They also patch
+ * modules if a mutant is selected.
  */
 
 interface Resolved {
@@ -17,7 +17,7 @@ interface Loaded {
   readonly shortCircuit?: boolean;
 }
 
-/** What the storage room imports, and what it gets. */
+/** The imports of `src/storage` and their replacements. */
 const SUBSTITUTES: Readonly<Record<string, string>> = {
   lmdb: 'lmdb.js',
   'node:fs': 'fs.js',

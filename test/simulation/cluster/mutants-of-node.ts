@@ -1,6 +1,6 @@
 import type { Mutant } from './mutants.js';
 
-/** Bugs of the node around the core: its loop, proposals, reads, sessions, snapshots, the state machine and who may talk to whom. */
+/** Bugs of the node: loop, proposals, reads, sessions, snapshots, state machine and peer handshake. */
 export const nodeMutants: readonly Mutant[] = [
   {
     name: 'X3',

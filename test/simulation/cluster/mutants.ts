@@ -2,25 +2,25 @@ import { coreMutants } from './mutants-of-core.js';
 import { nodeMutants } from './mutants-of-node.js';
 import { storageMutants } from './mutants-of-storage.js';
 
-/** A change of one compiled module. */
+/** A patch to one compiled module. */
 export interface Change {
-  /** Below `dist/src`, without its ending. */
+  /** The path below `dist/src`, without the extension. */
   readonly file: string;
-  /** Text that stands in it exactly once. */
+  /** Must occur exactly once in the module. */
   readonly from: string;
   readonly to: string;
 }
 
-/** A known bug, put back in. */
+/** A known bug that can be planted. */
 export interface Mutant {
   readonly name: string;
   readonly what: string;
-  /** Profile that has what it takes to notice it; left out: any. */
+  /** The profile that finds the bug. By default, the mixture of profiles. */
   readonly profile?: string;
   readonly changes: readonly Change[];
 }
 
-/** The famous bugs of Raft systems, each put into this one: the simulator must notice them all. */
+/** Well-known bugs of Raft systems. The simulator must find them all. */
 export const MUTANTS: readonly Mutant[] = [...coreMutants, ...nodeMutants, ...storageMutants].sort(
   (left, right) => numberOf(left) - numberOf(right) || left.name.localeCompare(right.name),
 );
@@ -29,7 +29,7 @@ function numberOf({ name }: Mutant): number {
   return Number.parseInt(name.slice(1), 10);
 }
 
-/** The module with its changes. @throws Error where a text is not there exactly once: the code has moved, and the table must follow */
+/** Patches a module. @throws Error unless each text occurs exactly once. In that case, update the mutant. */
 export function mutate(source: string, changes: readonly Change[]): string {
   return changes.reduce((text, { file, from, to }) => {
     const parts = text.split(from);

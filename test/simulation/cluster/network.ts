@@ -4,21 +4,21 @@ import type { Counters } from './counters.js';
 import type { SimulatedTransport } from './transport.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** How bad the network is. */
+/** The latencies and fault rates of the network. */
 export interface NetworkQuality {
-  /** Milliseconds that every message takes, and how many more it may take. */
+  /** Every message takes this long, plus up to `jitterMs`. */
   readonly latencyMs: number;
   readonly jitterMs: number;
-  /** Probabilities a message. */
+  /** Probabilities per message. */
   readonly lose: number;
   readonly duplicate: number;
-  /** That a message of some time ago comes once more. */
+  /** Probability that an old message is delivered again. */
   readonly replay: number;
-  /** That it is held back for long. */
+  /** Probability of a long delay. */
   readonly delay: number;
-  /** That a snapshot which has arrived is sent once more. */
+  /** Probability that a delivered snapshot is sent again. */
   readonly repeatTransfer: number;
-  /** Milliseconds that it takes until both sides of a connection have noticed that nothing passes. */
+  /** Time until both ends notice a cut. */
   readonly noticeMs: number;
 }
 
@@ -33,9 +33,9 @@ export const GOOD_NETWORK: NetworkQuality = {
   noticeMs: 1000,
 };
 
-/** Messages kept to come once more. */
+/** Messages kept for replay. */
 const REPLAYABLE_MAX = 300;
-/** Milliseconds by which a late message is late, at most. */
+/** The maximum of a long delay. */
 const LATE_MS_MAX = 5000;
 /** A link in one direction, as a number. */
 export function linkOf(from: number, to: number): number {
@@ -53,16 +53,16 @@ const LINKS_FROM_ONE = 1000;
 export class SimulatedNetwork {
   quality: NetworkQuality = GOOD_NETWORK;
   readonly ends = new Map<number, SimulatedTransport>();
-  /** Links on which nothing passes, by `linkOf`, with when they were cut. */
+  /** The time at which each link was cut, by `linkOf`. */
   readonly #cuts = new Map<number, number>();
   readonly #clogs = new Map<number, number>();
   readonly #past: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
-  /** Grows with each change of the links: connections made before are made anew. */
+  /** Rises with each change of the links. Nodes then repeat their handshakes. */
   epoch = 0;
   onSend: (message: Message) => void = () => {};
-  /** Whether a node has taken a snapshot in that is not durable yet. */
+  /** Whether a node has accepted a snapshot that is not durable yet. */
   isInstalling: (id: number) => boolean = () => false;
-  /** A message that was let in. */
+  /** Called for each accepted message. */
   onReceive: (id: number, from: number) => void = () => {};
 
   constructor(
@@ -93,7 +93,7 @@ export class SimulatedNetwork {
     }
   }
 
-  /** Milliseconds on the way from one to another. */
+  /** Draws the latency of one message. */
   latencyMs(from: number, to: number): number {
     const { latencyMs, jitterMs, delay } = this.quality;
     const late = this.random() < delay ? this.random() * LATE_MS_MAX : 0;
@@ -105,7 +105,7 @@ export class SimulatedNetwork {
     return !this.#cuts.has(linkOf(from, to));
   }
 
-  /** Whether two nodes believe that they are connected: it takes a while until a cut shows. */
+  /** Whether two nodes believe that they are connected. They notice a cut only after `noticeMs`. */
   seemsConnected(left: number, right: number): boolean {
     return this.#cuts.size === 0 || (this.#seemsOpen(left, right) && this.#seemsOpen(right, left));
   }
@@ -126,7 +126,7 @@ export class SimulatedNetwork {
     this.cut(right, left);
   }
 
-  /** Nothing passes for a while; all of it arrives afterwards. */
+  /** Holds back messages for a while, then delivers them all. */
   clog(from: number, to: number, ms: number): void {
     this.#clogs.set(linkOf(from, to), this.time.nowMs + ms);
   }
@@ -149,7 +149,7 @@ export class SimulatedNetwork {
     this.epoch++;
   }
 
-  /** Whether everything passes, without more than the usual delay. */
+  /** Whether no link is cut or clogged. */
   get isWhole(): boolean {
     return !this.hasCuts && [...this.#clogs.values()].every((untilMs) => untilMs <= this.time.nowMs);
   }
@@ -162,7 +162,7 @@ export class SimulatedNetwork {
     const old = this.#past[randomInt(this.random, 0, Math.max(1, this.#past.length))];
     if (old === undefined) return;
     this.counters.add('old message replayed');
-    // A late copy was under way before whatever was cut since.
+    // The copy was already in flight, so later cuts do not stop it.
     this.#travel(old.from, old.to, old.bytes, true);
   }
 

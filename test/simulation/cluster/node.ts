@@ -16,35 +16,33 @@ import type { Machine } from './machine.js';
 import type { SimulatedNetwork } from './network.js';
 import { SimulatedTransport } from './transport.js';
 
-/** How a node's clocks go. */
 export interface ClockRate {
-  /** Local milliseconds a millisecond. */
+  /** Local milliseconds per virtual millisecond. */
   readonly rate: number;
 }
 
-/** What all nodes of a run share. */
+/** Settings that all nodes of a run share. */
 export interface NodeSettings {
   readonly config: NodeConfig;
   readonly newStateMachine: (node: SimulatedNode) => StateMachine;
   readonly trace: Tracer | undefined;
 }
 
-/** Why a node is down for good, or why it is not. */
+/** Permanent damage to a node's disk, if any. */
 export type Damage = 'damaged' | 'wiped' | 'foreign' | 'put back' | undefined;
 
-/** What a store says of an entry that makes no sense. */
+/** Matches the store's error for a corrupt entry. */
 const DAMAGED_LOG = /of the log is damaged/;
 
-/** Most ticks that are caught up with at once, as in the daemon. */
+/** Limit of missed ticks delivered at once, as in the daemon. */
 const TICKS_AT_ONCE_MAX = 2;
 
-/** A node that runs on a simulated machine, or does not: the real loop and the real storage, time and chance of our own. */
+/** The real node and storage code on a simulated machine, with virtual time and seeded randomness. */
 export class SimulatedNode {
   running: { readonly node: RaftNode; readonly store: LmdbStore } | undefined;
-  /** What has befallen its disk. */
   damage: Damage;
   wallJumpMs = 0;
-  /** Data directory that it had first. */
+  /** The id of its first data directory. */
   instance = '';
   readonly random: Random;
 
@@ -55,7 +53,7 @@ export class SimulatedNode {
     private readonly settings: NodeSettings,
     private readonly counters: Counters,
     private readonly onLine: (line: string) => void,
-    /** It ended, and nothing that was done to it says why. */
+    /** Called if the node fails and no injected fault explains it. */
     private readonly onUnexpected: (reason: Error) => void,
   ) {
     this.random = seededRandom(randomInt(machine.random, 0, 2 ** 32));
@@ -74,7 +72,7 @@ export class SimulatedNode {
     return { id: this.id, name: `n${this.id}`, address: `10.0.0.${this.id}:7000`, addedIndex: 0 };
   }
 
-  /** Powers the machine on and starts the node; where it cannot start it tries again, or is damaged. */
+  /** Powers the machine on and starts the node. */
   start(): void {
     if (this.machine.isOn) return;
     this.machine.powerOn();
@@ -144,7 +142,7 @@ export class SimulatedNode {
     });
   }
 
-  /** The process ends where it cannot go on; somebody starts it again, unless its disk is damaged. */
+  /** Handles a fatal error by crashing the machine. It is restarted later, unless its disk is damaged. */
   #onFailure(reason: unknown): void {
     const code = reason instanceof RaftctlError ? reason.code : 'E_INTERNAL';
     this.onLine(`n${this.id} cannot go on: ${code} ${messageOf(reason)}`);
@@ -153,7 +151,7 @@ export class SimulatedNode {
     if (machine.hasFlippedBit) this.damage ??= 'damaged';
     const isDamaged = this.damage !== undefined && this.damage !== 'put back';
     const isExpected = isDamaged || machine.hasFailed || code === 'E_DISK' || code === 'E_STOPPED';
-    // What watches a node may speak up in the midst of its turn.
+    // An invariant check can throw inside the node's turn.
     if (reason instanceof Violation) this.onUnexpected(reason);
     else if (!isExpected) this.onUnexpected(new UnexpectedFailure(this.id, reason));
     machine.hasFailed = false;
@@ -168,7 +166,7 @@ export class SimulatedNode {
     return Date.UTC(2026, 0, 1) + this.#localMs() + this.wallJumpMs;
   }
 
-  /** As the daemon's ticker: what one tick is late, the next one is early, and after a pause not all of them come. */
+  /** Like the daemon's ticker: it corrects for late ticks, and drops most of those missed during a pause. */
   #newTicker(): Ticker {
     const { tickMs } = this.settings.config;
     const { machine, clock } = this;
@@ -221,10 +219,10 @@ export class SimulatedNode {
   };
 }
 
-/** What is left of a millisecond when a clock's rate is multiplied and divided. */
+/** Tolerance for rounding errors from the clock rate. */
 const EPSILON_MS = 1e-6;
 
-/** A node ended that had no reason to. */
+/** A node failure that no injected fault explains. */
 export class UnexpectedFailure extends Error {
   override readonly name = 'UnexpectedFailure';
 

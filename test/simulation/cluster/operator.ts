@@ -7,10 +7,10 @@ import { newConfChangeSingle } from '../../../src/raft/conf-change.js';
 import type { ClusterSimulation } from './cluster-simulation.js';
 import type { SimulatedNode } from './node.js';
 
-/** Something that an operator asks of a node. Rejects where the node refuses. */
+/** An administrative request. Rejects if the node refuses it. */
 type Task = (node: RaftNode, operator: Operator) => Promise<unknown>;
 
-/** What operators do, and how often in comparison. */
+/** The operator's tasks, with their relative frequency. */
 const TASKS: readonly (readonly [weight: number, name: string, task: Task])[] = [
   [30, 'member change', (node, operator) => operator.changeMembers(node)],
   [12, 'bare change', (node, operator) => operator.changeBarely(node)],
@@ -25,7 +25,7 @@ const TASKS: readonly (readonly [weight: number, name: string, task: Task])[] = 
   [3, 'elections resumed', (node) => node.setElections(false)],
 ];
 
-/** Somebody who runs the cluster, at random and without regard for its state. What is refused is refused. */
+/** Sends random administrative requests, regardless of the cluster's state. Refusals are only counted. */
 export class Operator {
   #requests = 0;
   readonly random: Random;
@@ -43,7 +43,7 @@ export class Operator {
 
   readonly anyId = (): number => randomInt(this.random, 1, this.simulation.nodes.length + 1);
 
-  /** One task, of a node that may well be the wrong one for it. */
+  /** Sends one request, usually to the leader. */
   act(): void {
     const { simulation, random } = this;
     const target = random() < 0.8 ? simulation.leader() : simulation.nodes[this.anyId() - 1];
@@ -51,7 +51,7 @@ export class Operator {
     this.#ask(target, name, task);
   }
 
-  /** A bare change of a node that has just begun to lead, and may not have committed anything. */
+  /** Proposes a bare change on a new leader, which may not have committed anything yet. */
   actOnNewLeader(id: number): void {
     this.#ask(this.simulation.nodes[id - 1], 'bare change', (node) => this.changeBarely(node));
   }
@@ -81,7 +81,7 @@ export class Operator {
     });
   }
 
-  /** Asks for members at random, most of them new where there are any, and waits for the end. */
+  /** Requests a random membership, and waits until the change ends. */
   async changeMembers(node: RaftNode): Promise<void> {
     const { random, simulation } = this;
     const ids = simulation.nodes.filter(({ damage }) => damage === undefined).map(({ id }) => id);
@@ -99,11 +99,11 @@ export class Operator {
       reason: 'simulated',
     });
     for await (const _event of node.changeMembers(request)) {
-      // Whoever asked listens to the end.
+      // Only the end matters.
     }
   }
 
-  /** A change of the configuration past the node's executor, as whoever uses the core alone would make it: the core must hold by itself. */
+  /** Proposes a configuration change directly to the core, which must be safe without the executor. */
   async changeBarely(node: RaftNode): Promise<void> {
     const { random, simulation } = this;
     const { core, applied } = node['context'];
@@ -112,7 +112,7 @@ export class Operator {
     const { ADD_NODE, ADD_LEARNER_NODE, REMOVE_NODE } = ConfChangeType;
     const changes = Array.from({ length: randomInt(random, 1, 4) }, () => {
       const id = whole[randomInt(random, 0, whole.length)] ?? this.anyId();
-      // Nobody becomes a voter who was not a learner before, for long enough to know of it: that is the executor's to see to.
+      // Promote only learners that have received the log, as the executor would.
       const knows = (simulation.nodes[id - 1]?.running?.store.flushedApplied ?? 0) > 1;
       const mayVote = voters.includes(id) || (learners.includes(id) && knows);
       const type = random() < 0.3 ? REMOVE_NODE : mayVote && random() < 0.7 ? ADD_NODE : ADD_LEARNER_NODE;

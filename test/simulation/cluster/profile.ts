@@ -5,7 +5,7 @@ import type { FaultName } from './faults.js';
 import type { DiskSpeed } from './machine.js';
 import { GOOD_NETWORK, type NetworkQuality } from './network.js';
 
-/** What a run is made of; all of it follows from the seed and the name of the profile. */
+/** The settings of a run, derived from the seed and the profile name. */
 export interface Profile {
   readonly machine: 'kv' | 'register';
   /** Voters at the beginning, with the ids from 1 on. */
@@ -16,12 +16,12 @@ export interface Profile {
   readonly readers: number;
   /** Virtual milliseconds of chaos. */
   readonly chaosMs: number;
-  /** Milliseconds between two faults, about; 0: none. */
+  /** Average interval between faults. 0 disables them. */
   readonly faultEveryMs: number;
   readonly faults: Readonly<Partial<Record<FaultName, number>>>;
-  /** Milliseconds within which somebody repairs what a fault has done; 0: nobody does, but for the faults that heal. */
+  /** Maximum time until a fault is repaired. With 0, only the healing entries of `faults` repair it. */
   readonly repairedWithinMs: number;
-  /** Milliseconds between two things that an operator does, about; 0: nothing. */
+  /** Average interval between operator requests. 0 disables them. */
   readonly operatorEveryMs: number;
   readonly changesMembers: boolean;
   readonly network: NetworkQuality;
@@ -53,7 +53,7 @@ const DISK_FAULTS = {
 const WIPE = { 'disk wiped': 1, 'disk put back': 3, 'taken over by another cluster': 1 };
 const CLOCK_FAULTS = { 'wall clock jump': 2 };
 
-/** Names of the profiles, and which faults they have. `swarm` leaves each class out at times, so that no class hides another. */
+/** The faults of each profile. `swarm` omits some at random, so that one fault does not hide another. */
 const FAULTS_OF = {
   swarm: { ...NETWORK_FAULTS, ...PROCESS_FAULTS, ...DISK_FAULTS, ...CLOCK_FAULTS, ...WIPE },
   network: NETWORK_FAULTS,
@@ -77,10 +77,10 @@ const FAULTS_OF = {
 export type ProfileName = keyof typeof FAULTS_OF;
 export const PROFILES = Object.keys(FAULTS_OF) as readonly ProfileName[];
 
-/** Names that stand for more than one profile. `all`: four long runs to each of the dense ones of `mix`. */
+/** Mixtures of profiles. `all` has four long runs for each run of `mix`. */
 export const MIXTURES = ['mix', 'all'] as const;
 
-/** The profile of a seed. @param name of a profile, or of a mixture */
+/** Returns the profile for a seed. @param name a profile or a mixture */
 export function profileOf(seed: number, name: ProfileName | (typeof MIXTURES)[number] = 'mix'): ProfileName {
   if (name === 'all') return seed % 5 === 0 ? profileOf(seed / 5) : 'long';
   return name === 'mix' ? (MIX[seed % MIX.length] ?? 'swarm') : name;
@@ -100,7 +100,7 @@ const MIX: readonly ProfileName[] = [
   'snapshots',
 ];
 
-/** Virtual seconds of chaos of a run, where none were named. */
+/** The default duration of the fault phase, in virtual seconds. */
 export function secondsOf(name: ProfileName): number {
   return name === 'long' ? 1150 : 15;
 }
@@ -113,7 +113,7 @@ export function drawProfile(random: Random, name: ProfileName, chaosMs: number):
   return name === 'reads' ? forReads(profile) : profile;
 }
 
-/** Logs that are cut off soon, slow disks that have much to apply, and snapshots that come more than once. */
+/** Early compaction, slow disks with much to apply, and repeated snapshots. */
 function forSnapshots(profile: Profile): Profile {
   const { config, client, network } = profile;
   return {
@@ -139,8 +139,8 @@ function forSnapshots(profile: Profile): Profile {
 }
 
 /**
- * What months of a real cluster are like: nodes far from each other, with the time-outs that this takes, a call every few seconds, and long peace
- * between things that go wrong and that somebody sees to.
+ * Imitates months of production: distant nodes, long timeouts, a call every few seconds, and rare faults that get
+ * repaired.
  */
 function forMonths(profile: Profile, random: Random): Profile {
   const oneOf = <T>(...choices: readonly T[]): T => choices[randomInt(random, 0, choices.length)] as T;
@@ -172,7 +172,7 @@ function forMonths(profile: Profile, random: Random): Profile {
   };
 }
 
-/** Slow ways, late copies, and many who read what has just been written, while leaders come and go. */
+/** Slow links, replayed messages and many readers of recent writes, while the leader keeps changing. */
 function forReads(profile: Profile): Profile {
   return {
     ...profile,
@@ -215,7 +215,7 @@ function drawAny(random: Random, name: ProfileName, chaosMs: number): Profile {
     changesMembers: name === 'members' || chance(0.6),
     network: isCalm ? GOOD_NETWORK : drawNetwork(random, name),
     disk: { writeMs: oneOf(0.1, 1), flushMs: oneOf(0.5, 2, 5, 20, 60) },
-    // A lease stands up to clocks that differ by a tenth; beyond that nobody may ask for one.
+    // Leases tolerate 10 % of clock drift. With more, clients do not use them.
     clockRates: isWildClock ? [0.5, 2] : oneOf<[number, number]>([1, 1], [0.96, 1.05]),
     config: drawConfig(random),
     client: {

@@ -2,22 +2,22 @@ import { type Message, MessageType } from '../../../src/gen/raft/v1/raft.js';
 import type { Raft } from '../../../src/raft/raft.js';
 import { hold, type Ledger } from '../ledger.js';
 
-/** Where a log ends. */
+/** The last entry of a log. */
 interface End {
   readonly term: number;
   readonly index: number;
 }
 
-/** What nodes have told each other, which binds them from then on. */
+/** Checks that nodes honour the votes and acknowledgements that they have sent. */
 export class Promises {
-  /** How far a candidate's log goes, by `node@term`. */
+  /** The last entry of each candidate, by `node@term`. */
   readonly #candidates = new Map<string, End>();
   /** Highest index that a node has acknowledged, and in which term. */
   readonly #acknowledged = new Map<number, End>();
 
   constructor(private readonly ledger: Ledger) {}
 
-  /** A message leaves a node. @param raft the node's core */
+  /** Records a sent message. @param raft the sender's core */
   sends(message: Message, raft: Readonly<Raft> | undefined): void {
     const { msgType, from, to, term, index, logTerm, reject } = message;
     if (msgType === MessageType.REQUEST_VOTE) this.#candidates.set(`${from}@${term}`, { term: logTerm, index });
@@ -29,12 +29,12 @@ export class Promises {
       this.#acknowledged.set(from, { term, index });
   }
 
-  /** The disk of a node is another one now. */
+  /** Call this after a node's disk is replaced. */
   forget(id: number): void {
     this.#acknowledged.delete(id);
   }
 
-  /** I2: within one term a leader only adds, so nothing that was acknowledged in it is cut off. */
+  /** I2: a leader only appends, so entries acknowledged in a term are not truncated in that term. */
   look(id: number, raft: Readonly<Raft>): void {
     const acknowledged = this.#acknowledged.get(id);
     if (acknowledged?.term !== raft.term) return;
@@ -46,7 +46,10 @@ export class Promises {
     );
   }
 
-  /** I3: a vote goes to who has all that the voter has (Paper §5.4.1). Where the term has its leader, the voter may know more by now. */
+  /**
+   * I3: the candidate's log is at least as up to date as the voter's (Paper §5.4.1). Skipped if the term has a leader,
+   * because the voter's log may have grown since.
+   */
   #checkVote(voter: number, candidate: number, term: number, raft: Readonly<Raft>): void {
     const end = this.#candidates.get(`${candidate}@${term}`);
     if (end === undefined || raft.term !== term || this.ledger.leaderOf(term) !== undefined) return;

@@ -3,9 +3,9 @@ import { oneOf, runCommand } from '../../command-line/options.js';
 import { MUTANTS } from './mutants.js';
 
 /*
- * npm run sim -- [--seed S] [--seeds N] [--minutes M] [--profile P] …; `--help` says it all.
+ * Entry point of `npm run sim`. See `--help`.
  *
- * The modules of the nodes are loaded only behind the hooks, which put simulated disks, and a mutant where one is wanted, under them.
+ * The node's modules are imported after the hooks are registered, so that they get simulated disks and the mutant.
  */
 
 await runCommand(async () => {

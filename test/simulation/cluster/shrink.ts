@@ -1,11 +1,10 @@
 import { type Outcome, type RunOptions, simulateCluster } from './cluster-simulation.js';
 
-/** Runs that are tried, at most. */
 const TRIALS_MAX = 200;
 
 /**
- * Looks for a smaller run that breaks the same rule: less time, then fewer faults, first many left out at once and then one by one (delta
- * debugging). A run without a fault goes another way from there on, so nothing is sure but what is tried.
+ * Looks for a smaller run that breaks the same rule: first shorter, then with fewer faults (delta debugging). Omitting
+ * a fault changes the rest of the run, so every candidate must be run.
  */
 export async function shrink(options: RunOptions, failed: Outcome): Promise<Outcome> {
   const rule = ruleOf(failed);
@@ -32,7 +31,7 @@ export async function shrink(options: RunOptions, failed: Outcome): Promise<Outc
   return best;
 }
 
-/** The rule that was broken, without what was seen; undefined where none was. */
+/** The name of the broken rule, if any. */
 function ruleOf({ failure }: Outcome): string | undefined {
   return failure?.error.message.split(':')[0];
 }

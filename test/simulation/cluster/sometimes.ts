@@ -1,4 +1,4 @@
-/** Rare paths that many runs together must have met: one that never is, is not tested. */
+/** Rare paths that a large set of runs must reach. A path that is never reached is not tested. */
 const SOMETIMES: readonly string[] = [
   'agreed in peace',
   'election lost',
@@ -46,7 +46,7 @@ const SOMETIMES: readonly string[] = [
   'fault: one-way partition',
 ];
 
-/** Those of them that were never met. */
+/** Returns the rare paths that were never reached. */
 export function missedSometimes(countOf: (what: string) => number): string[] {
   return SOMETIMES.filter((what) => countOf(what) === 0);
 }

@@ -5,17 +5,17 @@ import { KvMachine, RegisterMachine } from '../../../src/state-machine/index.js'
 import type { Answer, Call } from '../../linearizability/history.js';
 import { hold } from '../ledger.js';
 
-/** How clients speak to a state machine. */
+/** Encodes calls and decodes results for one state machine. */
 export interface Dialect {
   newMachine(): StateMachine;
-  /** Calls that it knows. */
+  /** The supported calls. */
   readonly calls: readonly Call['f'][];
   command(key: string, call: Exclude<Call, { f: 'read' }>): Uint8Array;
   query(key: string): Uint8Array;
-  /** What a command was answered, without its index. */
+  /** Decodes the result of a command. */
   result(bytes: Uint8Array, call: Call): Omit<Answer, 'index'>;
   answer(bytes: Uint8Array): Omit<Answer, 'index'>;
-  /** Whether clients never ask for just this a second time of their own. */
+  /** Whether this payload can appear twice only through a retry. */
   isUnique(payload: Uint8Array): boolean;
 }
 
@@ -85,11 +85,15 @@ function expectation(from: string | null): RegisterCommand['expect'] {
   return { condition: { $case: 'value', value: utf8.in.encode(from) } };
 }
 
-/** Where each command of a run was applied first: it must not be applied anywhere else, on whichever node. */
+/** Records the log position of each command. No node may apply it at another position. */
 export class AppliedCommands {
   readonly #places = new Map<string, string>();
 
-  /** I7, exactly once. @param position in its entry @throws Violation */
+  /**
+   * Checks I7, exactly once.
+   * @param position within the entry
+   * @throws Violation
+   */
   applies({ index, payload }: AppliedCommand, position: number): void {
     const key = Buffer.from(payload.buffer, payload.byteOffset, payload.length).toString('latin1');
     const place = `${index}.${position}`;
@@ -99,11 +103,11 @@ export class AppliedCommands {
   }
 }
 
-/** A state machine of which it is known what it applies. */
+/** Wraps a state machine and reports each applied command. */
 export class WatchedMachine implements StateMachine {
   readonly name: string;
   #index = 0;
-  /** Of the next command of this entry. */
+  /** The position of the next command within the entry. */
   #position = 0;
 
   constructor(

@@ -2,8 +2,8 @@ import type { ConfState } from '../../../src/gen/raft/v1/raft.js';
 import { hold } from '../ledger.js';
 
 /**
- * I8: a configuration is followed by one that differs in one voter, or by a joint one with it as a half, or, where it is joint itself, by one of
- * its halves. Then any two quorums of the two meet.
+ * I8: the quorums of consecutive configurations intersect. Either they differ in at most one voter, or one is joint and
+ * the other is one of its halves.
  * @throws Violation
  */
 export function checkSuccession(before: ConfState, after: ConfState, index: number): void {

@@ -8,23 +8,23 @@ import { whyDropped } from '../../../src/transport/message-filter.js';
 import type { Machine } from './machine.js';
 import type { SimulatedNetwork } from './network.js';
 
-/** Milliseconds after which a transfer of a snapshot that does not move on is given up. */
+/** Timeout for a snapshot transfer that makes no progress. */
 const TRANSFER_MS_MAX = 8000;
 
-/** Milliseconds after which a transfer that has arrived is repeated, at most. */
+/** Maximum delay before a completed transfer is repeated. */
 const REPEATED_MS_MAX = 30;
 
-/** Milliseconds between two pings: with each a node tells its peers what it has committed. */
+/** Interval between pings, which carry the sender's commit index. */
 const PING_MS = 1000;
 
-/** What two nodes found when they last greeted each other. */
+/** The cached result of the last handshake between two nodes. */
 interface Greeting {
   readonly epoch: number;
   readonly peerLife: number;
-  /** Index of the configuration and cluster of either, as of then. */
+  /** The configuration indexes and cluster ids at that time. */
   readonly indexes: readonly [self: number, other: number];
   readonly clusters: readonly [self: string, other: string];
-  /** Whether either took the other one for a member. */
+  /** Whether each node knew the other as a member. */
   readonly known: readonly [self: boolean, other: boolean];
   /** Whether either had found out that it has lost entries. */
   readonly lost: readonly [self: boolean, other: boolean];
@@ -32,15 +32,14 @@ interface Greeting {
 }
 
 /**
- * One node's end of the network. Who may talk to whom, and how a fresh node becomes one of a cluster, is judged by the code of the real
- * transport; what gRPC does is a message that travels, or not.
+ * The transport of one simulated node. It uses the real handshake code, and replaces gRPC with the simulated network.
  */
 export class SimulatedTransport implements Transport {
   #identity: PeerIdentity | undefined;
   #events: TransportEvents | undefined;
   #peers: readonly Member[] = [];
   readonly #greetings = new Map<number, Greeting>();
-  /** What peers told with their last ping, and when. */
+  /** The content and the time of each peer's last ping. */
   readonly #told = new Map<number, ToldCommit & { readonly atMs: number }>();
   readonly #life: number;
 
@@ -55,12 +54,12 @@ export class SimulatedTransport implements Transport {
     return this.#identity;
   }
 
-  /** Undefined once that life is over: nobody may speak to who is dead. */
+  /** Undefined after a crash, so that a dead node gets no events. */
   get events(): TransportEvents | undefined {
     return this.isAlive ? this.#events : undefined;
   }
 
-  /** Whether the life in which this was made goes on. */
+  /** Whether the process that created this transport is still running. */
   get isAlive(): boolean {
     return this.machine.isOn && this.machine.life === this.#life && this.#events !== undefined;
   }
@@ -83,7 +82,7 @@ export class SimulatedTransport implements Transport {
     }
   }
 
-  /** A message has come to this machine. One for a process that has ended is lost, though the next one may be starting. */
+  /** Receives a message. A message for a crashed process is lost, even if the node is restarting. */
   arrive(bytes: Uint8Array, from: number): void {
     const { counters } = this.network;
     if (!this.isAlive) return;
@@ -99,7 +98,7 @@ export class SimulatedTransport implements Transport {
       const obstacle = this.#obstacle(from);
       if (obstacle !== '') {
         counters.add('hello refused');
-        // Whoever is refused hears why, and may learn of a later incarnation.
+        // Even a refused hello can reveal a later incarnation.
         admit(makeHello(other, this.machine.id), identity, this.#events);
         return;
       }
@@ -126,7 +125,7 @@ export class SimulatedTransport implements Transport {
     };
     await this.#transfer(message, end, recorded(), onSent);
     if (random() < this.network.quality.repeatTransfer) {
-      // Nobody may rely on it that a snapshot comes once: who does not hear that it has arrived sends it again.
+      // A sender that misses the acknowledgement sends the snapshot again.
       counters.add('snapshot transfer repeated');
       void time
         .sleep(random() * REPEATED_MS_MAX)
@@ -136,7 +135,7 @@ export class SimulatedTransport implements Transport {
     await this.#pass(to, end);
   }
 
-  /** Sends the chunks, has them staged, and the message taken in. */
+  /** Sends and stages the chunks, then delivers the message. */
   async #transfer(
     message: Message,
     end: SimulatedTransport,
@@ -201,7 +200,7 @@ export class SimulatedTransport implements Transport {
       });
   }
 
-  /** Links look at what the other side wants as it is now. */
+  /** Nothing to send: `links` reads the peer's current state directly. */
   announceIntent(): void {}
 
   async close(): Promise<void> {
@@ -213,7 +212,7 @@ export class SimulatedTransport implements Transport {
     return end?.isAlive === true && this.network.seemsConnected(this.machine.id, to) && this.#obstacle(to) === '';
   }
 
-  /** Why there is no connection: one of the two refuses the other's hello. As of when the connection was made. */
+  /** Returns why the handshake fails, or an empty string. The result is cached. */
   #obstacle(to: number): string {
     const end = this.network.ends.get(to);
     const [self, other] = [this.#identity, end?.identity];
@@ -232,7 +231,7 @@ export class SimulatedTransport implements Transport {
     const known = [other.isKnown(self.nodeId), self.isKnown(to)] as const;
     const lost = [hasLost(self), hasLost(other)] as const;
     this.#greetings.set(to, { epoch, peerLife: end.#life, indexes, clusters, known, lost, obstacle });
-    // Before any other message each side hears what the other one says of itself, and remembers of it.
+    // Each side processes the other's hello before any message.
     if (this.network.passes(self.nodeId, to) && self.clusterId !== '' && other.clusterId !== '') {
       end.#hear(hellos[0]);
       this.#hear(hellos[1]);
@@ -265,7 +264,7 @@ export class SimulatedTransport implements Transport {
     events.onMessages([message]);
   }
 
-  /** Waits as long as a message is under way. @throws where the other side is gone, or nothing passes */
+  /** Waits for the latency of one message. Throws if the peer is down or the link is cut. */
   async #pass(to: number, end: SimulatedTransport): Promise<void> {
     await this.#guarded(to, end, this.network.time.sleep(this.network.latencyMs(this.machine.id, to)));
     if (!this.network.passes(this.machine.id, to) || !this.network.passes(to, this.machine.id)) {
@@ -273,7 +272,7 @@ export class SimulatedTransport implements Transport {
     }
   }
 
-  /** What the other side does, as long as there is one. It goes on in a later event of this machine, if it is there still. */
+  /** Waits for work on the peer, and rejects if the peer crashes. Settles in a later event of this machine. */
   #guarded<T>(to: number, end: SimulatedTransport, doing: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const settle = (act: () => void) => this.machine.in(0, act);
@@ -306,7 +305,7 @@ function hasLost(identity: PeerIdentity): boolean {
   return identity.lost?.(undefined) !== undefined;
 }
 
-/** Whether a greeting was between these two, as they are now. */
+/** Whether a cached handshake is still valid. */
 function isOf({ indexes, clusters, known, lost }: Greeting, self: PeerIdentity, other: PeerIdentity): boolean {
   return (
     known[0] === other.isKnown(self.nodeId) &&

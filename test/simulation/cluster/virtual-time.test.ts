@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { VirtualTime } from './virtual-time.js';
 
-test('promises go on until none has anything left to do, before the next event happens', async () => {
+test('all promise callbacks run before the next event', async () => {
   const time = new VirtualTime();
   const seen: string[] = [];
   time.in(1, async () => {
@@ -14,7 +14,7 @@ test('promises go on until none has anything left to do, before the next event h
   expect([time.nowMs, time.count]).toEqual([10, 2]);
 });
 
-test('what is thrown while it is looked ends the run, and nothing happens behind it', async () => {
+test('an error in the check ends the run before the next event', async () => {
   const time = new VirtualTime();
   let happened = 0;
   for (const atMs of [1, 2, 3]) time.in(atMs, () => happened++);
@@ -26,7 +26,7 @@ test('what is thrown while it is looked ends the run, and nothing happens behind
   expect(happened).toBe(2);
 });
 
-test('a program that turns in circles without time passing is noticed', async () => {
+test('an endless loop in which no time passes is detected', async () => {
   const time = new VirtualTime();
   const again = () => time.in(0, again);
   again();

@@ -1,23 +1,21 @@
 import { hold } from '../ledger.js';
 
-/** One thing that will happen. */
 interface Event {
   readonly atMs: number;
-  /** Breaks ties: what was asked for first happens first. */
+  /** Breaks ties in scheduling order. */
   readonly order: number;
   readonly run: () => void;
 }
 
-/** Events at one moment beyond which somebody turns in circles for ever. */
+/** More events than this at one instant count as an endless loop. */
 const AT_ONCE_MAX = 50_000;
 
-/** Events in one phase of the runtime, after which it looks at what waits outside: a signal, say. */
+/** Events per turn of Node's event loop. Signals are handled between turns. */
 const EVENTS_PER_PHASE = 256;
 
 /**
- * The one queue of a run. Nothing happens but what stands in it, one after the other, and time is what the event that happens says.
- *
- * Promises are a part of the program under test, so behind each event all that it made ready to go on goes on, before the next one.
+ * The event queue of a run. Time jumps from one event to the next. All promise callbacks that an event triggers run
+ * before the next event.
  */
 export class VirtualTime {
   nowMs = 0;
@@ -28,19 +26,19 @@ export class VirtualTime {
   #atOnce = 0;
   readonly #heap: Event[] = [];
 
-  /** Lets something happen in so many milliseconds. */
+  /** Schedules an event. */
   in(delayMs: number, run: () => void): void {
     this.#push({ atMs: this.nowMs + Math.max(0, delayMs), order: this.#order++, run });
   }
 
-  /** Resolves in so many milliseconds. */
+  /** Resolves after a delay in virtual time. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.in(delayMs, resolve));
   }
 
   /**
-   * Lets things happen until a moment, or until there is nothing to happen, or `isOver` says so.
-   * @param behind called behind each event and all that came of it
+   * Runs events until `untilMs`, until the queue is empty, or until `isOver` returns true.
+   * @param afterEvent called after each event and its promise callbacks
    */
   run(untilMs: number, behind: () => void, isOver: () => boolean = () => false): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -60,7 +58,7 @@ export class VirtualTime {
         if (isDone) resolve();
         else if (--left <= 0) plan();
       };
-      // Promises go on between two of them, until none has anything left to do; a phase of the runtime for each event would cost as much as it.
+      // Node drains promise callbacks between immediates. Batching them avoids a turn of the event loop per event.
       const plan = () => {
         for (left = 0; left < EVENTS_PER_PHASE; left++) setImmediate(step);
       };
@@ -69,7 +67,7 @@ export class VirtualTime {
     });
   }
 
-  /** Lets the next thing happen. @returns whether there was one before that moment; if not, it has come */
+  /** Runs the next event. If no event is due by `untilMs`, advances to that time and returns false. */
   #happen(untilMs: number): boolean {
     const next = this.#heap[0];
     if (next === undefined || next.atMs > untilMs) {

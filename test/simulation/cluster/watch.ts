@@ -14,7 +14,7 @@ import { bytesOf } from './ordered-table.js';
 import { Promises } from './promises.js';
 import { checkSuccession } from './succession.js';
 
-/** What a node had come to when it was last looked at, in this life. */
+/** A node's state at its last check. */
 interface Progress {
   readonly core: RawNode;
   readonly role: Raft['role'];
@@ -24,23 +24,23 @@ interface Progress {
   readonly applied: number;
   readonly lastIndex: number;
   readonly configuration: Configuration;
-  /** Ticks of the node when it came to this role, in this configuration. */
+  /** The tick since which the node has this role and configuration. */
   readonly sinceTick: number;
 }
 
-/** What was written to a machine's disk since it was last looked at. */
+/** The writes to a machine's disk since its last check. */
 interface Written {
   hasApplied: boolean;
   readonly entries: Map<number, Entry>;
-  /** Of either keyspace, over all of its records whatever the order in which they came. */
+  /** An order-independent hash of all records, per keyspace. */
   readonly stateHashes: Map<string, [number, number]>;
 }
 
 const empty = { kind: 'empty', canAsync: false } as const;
 
 /**
- * Looks at every node behind every event in which it took part, and at every message that leaves one, and holds what it sees against the rules
- * and against all that was seen before. What is durable it takes from the disk, never from a node's word.
+ * Checks the invariants after every event and for every sent message. Reads durable state from the disk, and never
+ * trusts a node's report of it.
  */
 export class ClusterWatch {
   readonly #last = new Map<number, Progress>();
@@ -70,18 +70,18 @@ export class ClusterWatch {
     }
   }
 
-  /** The disk of a node is another one now. */
+  /** Call this after a node's disk is replaced. */
   forget(id: number): void {
     this.#written.set(id, { hasApplied: false, entries: new Map(), stateHashes: new Map() });
     this.#last.delete(id);
     this.#promises.forget(id);
   }
 
-  /** Looks at the nodes that took part in what has just happened. */
+  /** Checks the nodes that took part in the last event. */
   look(): void {
     for (const id of this.#touched) {
       const node = this.#nodeOf(id);
-      // Whatever happens in another cluster is none of this one's business.
+      // This node now belongs to another cluster.
       if (node.damage === 'foreign') continue;
       this.#lookAtDisk(node);
       hold(
@@ -94,7 +94,7 @@ export class ClusterWatch {
     this.#touched.clear();
   }
 
-  /** What leaves a node must be true for ever, so it must be on its disk. */
+  /** A vote or an acknowledgement must be durable before it is sent. */
   send(message: Message): void {
     this.checks++;
     const { machine, damage } = this.#nodeOf(message.from);
@@ -172,7 +172,7 @@ export class ClusterWatch {
     const last = this.#last.get(node.id);
     this.checks++;
     if (last !== undefined && isAsIt(last, core)) {
-      // All else follows from what is the same as it was.
+      // The other checks depend only on state that has not changed.
       this.#promises.look(node.id, raft);
       if (raft.role === 'leader') this.#checkContact(node, raft, last);
       this.#checkConfiguration(node);
@@ -190,7 +190,7 @@ export class ClusterWatch {
       configuration: raft.tracker.conf,
       sinceTick: this.#sinceTick(node, raft, last),
     };
-    // A node that is fresh, or is just being bootstrapped, has a core that nobody else knows of.
+    // Skip a node that is not bootstrapped yet.
     if (node.running?.store.identity.clusterId === '' || raft.tracker.conf.members().size === 0) return;
     this.#checkMonotonic(node, now, last);
     this.#promises.look(node.id, raft);
@@ -202,7 +202,7 @@ export class ClusterWatch {
     this.#last.set(node.id, now);
   }
 
-  /** I6: nothing that a node has come to is taken back; after a crash, nothing that was durable. */
+  /** I6: term, vote, commit and applied never go back. After a crash, this holds for their durable values. */
   #checkMonotonic(node: SimulatedNode, now: Progress, last: Progress | undefined): void {
     const isSameLife = last !== undefined && last.core === now.core;
     const { term, vote, commit, applied } = isSameLife
@@ -217,11 +217,11 @@ export class ClusterWatch {
     hold(now.applied <= now.commit, 'I6 applied <= commit', facts);
   }
 
-  /** I1, I3 and I8, where a node leads. */
+  /** Checks I1, I3 and I8 on a leader. */
   #checkLeader(node: SimulatedNode, raft: Readonly<Raft>, last: Progress | undefined): void {
     this.ledger.leads(node.id, raft.term);
     this.#checkContact(node, raft, last);
-    // The core of one whose last write was refused counts on entries that the disk has not: nobody hears of it any more.
+    // After a failed write, the core refers to entries that are not on the disk. The node sends nothing more.
     if (node.running?.node['context'].stopping === true) return;
     const unapplied = countConfChanges(raft);
     hold(unapplied <= 1, 'I8 one change at a time', () => `leader ${node.id} has ${unapplied} that are not applied`);
@@ -239,13 +239,13 @@ export class ClusterWatch {
   }
 
   #sinceTick({ running }: SimulatedNode, raft: Readonly<Raft>, last: Progress | undefined): number {
-    // A transfer begins the time-out anew.
+    // A transfer resets the timeout.
     const isCalm = raft.leadTransferee === 0 && last?.configuration === raft.tracker.conf;
     const isSame = isCalm && last?.role === raft.role && last.term === raft.term;
     return isSame ? last.sinceTick : (running?.node['context'].ticks ?? 0);
   }
 
-  /** A message from one has come to another. */
+  /** Records a received message. */
   receives(id: number, from: number): void {
     const ticks = this.#nodeOf(id).running?.node['context'].ticks;
     if (ticks !== undefined) this.#contacts.hears(id, from, ticks);
@@ -258,7 +258,7 @@ export class ClusterWatch {
     this.#contacts.check(raft, { ticks, sinceTick: this.#sinceTick(node, raft, last), isNewConfiguration });
   }
 
-  /** I5: what is committed is durable on a quorum of the configuration of the leader that commits it, whatever the nodes say. */
+  /** I5: a committed entry is on the disks of a quorum of the leader's configuration. */
   #checkCommit(node: SimulatedNode, raft: Readonly<Raft>, last: Progress | undefined): void {
     const commit = raft.raftLog.committed;
     for (let index = this.ledger.committedIndex + 1; index <= commit; index++) {
@@ -288,14 +288,14 @@ export class ClusterWatch {
     );
   }
 
-  /** I4: what a node takes for committed is what was committed. */
+  /** I4: all nodes commit the same entries. */
   #checkCommitted(node: SimulatedNode, raft: Readonly<Raft>, last: Progress | undefined): void {
     const { raftLog } = raft;
     const context = node.running?.node['context'];
     const from = last?.core === context?.core ? (last?.commit ?? 0) : 0;
     for (let index = Math.max(from + 1, raftLog.firstIndex()); index <= raftLog.committed; index++) {
       const [term, committed] = [raftLog.term(index), this.ledger.committedTerm(index)];
-      // What a refused write should have carried is nowhere: its node stops, and must only not have another entry there.
+      // A node that stops after a failed write may lack the entry, but must not have a different one.
       if (term === undefined && context?.stopping === true) continue;
       hold(
         committed === undefined || term === committed,
@@ -305,7 +305,7 @@ export class ClusterWatch {
     }
   }
 
-  /** I8: each configuration follows on the one before it in a way that makes their quorums meet. */
+  /** I8: the quorums of consecutive configurations intersect. */
   #checkConfiguration({ running }: SimulatedNode): void {
     const applied = running?.node['context'].applied;
     if (applied === undefined || applied.configIndex <= this.#configIndex) return;
@@ -343,7 +343,7 @@ export class ClusterWatch {
   }
 }
 
-/** Whether nothing has changed of what the rules speak of, but for what others may do: a leader only adds to its log, and nobody takes back. */
+/** Whether all state that the invariants depend on is unchanged. */
 function isAsIt(last: Progress, core: RawNode): boolean {
   const { raft } = core;
   const { raftLog } = raft;

@@ -10,16 +10,16 @@ Puts each of the known bugs back in, one after the other, and plays runs until a
 a fault of the simulator, and makes the command fail.
 `;
 
-/** Until a mutant's runs are taken for endless: a thousand seeds take less. */
+/** A mutant that runs longer counts as hung. A thousand seeds take less. */
 const PATIENCE_MS = 20 * 60_000;
 
-/** How a mutant fared. */
+/** The result for one mutant. */
 interface Verdict {
   readonly name: string;
   readonly what: string;
-  /** Seeds played, the one that killed it included. */
+  /** Seeds run, including the one that killed the mutant. */
   readonly seeds: number;
-  /** The rule that it broke; undefined: it lives. */
+  /** The broken rule, or undefined if the mutant survived. */
   readonly killedBy: string | undefined;
   readonly again: string | undefined;
 }
@@ -40,7 +40,7 @@ async function main(): Promise<void> {
     const { name, what, killedBy } = verdict;
     const end = killedBy === undefined ? 'LIVES' : `killed by ${killedBy}`;
     process.stdout.write(`${name.padEnd(10)} ${String(verdict.seeds).padStart(4)} seeds  ${end}  (${what})\n`);
-    // The whole table takes a while: who ends it has what was found so far.
+    // Write after each mutant, so that an interrupted run keeps its results.
     if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(summaryOf(verdicts), null, 2)}\n`);
   }
   const { mutants, killed, bugs, bugsKilled, medianSeeds, worstSeeds } = summaryOf(verdicts);
@@ -54,7 +54,7 @@ function play({ name, what, profile = 'mix' }: Mutant, seeds: readonly string[])
   const run = fileURLToPath(new URL('../cluster/run.js', import.meta.url));
   const args = ['--mutant', name, '--profile', profile, ...seeds];
   const child = spawn(process.execPath, [run, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
-  // Some bugs let a node turn in circles for ever.
+  // Some bugs cause an endless loop.
   const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE_MS);
   const output: Buffer[] = [];
   child.stdout.on('data', (bytes: Buffer) => output.push(bytes));
@@ -64,7 +64,7 @@ function play({ name, what, profile = 'mix' }: Mutant, seeds: readonly string[])
       clearTimeout(timer);
       const told = Buffer.concat(output).toString();
       const rule = /^failed: ([^:\n]*)/m.exec(told)?.[1];
-      // One that cannot even be loaded says nothing about the simulator: its place in the code has moved.
+      // A mutant that fails to load was not killed: its patch no longer matches the code.
       if (code !== 0 && rule === undefined && signal === null) reject(new Error(`${name} does not run: ${told}`));
       const killedBy = code === 0 ? undefined : (rule ?? 'no end of a run');
       const played = Number(/^(\d+) runs from seed/m.exec(told)?.[1] ?? 0);
@@ -73,7 +73,7 @@ function play({ name, what, profile = 'mix' }: Mutant, seeds: readonly string[])
   });
 }
 
-/** The figures of the mutants that were played. A bug is killed where all of its mutants are. */
+/** Sums up the results. A bug is killed if all its mutants are. */
 function summaryOf(verdicts: readonly Verdict[]) {
   const killed = verdicts.filter(({ killedBy }) => killedBy !== undefined);
   const counts = killed.map(({ seeds }) => seeds).sort((a, b) => a - b);

@@ -1,9 +1,7 @@
 import { folderOf, type Inode } from '../files.js';
 import { type Machine, machineOf, systemError } from '../machine.js';
 
-/*
- * What the storage room takes from `node:fs/promises`, on the disks of simulated machines. Folders are there as soon as they are named.
- */
+/* The parts of `node:fs/promises` that `src/storage` uses, on simulated disks. Folders exist implicitly. */
 
 /** An open file. Knows its inode, and so outlives its names. */
 export class Handle {
@@ -33,7 +31,7 @@ export class Handle {
     return this.#write(Buffer.from(text));
   }
 
-  /** Through to the disk, as a journal is written. Until that is done a crash leaves any of its sectors as they were. */
+  /** A synchronous write, as the journal uses. A crash before it completes may lose any of its sectors. */
   write(bytes: Uint8Array, at: number): Promise<void> {
     const { machine, inode, path } = this;
     const part = Buffer.from(bytes);
@@ -98,7 +96,7 @@ export async function open(path: string, flags: string | number): Promise<Handle
   const machine = machineOf(path);
   const found = machine.files.get(path);
   if (typeof flags === 'number' && found !== undefined) {
-    // Written in place: what is there and what is durable are no longer the same bytes.
+    // The file is written in place, so the durable content needs its own buffer.
     found.durable = Buffer.from(found.content);
     return new Handle(machine, found, path);
   }
@@ -156,7 +154,7 @@ export async function statfs(path: string): Promise<{ bavail: number; bsize: num
   return { bavail: machineOf(path).faults.isFull ? 0 : 2 ** 20, bsize: 4096 };
 }
 
-/** The lock of a data directory is among processes, and there is but one: stores are opened without it. */
+/** Only the directory lock needs these, and the simulation opens stores without it. */
 export async function link(from: string, _to: string): Promise<void> {
   throw systemError('EPERM', folderOf(from));
 }
@@ -169,7 +167,7 @@ export async function rmdir(path: string): Promise<void> {
   throw systemError('EPERM', path);
 }
 
-/** In place where it fits: a file that is written over and over is not copied each time. */
+/** Writes in place if the part fits, to avoid copying the file each time. */
 function withPart(content: Buffer, part: Buffer, at: number): Buffer {
   const missing = at + part.length - content.length;
   const whole = missing > 0 ? Buffer.concat([content, Buffer.alloc(missing)]) : content;

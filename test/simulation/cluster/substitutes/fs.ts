@@ -1,4 +1,4 @@
-/* What the storage room takes from `node:fs`: the system's own, but for what writes a journal. */
+/* `node:fs` for `src/storage`. Only the journal's `write` is replaced. */
 
 export * from 'node:fs';
 export { write } from './write.js';

@@ -3,8 +3,9 @@ import { type Machine, machineOf, systemError } from '../machine.js';
 import { bytesOf, OrderedTable, textOf } from '../ordered-table.js';
 
 /*
- * What the storage room takes from `lmdb`, on the disks of simulated machines: transactions that become visible and durable at once when they
- * are flushed (`overlappingSync: false`), whole or not at all; one is flushed while the next one gathers; read transactions see one moment.
+ * The parts of `lmdb` that `src/storage` uses, on simulated disks. A transaction becomes visible and durable atomically
+ * when it is flushed (`overlappingSync: false`). The next one collects writes meanwhile. Read transactions see a
+ * snapshot.
  */
 
 type Change = { readonly table: string; readonly key: string; readonly value: Uint8Array | undefined };
@@ -42,7 +43,7 @@ class ReadTransaction {
 
 class Environment {
   isClosed = false;
-  /** Who has it open. */
+  /** Number of open handles. */
   roots = 0;
   #gathering: Gathered | undefined;
   #isFlushing = false;
@@ -61,7 +62,7 @@ class Environment {
     return this.#gathering.flushed;
   }
 
-  /** Resolves when what has gathered is flushed. */
+  /** Resolves when the collected writes are flushed. */
   get flushed(): Promise<void> {
     return this.#gathering?.flushed ?? Promise.resolve();
   }
@@ -90,7 +91,7 @@ class Environment {
     if (faults.isFull) batch.reject(systemError('ENOSPC', dataDir));
     else if (faults.failsNextFlush) {
       faults.failsNextFlush = false;
-      // A failed flush says nothing about what has reached the disk: it shows after the next start.
+      // After a failed flush, the data may still be on the disk at the next start.
       if (random() < 0.5) this.#lost = batch;
       batch.reject(systemError('EIO', dataDir));
     } else {
@@ -100,7 +101,7 @@ class Environment {
     if (this.#gathering !== undefined) this.#begin();
   }
 
-  /** A batch whose flush failed and that is on the disk all the same. */
+  /** A batch that reached the disk although its flush failed. */
   #lost: Gathered | undefined;
 
   #keep({ changes }: Gathered): void {
@@ -133,7 +134,7 @@ class Table {
     return this.environment.write({ table: this.name, key: textOf(key), value: undefined });
   }
 
-  /** What is written in the meantime is gathered in one transaction anyway. */
+  /** Synchronous writes already share one transaction. */
   batch(write: () => void): Promise<void> {
     write();
     return this.environment.flushed;
@@ -200,7 +201,7 @@ class Root extends Table {
 
   resetReadTxn(): void {}
 
-  /** For one that is taken back. */
+  /** Only used for transactions that are aborted. */
   transactionSync(run: () => void): void {
     run();
   }
@@ -220,7 +221,7 @@ class Root extends Table {
 
 export const ABORT = {};
 
-/** Those of a process share what they have open. */
+/** Handles in one process share the environment. */
 const opened = new WeakMap<Machine, Environment>();
 
 export function open({ path }: { path: string }): Root {
@@ -246,8 +247,8 @@ function headerPath({ dataDir }: Machine): string {
 }
 
 /**
- * The file of a database: its first two pages, which say which transaction is the newest, are looked at before it is opened. What it is made of
- * follows from the machine's transactions, which are durable when they are counted, so it is made when somebody reads it.
+ * The database file. The store checks its two meta pages before opening it. They are generated on demand from the
+ * machine's transaction count.
  */
 class DataFile implements Inode {
   constructor(private readonly machine: Machine) {}
@@ -257,7 +258,7 @@ class DataFile implements Inode {
   }
 
   set content(_) {
-    // A crash leaves what is durable, and that is all of it.
+    // All content is durable, so a crash changes nothing.
   }
 
   get durable(): Buffer {
@@ -277,7 +278,7 @@ function pagesOf(transaction: number): Buffer {
     content.writeUInt32LE(0xbeefc0de, at + 24);
     content.writeUInt32LE(2, at + 28);
     content.writeUInt32LE(PAGE_BYTES, at + 48);
-    // Neither table has a page: what the database holds lies elsewhere.
+    // Both trees are empty, because the records are kept in `Machine.tables`.
     for (const root of [88, 136]) content.writeBigUInt64LE(0xffffffffffffffffn, at + root);
     content.writeBigUInt64LE(1n, at + 144);
     content.writeBigUInt64LE(BigInt(number), at + 152);

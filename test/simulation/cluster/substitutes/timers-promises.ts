@@ -1,5 +1,5 @@
-/** Time does not pass within an event: what waits for its turn has it at once. */
+/** Resolves at once, because no time passes within an event. */
 export async function setImmediate(): Promise<void> {}
 
-/** Nor does it for whoever rests. */
+/** Also resolves at once. */
 export async function setTimeout(): Promise<void> {}

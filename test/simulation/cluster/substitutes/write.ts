@@ -1,6 +1,6 @@
 import type { Handle } from './fs-promises.js';
 
-/** As `write` of `node:fs`, for a journal on a simulated disk: an open file is its own descriptor there. */
+/** `write` of `node:fs` for a simulated disk, on which the handle serves as the descriptor. */
 export function write(
   file: Handle,
   bytes: Uint8Array,
