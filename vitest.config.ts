@@ -34,9 +34,9 @@ const long = [
   'test/maelstrom/router-run.test.ts',
   'test/torture/torture.test.ts',
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
-  'test/end-to-end/{benchmarks,good-enough,overload,overload-burst}.test.ts',
+  'test/end-to-end/{benchmarks,check-commands,overload,overload-burst}.test.ts',
   'test/end-to-end/{change-survives-kills,joint-phase,membership-abort,voter-never-arrives}.test.ts',
-  'test/end-to-end/{draining-rolling-restart,full-disk,recipes,seeing-events}.test.ts',
+  'test/end-to-end/{draining-rolling-restart,full-disk,recipes,watch}.test.ts',
 ];
 
 const endToEnd = ['test/end-to-end/*.test.ts'];

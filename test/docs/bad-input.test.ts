@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { doors } from '../fuzz/doors.js';
+import { targets } from '../fuzz/targets.js';
 
 const root = join(import.meta.dirname, '../..');
 const text = readFileSync(join(root, 'docs/internals/bad-input.md'), 'utf8');
@@ -29,5 +29,5 @@ test.each(rows)('row $number cites tests that exist', ({ rest, tests, files }) =
 
 test('every fuzz target is documented', () => {
   const both = text + readFileSync(join(root, 'docs/internals/bad-input-command-line.md'), 'utf8');
-  for (const door of Object.keys(doors)) expect(both).toContain(`| \`${door}\` |`);
+  for (const target of Object.keys(targets)) expect(both).toContain(`| \`${target}\` |`);
 });

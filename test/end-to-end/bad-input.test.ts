@@ -18,9 +18,9 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
   afterAll(() => cluster.close());
 
   test.each([
-    ['an id that nobody knows', ['member', 'change', '--voters', '1,2,9'], 2, '9'],
+    ['an unknown id', ['member', 'change', '--voters', '1,2,9'], 2, '9'],
     ['a hole in a set', ['member', 'change', '--voters', '1,,3'], 2, '1,,3'],
-    ['an id that is no number', ['member', 'change', '--voters', '1,two'], 2, 'two'],
+    ['an id that is not a number', ['member', 'change', '--voters', '1,two'], 2, 'two'],
     ['the id 0', ['member', 'change', '--voters', '0,1'], 2, '0'],
     ['a voter that is also a learner', ['member', 'change', '--voters', '1,2', '--learners', '2,3'], 2, '2'],
     ['no voters', ['member', 'change', '--voters', 'none'], 2, 'voters'],
@@ -30,8 +30,8 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
     ['a command that does not exist', ['stauts'], 2, 'status'],
     ['an address without a port', ['member', 'change', '--learners', '4', '--peer', '4=localhost'], 2, 'localhost'],
     ['a duration without a unit', ['wait', 'leader', '--timeout', '5'], 2, '5'],
-    ['a transfer to a stranger', ['leader', 'transfer', '9'], 1, '9'],
-    ['a value that is no JSON', ['kv', 'put', 'key', '{"a":'], 2, 'JSON'],
+    ['a transfer to an unknown node', ['leader', 'transfer', '9'], 1, '9'],
+    ['a value that is not JSON', ['kv', 'put', 'key', '{"a":'], 2, 'JSON'],
   ])('%s', async (_, args, exitCode, named) => {
     const result = await cluster.run(args);
     const text = await cluster.runText(args);

@@ -2,33 +2,33 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Load, missingWrites } from './load.js';
 import { localPairs, PlainClient } from './plain-client.js';
 import { ProcessCluster } from './process-cluster.js';
-import { TellingCommand } from './telling-command.js';
+import { StreamingCommand } from './streaming-command.js';
 
 /** The process to kill: the command, the leader, or a voter with a given part in the change. */
-type Victim = 'command' | 'leader' | 'voter that stays' | 'voter that goes' | 'voter that comes';
+type Victim = 'command' | 'leader' | 'remaining voter' | 'outgoing voter' | 'incoming voter';
 
 /** The victim is killed as soon as the command reports the phase. */
 const passing: readonly (readonly [phase: string, victim: Victim])[] = [
   ['adding-learners', 'command'],
   ['adding-learners', 'leader'],
-  ['adding-learners', 'voter that stays'],
+  ['adding-learners', 'remaining voter'],
   ['catching-up', 'command'],
   ['catching-up', 'leader'],
-  ['catching-up', 'voter that comes'],
+  ['catching-up', 'incoming voter'],
   ['entering-joint', 'command'],
   ['entering-joint', 'leader'],
-  ['entering-joint', 'voter that goes'],
+  ['entering-joint', 'outgoing voter'],
   ['joint', 'command'],
   ['handing-over', 'leader'],
   ['leaving-joint', 'command'],
   ['leaving-joint', 'leader'],
-  ['leaving-joint', 'voter that stays'],
+  ['leaving-joint', 'remaining voter'],
   ['verifying', 'command'],
   ['verifying', 'leader'],
-  ['verifying', 'voter that goes'],
+  ['verifying', 'outgoing voter'],
 ];
-const nodes: readonly Victim[] = ['leader', 'voter that comes'];
-const anybody: readonly Victim[] = ['command', 'leader', 'voter that comes'];
+const nodes: readonly Victim[] = ['leader', 'incoming voter'];
+const allVictims: readonly Victim[] = ['command', 'leader', 'incoming voter'];
 
 interface Sets {
   readonly voters: readonly number[];
@@ -50,7 +50,7 @@ interface NodeStatus {
 }
 
 /** The part of each node in a change that replaces one voter. */
-type Cast = Readonly<Record<Exclude<Victim, 'command'>, number>> & { readonly target: readonly number[] };
+type Roles = Readonly<Record<Exclude<Victim, 'command'>, number>> & { readonly target: readonly number[] };
 
 /**
  * Three of four nodes are voters. Each change replaces one of them with the fourth, under constant writes. Short phases
@@ -96,32 +96,32 @@ describe('kill -9 during a membership change', () => {
     down.clear();
   }
 
-  async function cast(phase: string): Promise<Cast> {
+  async function assignRoles(phase: string): Promise<Roles> {
     const { id, confState } = await leader();
     const comes = ids.find((one) => !confState.voters.includes(one)) ?? 0;
     const [stays = 0, other = 0] = confState.voters.filter((one) => one !== id);
     const goes = phase === 'handing-over' ? id : other;
     const target = [...confState.voters.filter((one) => one !== goes), comes].sort((a, b) => a - b);
-    return { leader: id, 'voter that stays': stays, 'voter that goes': goes, 'voter that comes': comes, target };
+    return { leader: id, 'remaining voter': stays, 'outgoing voter': goes, 'incoming voter': comes, target };
   }
 
-  const telling = (...args: string[]) => new TellingCommand(args, cluster.endpoints(ids), cluster.folder);
+  const spawnCommand = (...args: string[]) => new StreamingCommand(args, cluster.endpoints(ids), cluster.folder);
 
-  function begin(id: string, { target, 'voter that comes': comes }: Cast, ...flags: string[]): TellingCommand {
+  function begin(id: string, { target, 'incoming voter': comes }: Roles, ...flags: string[]): StreamingCommand {
     const peer = ['--peer', `${comes}=${cluster.address(comes)}`];
-    return telling('member', 'change', '--yes', '--voters', target.join(), '--request-id', id, ...peer, ...flags);
+    return spawnCommand('member', 'change', '--yes', '--voters', target.join(), '--request-id', id, ...peer, ...flags);
   }
 
-  async function strike(victim: Victim, command: TellingCommand, roles: Cast): Promise<void> {
+  async function killAndRestart(victim: Victim, command: StreamingCommand, roles: Roles): Promise<void> {
     if (victim === 'command') expect(await command.kill()).toMatchObject({ signal: 'SIGKILL' });
     else await kill(roles[victim]);
     await startAgain();
   }
 
   /** A command that was not killed exits with the result of its change, even if nodes were killed. */
-  async function expectEnd(command: TellingCommand, ...exitCodes: number[]): Promise<void> {
+  async function expectEnd(command: StreamingCommand, ...exitCodes: number[]): Promise<void> {
     const { exitCode } = await command.ended;
-    expect(exitCodes, command.told).toContain(exitCode);
+    expect(exitCodes, command.output).toContain(exitCode);
   }
 
   async function expectVoters(voters: readonly number[]): Promise<void> {
@@ -133,13 +133,13 @@ describe('kill -9 during a membership change', () => {
   test.each(passing)('%s: the %s is killed, and the change completes', async (phase, victim) => {
     for (;;) {
       await startAgain();
-      const roles = await cast(phase);
+      const roles = await assignRoles(phase);
       const id = `${phase}.${victim}.${++asked}`;
-      if (phase === 'catching-up' && victim !== 'voter that comes') await kill(roles['voter that comes']);
+      if (phase === 'catching-up' && victim !== 'incoming voter') await kill(roles['incoming voter']);
       const change = begin(id, roles);
-      const told = await change.tellsOf(phase);
-      if (told) await strike(victim, change, roles);
-      await expectEnd(told && victim === 'command' ? telling('member', 'change', 'watch', id) : change, 0);
+      const told = await change.reports(phase);
+      if (told) await killAndRestart(victim, change, roles);
+      await expectEnd(told && victim === 'command' ? spawnCommand('member', 'change', 'watch', id) : change, 0);
       await expectVoters(roles.target);
       // A phase that passes during a leader change may not be reported. In that case, try again.
       if (told) return;
@@ -150,12 +150,12 @@ describe('kill -9 during a membership change', () => {
     'with --explicit-leave: the %s is killed, and the joint configuration can still be left',
     async (victim) => {
       await startAgain();
-      const roles = await cast('joint');
+      const roles = await assignRoles('joint');
       const id = `left.${victim}.${++asked}`;
       const change = begin(id, roles, '--explicit-leave');
       await expectEnd(change, 0);
-      await strike(victim, change, roles);
-      const watch = telling('member', 'change', 'watch', id);
+      await killAndRestart(victim, change, roles);
+      const watch = spawnCommand('member', 'change', 'watch', id);
       await watch.phase('joint');
       await cluster.succeed(['member', 'change', 'leave', id]);
       await expectEnd(watch, 0);
@@ -163,17 +163,17 @@ describe('kill -9 during a membership change', () => {
     },
   );
 
-  test.each(anybody)('aborting: the %s is killed, and the joint configuration is rolled back', async (victim) => {
+  test.each(allVictims)('aborting: the %s is killed, and the joint configuration is rolled back', async (victim) => {
     await startAgain();
-    const roles = await cast('aborting');
-    const before = roles.target.filter((one) => one !== roles['voter that comes']).concat(roles['voter that goes']);
+    const roles = await assignRoles('aborting');
+    const before = roles.target.filter((one) => one !== roles['incoming voter']).concat(roles['outgoing voter']);
     const id = `aborted.${victim}.${++asked}`;
     await expectEnd(begin(id, roles, '--explicit-leave'), 0);
-    const watch = telling('member', 'change', 'watch', id);
+    const watch = spawnCommand('member', 'change', 'watch', id);
     await watch.phase('joint');
-    const abort = telling('member', 'change', 'abort', id);
+    const abort = spawnCommand('member', 'change', 'abort', id);
     await watch.phase('aborting');
-    await strike(victim, abort, roles);
+    await killAndRestart(victim, abort, roles);
     // If the election takes long, the command reports a stuck change (5) or a pending abort (8).
     if (victim !== 'command') await expectEnd(abort, 0, 5, 8);
     await expectEnd(watch, 1);

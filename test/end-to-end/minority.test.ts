@@ -24,7 +24,7 @@ describe('a node without a quorum', () => {
     ['a linearizable read', ['kv', 'get', 'before']],
     ['a change of the members', ['member', 'change', '--voters', '1']],
     ['a transfer of the leadership', ['leader', 'transfer', '2']],
-    ['a look at the progress', ['progress']],
+    ['a progress query', ['progress']],
   ])('refuses %s with exit 6, names the missing nodes, and does not hang', async (_, args) => {
     const refused = await cluster.run([...args, '--timeout', '5s']);
     expect(refused.exitCode).toBe(6);

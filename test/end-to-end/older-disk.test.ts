@@ -11,7 +11,7 @@ interface Doctor {
 }
 
 /** After a volume or a virtual machine is rolled back, a node lacks entries that it has acknowledged. */
-describe('a voter that comes back with an older copy of its disk', () => {
+describe('a incoming voter back with an older copy of its disk', () => {
   let cluster: ProcessCluster;
   afterEach(() => cluster.close());
 

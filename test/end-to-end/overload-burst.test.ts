@@ -44,7 +44,7 @@ function expectAnsweredOrRefused({ outcomes }: FloodReport, calls: number): void
 }
 
 /** Checks that leader and term are unchanged, that memory stayed within the limit, and that writes work. */
-async function expectUnmoved(): Promise<void> {
+async function expectStable(): Promise<void> {
   const { leader } = await cluster.succeed<ClusterStatus>(['status']);
   expect(leader).toMatchObject({ id: leaderId, term: before.leader?.term });
   expect(await cluster.node(leaderId).peakMemoryBytes()).toBeLessThan(memoryBytesMax);
@@ -53,14 +53,14 @@ async function expectUnmoved(): Promise<void> {
 
 test('thousands of concurrent calls on 200 connections are answered or refused, without an election', async () => {
   expectAnsweredOrRefused(await flood({ callsPerConnection: 15 }), 3000);
-  await expectUnmoved();
+  await expectStable();
 }, 90_000);
 
 test('floods of the smallest and the largest values are answered or refused', async () => {
   expectAnsweredOrRefused(await flood({ connections: 20, rounds: 3, valueBytes: 1 }), 600);
   const valueBytes = MIB - 1024;
   expectAnsweredOrRefused(await flood({ connections: 12, callsPerConnection: 4, valueBytes }), 48);
-  await expectUnmoved();
+  await expectStable();
 }, 120_000);
 
 test('idle connections do not lock out active clients', async () => {
@@ -72,7 +72,7 @@ test('idle connections do not lock out active clients', async () => {
     ({ exitCode }) => exitCode === 0,
   );
   expect((await load.ask<CrowdReport>({ kind: 'leave' })).open).toBeLessThanOrEqual(connectionsMax + extraMax);
-  await expectUnmoved();
+  await expectStable();
 }, 90_000);
 
 test('watchers that never read and requests that never end do not block other clients', async () => {
@@ -85,5 +85,5 @@ test('watchers that never read and requests that never end do not block other cl
     ({ exitCode }) => exitCode === 0,
   );
   await load.ask({ kind: 'leave' });
-  await expectUnmoved();
+  await expectStable();
 }, 90_000);

@@ -1,10 +1,10 @@
 import { status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
+import { classify } from './classify.js';
 import { replayOf } from './command.js';
-import { doors } from './doors.js';
 import { Budget, FuzzFailure } from './fuzzing.js';
-import { judge } from './judgement.js';
+import { targets } from './targets.js';
 import type { WireEnd } from './wire-client.js';
 
 const detailOf = (code: string) => ErrorDetail.fromPartial({ code });
@@ -13,10 +13,10 @@ const detailOf = (code: string) => ErrorDetail.fromPartial({ code });
 const seconds = 1;
 const seed = 1;
 
-test.each(Object.entries(doors))(
+test.each(Object.entries(targets))(
   'the target %s survives hostile input and returns only known errors',
-  async (name, door) => {
-    const report = await door(seed, new Budget(seconds)).catch((thrown: unknown) => {
+  async (name, target) => {
+    const report = await target(seed, new Budget(seconds)).catch((thrown: unknown) => {
       if (thrown instanceof FuzzFailure) throw new Error(`${thrown.message}\nagain: ${replayOf(name, thrown)}`);
       throw thrown;
     });
@@ -27,13 +27,13 @@ test.each(Object.entries(doors))(
 test.each<[string, Partial<WireEnd>, RegExp]>([
   ['a call that the server has not ended', { hung: true }, /never ended/],
   [
-    'an error that is none of ours',
+    'an error without a raftctl code',
     { grpcStatus: status.UNKNOWN, grpcMessage: 'x is not a function' },
     /without a code/,
   ],
   ['a defect', { grpcStatus: status.INTERNAL, detail: detailOf('E_INTERNAL') }, /a defect/],
-  ['a code that there is not', { grpcStatus: status.INTERNAL, detail: detailOf('E_NEW') }, /there is no code/],
-  ['a code with the status of another one', { grpcStatus: status.OK + 1, detail: detailOf('E_USAGE') }, /E_USAGE as/],
+  ['an unknown code', { grpcStatus: status.INTERNAL, detail: detailOf('E_NEW') }, /there is no code/],
+  ['a code with the wrong gRPC status', { grpcStatus: status.OK + 1, detail: detailOf('E_USAGE') }, /E_USAGE as/],
 ])('%s is a failure', (_, end, reason) => {
   const ended = {
     httpStatus: 200,
@@ -43,7 +43,7 @@ test.each<[string, Partial<WireEnd>, RegExp]>([
     answerBytes: 0,
     hung: false,
   };
-  const outcome = judge('/raftctl.v1.KvService/Get', { ...ended, ...end });
+  const outcome = classify('/raftctl.v1.KvService/Get', { ...ended, ...end });
   expect(outcome).toMatch(/^BAD /);
   expect(outcome).toMatch(reason);
 });
@@ -54,5 +54,5 @@ test('every input comes from a seed of its own', () => {
 });
 
 test('a failure gives the command that replays it', () => {
-  expect(replayOf('control', new FuzzFailure('', 7, 2))).toBe('npm run fuzz -- --door control --seed 7 --inputs 2');
+  expect(replayOf('control', new FuzzFailure('', 7, 2))).toBe('npm run fuzz -- --target control --seed 7 --inputs 2');
 });

@@ -16,7 +16,7 @@ export class Budget {
 }
 
 /** The result of fuzzing one target. */
-export interface DoorReport {
+export interface TargetReport {
   readonly inputs: number;
   /** Count of each outcome: `taken`, or an error code. */
   readonly outcomes: ReadonlyMap<string, number>;
@@ -26,7 +26,7 @@ export interface DoorReport {
  * Sends random inputs to one interface of the program.
  * @throws FuzzFailure on a crash, a hang, memory growth or an unknown error
  */
-export type Door = (seed: number, budget: Budget) => Promise<DoorReport>;
+export type Target = (seed: number, budget: Budget) => Promise<TargetReport>;
 
 /** An input that the program handled incorrectly. */
 export class FuzzFailure extends Error {
@@ -44,7 +44,7 @@ export class FuzzFailure extends Error {
 }
 
 /** Counts the outcomes of one target. */
-export class Outcomes implements DoorReport {
+export class Outcomes implements TargetReport {
   readonly outcomes = new Map<string, number>();
   inputs = 0;
 

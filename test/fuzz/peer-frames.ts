@@ -3,7 +3,7 @@ import { ConnectRequest, PeerFrame, PeerHello, SendSnapshotRequest } from '../..
 import type { Chance } from './chance.js';
 
 /** The node that the fuzzer impersonates, and the node under test. */
-const [speaker, hearer] = [2, 1];
+const [sender, receiver] = [2, 1];
 
 const types = [
   MessageType.APPEND,
@@ -24,12 +24,12 @@ const types = [
 ] as const;
 
 /** A valid hello from a cluster member. */
-function trueHello(clusterId: string): PeerHello {
+function validHello(clusterId: string): PeerHello {
   return PeerHello.fromPartial({
     clusterId,
     incarnation: 1,
-    from: speaker,
-    to: hearer,
+    from: sender,
+    to: receiver,
     address: '127.0.0.1:1',
     version: 'fuzz',
     stateMachine: 'kv',
@@ -53,7 +53,7 @@ function possibleMessage(chance: Chance, msgType: MessageType = chance.pick(type
       context: new Uint8Array(),
     }));
   return Message.fromPartial({
-    ...{ msgType, from: speaker, to: hearer, term, index, entries },
+    ...{ msgType, from: sender, to: receiver, term, index, entries },
     logTerm: index === 0 ? 0 : chance.int(1, term + 1),
     commit: chance.int(0, 40),
     reject: chance.oneIn(4),
@@ -73,15 +73,15 @@ export function peerFrames(clusterId: string, chance: Chance): Buffer[] {
       ? encoded({ $case: 'ping', value: { nonce: chance.int(0, 1000), elsewhere: [], echo: chance.oneIn(2) } })
       : encoded({ $case: 'batch', value: { messages: chance.list(chance.int(0, 4), () => possibleMessage(chance)) } }),
   );
-  return [encoded({ $case: 'hello', value: trueHello(clusterId) }), ...others];
+  return [encoded({ $case: 'hello', value: validHello(clusterId) }), ...others];
 }
 
 /** The parts of a snapshot stream: the header, then the chunks of the file. */
 export function snapshotParts(clusterId: string, file: Buffer, chance: Chance): Buffer[] {
-  const confState = { voters: [hearer, speaker] };
+  const confState = { voters: [receiver, sender] };
   const snapshot = { metadata: { index: chance.int(0, 100), term: chance.int(0, 6), confState } };
   const message = Message.fromPartial({ ...possibleMessage(chance, MessageType.SNAPSHOT), snapshot });
-  const header = { hello: trueHello(clusterId), message, bytes: file.length };
+  const header = { hello: validHello(clusterId), message, bytes: file.length };
   const parts: Buffer[] = [
     Buffer.from(SendSnapshotRequest.encode({ part: { $case: 'header', value: header } }).finish()),
   ];

@@ -73,11 +73,11 @@ export class RunningNode {
     if (kv === undefined || settings === undefined) throw new Error('it has not been started');
     const key = 'fuzz';
     const value = String(++this.#writes);
-    await untilTaken(() => unary(settings, NodeServiceService.undrain, { nodeId: 1 }));
-    await untilTaken(() => unary(settings, NodeServiceService.setElections, { nodeId: 1, paused: false }));
-    await untilTaken(() => unary(kv, KvServiceService.put, { key, value, session: undefined }));
+    await withRetries(() => unary(settings, NodeServiceService.undrain, { nodeId: 1 }));
+    await withRetries(() => unary(settings, NodeServiceService.setElections, { nodeId: 1, paused: false }));
+    await withRetries(() => unary(kv, KvServiceService.put, { key, value, session: undefined }));
     const consistency = Consistency.LINEARIZABLE;
-    const { pair } = await untilTaken(() => unary(kv, KvServiceService.get, { key, consistency }));
+    const { pair } = await withRetries(() => unary(kv, KvServiceService.get, { key, consistency }));
     if (pair?.value !== value) throw new Error(`wrote ${value}, and read ${pair?.value}`);
   }
 
@@ -94,8 +94,7 @@ export class RunningNode {
     const bytes = heldBytes();
     this.#heapBytes ??= bytes;
     const more = bytes - this.#heapBytes;
-    if (more > growthBytesMax)
-      throw new Error(`${(more / 2 ** 20).toFixed(0)} MiB more are held than at the beginning`);
+    if (more > growthBytesMax) throw new Error(`${(more / 2 ** 20).toFixed(0)} MiB of memory growth`);
   }
 
   async close(): Promise<void> {
@@ -128,7 +127,7 @@ async function snapshotOf(address: string): Promise<Buffer> {
 }
 
 /** Retries while the error is retryable. */
-async function untilTaken<T>(ask: () => Promise<T>): Promise<T> {
+async function withRetries<T>(ask: () => Promise<T>): Promise<T> {
   const untilMs = performance.now() + servingMs;
   for (;;) {
     try {

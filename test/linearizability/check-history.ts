@@ -8,7 +8,7 @@ export function checkHistory(steps: readonly HistoryStep[]): string | undefined 
     if (backwards !== undefined) return `key ${key}: ${backwards}`;
     const verdict = isLinearizable(operations);
     if (verdict !== 'yes') {
-      const what = verdict === 'no' ? 'is not linearizable' : 'is too hard to judge';
+      const what = verdict === 'no' ? 'is not linearizable' : 'is too expensive to check';
       return `key ${key} ${what}: ${operations.length} operations`;
     }
   }

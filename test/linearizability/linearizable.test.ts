@@ -73,7 +73,7 @@ describe('a history is not linearizable', () => {
       'a lost write',
       [operation(1, 2, write('a'), { prev: null, version: 1 }), operation(3, 4, read, { value: null, version: 0 })],
     ],
-    ['a value that nobody wrote', [operation(1, 2, read, { value: 'x', version: 1 })]],
+    ['a value that was never written', [operation(1, 2, read, { value: 'x', version: 1 })]],
     [
       'reads of two clients that see two writes in two orders',
       [
@@ -88,7 +88,7 @@ describe('a history is not linearizable', () => {
       [operation(1, 2, write('a'), { prev: null, version: 1 }), operation(3, 4, read, { value: 'a', version: 2 })],
     ],
     [
-      'a write that failed for nobody and shows before it was called',
+      'a write that is visible before it was called',
       [operation(1, 2, read, { value: 'a', version: 1 }), operation(3, never, write('a'))],
     ],
     [

@@ -20,49 +20,49 @@ const read: Call = { f: 'read' };
 
 describe('nothing is lost', () => {
   test.each([
-    ['where the last write is there', history([write('x'), { version: 1 }], [read, { value: 'x', version: 1 }])],
+    ['if the last write is there', history([write('x'), { version: 1 }], [read, { value: 'x', version: 1 }])],
     [
-      'where a write that nobody knows of came after it',
+      'if a write with an unknown outcome followed it',
       history([write('x'), { version: 1 }], [write('y'), undefined], [read, { value: 'y', version: 2 }]),
     ],
     [
-      'where that one came before it, or not at all',
+      'if a write with an unknown outcome came first, or had no effect',
       history([write('y'), undefined], [write('x'), { version: 1 }], [read, { value: 'x', version: 1 }]),
     ],
     [
-      'where a compare-and-set did not write',
+      'if a compare-and-set did not write',
       history(
         [write('x'), { version: 1 }],
         [cas('z', 'y'), { swapped: false, version: 1 }],
         [read, { value: 'x', version: 1 }],
       ),
     ],
-    ['where nothing was written', history([cas('x', 'y'), { swapped: false }], [read, { value: null }])],
+    ['if nothing was written', history([cas('x', 'y'), { swapped: false }], [read, { value: null }])],
   ])('%s', (_, steps) => expect(lostWrites(steps)).toBeUndefined());
 });
 
 describe('a write is lost', () => {
   test.each([
     [
-      'that the last read does not have yet',
+      'if the last read has an older version',
       history([write('x'), { version: 1 }], [write('y'), { version: 2 }], [read, { value: 'x', version: 1 }]),
       'y was acknowledged as version 2, and the last read has version 1',
     ],
     [
-      'in whose place there is another',
+      'if another value has its version',
       history([write('x'), { version: 1 }], [write('y'), undefined], [read, { value: 'y', version: 1 }]),
       'the last read has y as version 1, which was acknowledged as x',
     ],
     [
-      'where two were acknowledged as the same one',
+      'if two were acknowledged with the same version',
       history([write('x'), { version: 1 }], [write('y'), { version: 1 }], [read, { value: 'y', version: 1 }]),
       'x and y were both acknowledged as version 1',
     ],
     [
-      'or made twice',
+      'or was applied twice',
       history([write('x'), { version: 1 }], [read, { value: 'x', version: 2 }]),
       'the last read has x as version 2, which was never acknowledged',
     ],
-    ['or not looked for', history([write('x'), { version: 1 }]), 'was never read'],
+    ['or its key was never read', history([write('x'), { version: 1 }]), 'was never read'],
   ])('%s', (_, steps, what) => expect(lostWrites(steps)).toBe(`key a: ${what}`));
 });

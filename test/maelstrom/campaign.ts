@@ -24,7 +24,7 @@ export interface CampaignResult {
   readonly failure: string | undefined;
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly keys: number;
-  readonly harm: Readonly<Record<string, number>>;
+  readonly injected: Readonly<Record<string, number>>;
   /** Counts of messages affected by link faults. */
   readonly links: Readonly<Record<string, number>>;
   /** Counts of routed messages, by type. */
@@ -60,7 +60,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     failure: verdict,
     operations: workload.counts,
     keys: workload.keys.length,
-    harm: Object.fromEntries(nemesis.done),
+    injected: Object.fromEntries(nemesis.done),
     links: links.counts,
     carried: Object.fromEntries(router.carried),
   };
@@ -77,12 +77,12 @@ async function play(
   await Promise.all(router.nodes.map((name) => router.start(name)));
   const { signal } = ended;
   const clients = router.nodes.flatMap(() => Array.from({ length: clientsOfNode }, () => workload.client(ask, signal)));
-  const harming = nemesis.run(signal);
+  const injecting = nemesis.run(signal);
   try {
     await Promise.race([pause(seconds * 1000, undefined, { signal }).catch(() => {}), Promise.all(clients)]);
   } finally {
     ended.abort();
-    await harming;
+    await injecting;
     await nemesis.heal();
     await Promise.allSettled(clients);
   }

@@ -80,9 +80,9 @@ describe('the lin-kv workload, on any node', () => {
 
   test.each([
     ['a write without a value', { type: 'write', key: 'e' }, 12],
-    ['a cas without what it expects', { type: 'cas', key: 'e', to: 1 }, 12],
+    ['a cas without an expected value', { type: 'cas', key: 'e', to: 1 }, 12],
     ['a key that is too long', { type: 'read', key: 'k'.repeat(2000) }, 12],
-    ['a request that there is not', { type: 'txn', txn: [] }, 10],
+    ['an unknown request type', { type: 'txn', txn: [] }, 10],
     ['an init of another node', { type: 'init', node_id: 'n9', node_ids: ['n9'] }, 14],
     ['a part of a snapshot from a stranger', { type: 'raft_snapshot' }, undefined],
   ])('answers %s with its code', async (_, body, code) => {
@@ -125,7 +125,7 @@ describe('invalid input', () => {
     process.write('{"src":"c1","dest":"n1","body":{"type":"read","key":1,"msg_id":5}}');
     expect(await process.close()).toEqual({ exitCode: 0, signal: null });
     expect(lines.map((line) => JSON.parse(line))).toMatchObject([{ dest: 'c1', body: { code: 11, in_reply_to: 5 } }]);
-    expect(process.log.match(/is no message and is left out/g)).toHaveLength(4);
+    expect(process.log.match(/is not a message and is dropped/g)).toHaveLength(4);
   });
 
   test('an invalid option exits 2', async () => {

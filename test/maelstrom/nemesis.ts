@@ -27,7 +27,7 @@ const profiles: Partial<Record<FaultKind, Partial<LinkProfile>>> = {
 
 /** Range of the duration of a fault, and of the pause after it. */
 const faultMs = [600, 2500] as const;
-const peaceMs = [200, 1200] as const;
+const recoveryPauseMs = [200, 1200] as const;
 
 /**
  * Injects one or two kinds of faults at a time, then heals them and pauses. The seed determines the faults and their
@@ -51,11 +51,11 @@ export class Nemesis {
       const kinds = new Set([oneOf(this.random, this.kinds), oneOf(this.random, this.kinds)]);
       for (const kind of kinds) {
         this.done.set(kind, (this.done.get(kind) ?? 0) + 1);
-        await this.#harm(kind);
+        await this.#inject(kind);
       }
       await pause(randomInt(this.random, ...faultMs), undefined, { signal }).catch(() => {});
       await this.heal();
-      await pause(randomInt(this.random, ...peaceMs), undefined, { signal }).catch(() => {});
+      await pause(randomInt(this.random, ...recoveryPauseMs), undefined, { signal }).catch(() => {});
     }
   }
 
@@ -65,7 +65,7 @@ export class Nemesis {
     await Promise.all(this.#stopped.splice(0).map((name) => this.router.start(name)));
   }
 
-  async #harm(kind: FaultKind): Promise<void> {
+  async #inject(kind: FaultKind): Promise<void> {
     const { nodes } = this.router;
     switch (kind) {
       case 'crash':

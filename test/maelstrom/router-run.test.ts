@@ -21,6 +21,6 @@ test('the history of five nodes under all kinds of faults is linearizable', { ti
   expect(result.failure, `seed ${seed}`).toBeUndefined();
   // An empty run would prove nothing.
   expect(result.operations.ok).toBeGreaterThan(result.keys);
-  expect(Object.keys(result.harm)).not.toEqual([]);
+  expect(Object.keys(result.injected)).not.toEqual([]);
   expect(result.carried).toMatchObject({ raft_batch: expect.any(Number), raft_forward: expect.any(Number) });
 });

@@ -53,7 +53,7 @@ export class Router {
     const answer = await this.request(`r-${name}`, name, { type: 'init', node_id: name, node_ids: this.nodes }, initMs);
     // A node that was killed meanwhile need not respond.
     if (answer?.type === 'init_ok' || this.#killed.has(process)) return;
-    this.#broken.resolve(`${name} has not begun: ${JSON.stringify(answer)}\n${process.log}`);
+    this.#broken.resolve(`${name} did not start: ${JSON.stringify(answer)}\n${process.log}`);
   }
 
   async kill(name: string): Promise<void> {
@@ -94,7 +94,7 @@ export class Router {
       [...this.#processes].map(async ([name, process]) => {
         this.#killed.add(process);
         const { exitCode, signal } = await process.close();
-        return exitCode === 0 ? [] : [`${name} was to end and has ended with ${exitCode ?? signal}\n${process.log}`];
+        return exitCode === 0 ? [] : [`${name} did not stop cleanly: ${exitCode ?? signal}\n${process.log}`];
       }),
     );
     return endings.flat()[0];
@@ -103,7 +103,7 @@ export class Router {
   #onLine(name: string, line: string): void {
     const message = parseEnvelope(line);
     if (typeof message === 'string' || message.src !== name) {
-      this.#broken.resolve(`${name} has written what is no message of its own: ${line.slice(0, 200)}`);
+      this.#broken.resolve(`${name} wrote an invalid line: ${line.slice(0, 200)}`);
       return;
     }
     this.carried.set(message.body.type, (this.carried.get(message.body.type) ?? 0) + 1);

@@ -8,8 +8,8 @@ import { faultKinds } from './nemesis.js';
 
 const USAGE = `npm run maelstrom -- [--seed S] [--nodes N] [--seconds T] [--faults KIND,…] [--history FILE]
 
-Real processes of raftctl-maelstrom under faults that the seed decides on, clients meanwhile, and the judgement of their history. The
-seed repeats the faults and the clients' choices; when the processes run is up to the machine. The history is kept where the run failed.
+Runs clients against raftctl-maelstrom processes under faults, and checks that their history is linearizable.
+The seed determines faults and requests, but not process scheduling. The history of a failed run is kept.
 
 Faults: ${faultKinds.join(', ')}
 `;
@@ -40,14 +40,17 @@ async function main(): Promise<void> {
   }
 }
 
-function report({ failure, operations, keys, harm, links, carried }: CampaignResult, path: string | undefined): void {
+function report(
+  { failure, operations, keys, injected, links, carried }: CampaignResult,
+  path: string | undefined,
+): void {
   const { ok, fail, info } = operations;
   const list = (counts: Readonly<Record<string, number>>) =>
     Object.entries(counts)
       .map(([name, count]) => `${name} ${count}`)
       .join(', ') || 'none';
   process.stdout.write(`operations: ${ok} answered, ${fail} refused, ${info} unknown, on ${keys} keys\n`);
-  process.stdout.write(`faults:     ${list(harm)}\n`);
+  process.stdout.write(`faults:     ${list(injected)}\n`);
   process.stdout.write(`links:      ${list(links)}\n`);
   process.stdout.write(`messages:   ${list(carried)}\n`);
   if (path) process.stdout.write(`history:    ${path}\n`);

@@ -20,7 +20,7 @@ export type Action = (world: World) => string | undefined;
 const NO_CONTEXT = new Uint8Array();
 
 /** Normal actions, with their relative frequency. */
-export const DAILY_ACTIONS: readonly (readonly [weight: number, action: Action])[] = [
+export const NORMAL_ACTIONS: readonly (readonly [weight: number, action: Action])[] = [
   [400, deliver],
   [150, flush],
   [120, tick],

@@ -25,14 +25,14 @@ interface Packet {
 /** Messages between nodes, as bytes, so that no two nodes ever hold the same object. */
 export class Network {
   faults: NetworkFaults = { lose: 0, duplicate: 0, reorder: 0 };
-  readonly #underWay: Packet[] = [];
+  readonly #inFlight: Packet[] = [];
   /** Cut links, as `from>to`. */
   readonly #cut = new Set<string>();
 
   constructor(readonly random: Random) {}
 
-  get underWayCount(): number {
-    return this.#underWay.length;
+  get inFlightCount(): number {
+    return this.#inFlight.length;
   }
 
   send(message: Message): void {
@@ -40,15 +40,15 @@ export class Network {
     const lost = this.#cut.has(`${from}>${to}`) || this.random() < this.faults.lose;
     const snapshot = message.msgType === MessageType.SNAPSHOT;
     if (lost && !snapshot) return;
-    this.#underWay.push({ from, to, snapshot, bytes: lost ? undefined : Message.encode(message).finish() });
+    this.#inFlight.push({ from, to, snapshot, bytes: lost ? undefined : Message.encode(message).finish() });
   }
 
   /** Takes one packet off the network. Returns undefined if nothing is in flight or the message was lost. */
   next(): Delivery | undefined {
-    const at = this.random() < this.faults.reorder ? randomInt(this.random, 0, this.#underWay.length) : 0;
-    const packet = this.#underWay[at];
+    const at = this.random() < this.faults.reorder ? randomInt(this.random, 0, this.#inFlight.length) : 0;
+    const packet = this.#inFlight[at];
     if (packet === undefined) return undefined;
-    if (this.random() >= this.faults.duplicate) this.#underWay.splice(at, 1);
+    if (this.random() >= this.faults.duplicate) this.#inFlight.splice(at, 1);
     const { from, to, snapshot, bytes } = packet;
     if (bytes !== undefined && !this.#cut.has(`${from}>${to}`))
       return { kind: 'message', message: Message.decode(bytes) };

@@ -5,8 +5,8 @@ import { type Outcome, STEPS_DEFAULT, simulate } from './simulation.js';
 
 const USAGE = `npm run sim:core -- [--seed S] [--seeds N] [--steps N] [--trace FILE]
 
-Plays N runs, of the seeds S, S + 1, …, and prints one line about them; of the first that breaks a rule the last things that happened,
-and the command that plays it again. The trace has the events of all nodes, in the form of etcd/raft's state trace.
+Simulates the Raft core with N seeds, starting at S. For the first failure, prints the last events and the command
+that replays it. The trace has the events of all nodes, in the form of etcd/raft's state trace.
 `;
 
 function main(): void {

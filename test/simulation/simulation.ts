@@ -1,10 +1,10 @@
 import { type Random, randomInt, seededRandom } from '../../src/base/random.js';
 import type { Tracer } from '../../src/raft/trace.js';
-import { type Action, DAILY_ACTIONS, draw, FAULTS, type World } from './actions.js';
+import { type Action, draw, FAULTS, NORMAL_ACTIONS, type World } from './actions.js';
+import { awaitConvergence } from './convergence.js';
 import { Ledger } from './ledger.js';
 import { Network } from './network.js';
 import { Watch } from './observer.js';
-import { awaitPeace } from './peace.js';
 import { drawSettings, type Settings } from './settings.js';
 import { SimNode } from './sim-node.js';
 import { Trace } from './trace.js';
@@ -81,9 +81,9 @@ export class Simulation implements World {
     for (const node of this.nodes) node.start();
     for (let step = 0; step < this.settings.steps; step++) {
       const bad = this.random() * 1000 < this.settings.faultsPerMille;
-      this.act(draw(this.random, bad ? FAULTS : DAILY_ACTIONS));
+      this.act(draw(this.random, bad ? FAULTS : NORMAL_ACTIONS));
     }
-    awaitPeace(this);
+    awaitConvergence(this);
   }
 
   /** Runs one action, and records it with the resulting state of all nodes. */

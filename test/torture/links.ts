@@ -81,8 +81,8 @@ export class Links {
     for (const link of this.#links.values()) link.heal();
   }
 
-  #acrossBorder(group: readonly number[], harm: (inside: number, outside: number) => void): void {
+  #acrossBorder(group: readonly number[], cut: (inside: number, outside: number) => void): void {
     const others = this.ids.filter((id) => !group.includes(id));
-    for (const inside of group) for (const outside of others) harm(inside, outside);
+    for (const inside of group) for (const outside of others) cut(inside, outside);
   }
 }

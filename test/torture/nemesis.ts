@@ -34,12 +34,12 @@ const weights: Readonly<Record<FaultKind, number>> = {
 
 /** Range of the duration of a fault, and of the pause after it. */
 const faultMs = [300, 2500] as const;
-const peaceMs = [100, 2000] as const;
+const recoveryPauseMs = [100, 2000] as const;
 /** Range of the time after which a starting node is killed again. */
 const startMs = [0, 900] as const;
 
 /** Statistics of the injected faults. */
-export interface Harm {
+export interface FaultStats {
   readonly faults: Map<FaultKind, number>;
   /** Kills of single nodes. `leaderKills` counts those that hit the leader. */
   kills: number;
@@ -54,11 +54,11 @@ export interface Harm {
  * order. It does not determine which node leads, or the scheduling of the processes.
  */
 export class Nemesis {
-  readonly harm: Harm = { faults: new Map(), kills: 0, leaderKills: 0, killsOfAll: 0, timeline: [] };
+  readonly injected: FaultStats = { faults: new Map(), kills: 0, leaderKills: 0, killsOfAll: 0, timeline: [] };
   readonly #kinds: readonly FaultKind[];
   readonly #frozen = new Set<number>();
   /** Nodes that will restart with a skewed clock. */
-  readonly #mistimed = new Set<number>();
+  readonly #skewed = new Set<number>();
 
   constructor(
     private readonly cluster: TorturedCluster,
@@ -79,13 +79,13 @@ export class Nemesis {
     while (!signal.aborted && this.#kinds.length > 0) {
       const kinds = new Set([oneOf(this.random, this.#kinds), oneOf(this.random, this.#kinds)]);
       for (const kind of kinds) {
-        this.harm.faults.set(kind, (this.harm.faults.get(kind) ?? 0) + 1);
-        await this.#harm(kind);
+        this.injected.faults.set(kind, (this.injected.faults.get(kind) ?? 0) + 1);
+        await this.#inject(kind);
       }
       await pause(randomInt(this.random, ...faultMs), undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
       await this.heal();
-      await pause(randomInt(this.random, ...peaceMs), undefined, { signal }).catch(() => {});
+      await pause(randomInt(this.random, ...recoveryPauseMs), undefined, { signal }).catch(() => {});
     }
   }
 
@@ -98,24 +98,24 @@ export class Nemesis {
     for (const id of this.#frozen) cluster.thaw(id);
     this.#frozen.clear();
     const down = cluster.ids.filter((id) => !cluster.running.includes(id));
-    const clockOf = (id: number) => (this.#mistimed.delete(id) ? cluster.clocks?.setup(this.random) : undefined);
+    const clockOf = (id: number) => (this.#skewed.delete(id) ? cluster.clocks?.setup(this.random) : undefined);
     await Promise.all(down.map((id) => cluster.startNode(id, clockOf(id))));
     this.#note(down.length === 0 ? 'healed' : `healed, nodes ${down.join(', ')} serve again`);
   }
 
   /** Kills all nodes at once. */
   async killAll(): Promise<void> {
-    this.harm.killsOfAll++;
+    this.injected.killsOfAll++;
     this.#note('kill all');
     this.#frozen.clear();
     await this.cluster.kill(this.cluster.ids);
   }
 
   #note(what: string): void {
-    this.harm.timeline.push(`${Math.round(performance.now())} ${what}\n`);
+    this.injected.timeline.push(`${Math.round(performance.now())} ${what}\n`);
   }
 
-  async #harm(kind: FaultKind): Promise<void> {
+  async #inject(kind: FaultKind): Promise<void> {
     switch (kind) {
       case 'kill':
         return this.#killOne();
@@ -140,7 +140,7 @@ export class Nemesis {
       case 'disk-full':
         return this.#fillDisks();
       case 'clock':
-        return this.#otherClocks();
+        return this.#skewClocks();
     }
   }
 
@@ -158,8 +158,8 @@ export class Nemesis {
   }
 
   async #kill(id: number, leads: boolean): Promise<void> {
-    this.harm.kills++;
-    if (leads) this.harm.leaderKills++;
+    this.injected.kills++;
+    if (leads) this.injected.leaderKills++;
     this.#note(`kill ${id}${leads ? ', the leader' : ''}`);
     this.#frozen.delete(id);
     await this.cluster.kill([id]);
@@ -218,10 +218,10 @@ export class Nemesis {
   }
 
   /** Kills a minority. These nodes run with a skewed clock until they are killed again. */
-  async #otherClocks(): Promise<void> {
+  async #skewClocks(): Promise<void> {
     for (const { id, leads } of await this.#victims(Math.floor((this.cluster.ids.length - 1) / 2))) {
       await this.#kill(id, leads);
-      this.#mistimed.add(id);
+      this.#skewed.add(id);
     }
   }
 

@@ -9,7 +9,7 @@ import type { HistoryStep } from '../linearizability/history.js';
 import { lostWrites } from '../linearizability/lost-writes.js';
 import { type Ask, Workload } from '../linearizability/workload.js';
 import { Clients, type MachineName } from './clients.js';
-import { type FaultKind, type Harm, Nemesis } from './nemesis.js';
+import { type FaultKind, type FaultStats, Nemesis } from './nemesis.js';
 import { TorturedCluster } from './tortured-cluster.js';
 
 export interface RoundOptions {
@@ -43,7 +43,7 @@ export interface RoundResult {
   readonly acknowledged: number;
   readonly keys: number;
   readonly processes: number;
-  readonly harm: Harm;
+  readonly injected: FaultStats;
   readonly errors: ReadonlyMap<string, number>;
   readonly refusals: readonly string[];
   /** Terms in which a change was acknowledged. */
@@ -160,7 +160,7 @@ class Round {
       acknowledged: acknowledgements.length,
       keys: this.#workload.keys.length,
       processes: this.#workload.processes,
-      harm: this.#nemesis.harm,
+      injected: this.#nemesis.injected,
       errors: this.#clients.errors,
       refusals: this.#clients.refusals,
       leaders: this.#clients.terms.size,
@@ -185,11 +185,11 @@ class Round {
     const clients = Promise.all(asks.map((ask) => this.#workload.client(ask, calls.signal)));
     clients.catch(() => {});
     const over = AbortSignal.any([faults.signal, this.cluster.broken, ...(early === undefined ? [] : [early])]);
-    const harming = this.#nemesis.run(over);
+    const injecting = this.#nemesis.run(over);
     try {
-      await Promise.race([pause(seconds * 1000, undefined, { signal: over }).catch(() => {}), harming]);
+      await Promise.race([pause(seconds * 1000, undefined, { signal: over }).catch(() => {}), injecting]);
       faults.abort();
-      await harming;
+      await injecting;
       this.cluster.broken.throwIfAborted();
       await this.#nemesis.heal();
       return await this.#untilServed(asks[0] as Ask);

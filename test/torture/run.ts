@@ -11,10 +11,10 @@ import { lineOfRound, sumOf, textOfSum } from './summary.js';
 const USAGE = `npm run torture -- [--minutes M] [--seed S] [--nodes N] [--round-seconds T] [--machine kv|register|both] [--faults KIND,…]
                     [--history FILE] [--json FILE] [--planted BUG]
 
-Real processes of raftctl node start under faults that the seed decides on, clients of the real library meanwhile, and the judgement of
-what they saw and of what is left. A run has rounds, each with a cluster, settings and a seed of its own: --minutes 0 --seed S plays one
-round again. Its faults and the clients' choices are the same; when processes run is up to the machine. With --planted the nodes have a
-known bug, and a run that goes well is the torture's own failure.
+Runs real clients against real node processes under faults, then checks the history and the final state.
+Each round has its own cluster, settings and seed. --minutes 0 --seed S replays one round.
+The seed determines faults and requests, but not process scheduling.
+With --planted, the nodes have a known bug that the run should find.
 
 Faults: ${faultKinds.join(', ')}
 Bugs: ${plantedBugs.map(({ name }) => name).join(', ')}
@@ -72,7 +72,7 @@ async function main(): Promise<void> {
     if (result.failure !== undefined) {
       const kept = join(folder, `seed-${seed}`);
       writeFileSync(join(kept, 'history.jsonl'), lines);
-      writeFileSync(join(kept, 'faults.log'), result.harm.timeline.join(''));
+      writeFileSync(join(kept, 'faults.log'), result.injected.timeline.join(''));
       writeFileSync(join(kept, 'refusals.log'), result.refusals.join(''));
       process.stdout.write(`${result.failure}\n\nseed ${seed} failed; data, logs, faults and history: ${kept}\n`);
       process.stdout.write(`again: npm run torture -- --minutes 0 --seed ${seed} ${settings}\n`);
@@ -95,7 +95,7 @@ function untilInterrupted(): AbortSignal {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
       if (interrupted.signal.aborted) process.exit(130);
-      process.stderr.write('ends after the checks of this round; once more: at once\n');
+      process.stderr.write('stopping after the checks of this round; interrupt again to exit now\n');
       interrupted.abort();
     });
   }

@@ -37,10 +37,10 @@ export function sumOf(results: readonly RoundResult[], elapsedMs: number): Sum {
     },
     acknowledged: total(({ acknowledged }) => acknowledged),
     keys: total(({ keys }) => keys),
-    kills: total(({ harm }) => harm.kills),
-    leaderKills: total(({ harm }) => harm.leaderKills),
-    killsOfAll: total(({ harm }) => harm.killsOfAll),
-    faults: merged(results.map(({ harm }) => harm.faults)),
+    kills: total(({ injected }) => injected.kills),
+    leaderKills: total(({ injected }) => injected.leaderKills),
+    killsOfAll: total(({ injected }) => injected.killsOfAll),
+    faults: merged(results.map(({ injected }) => injected.faults)),
     errors: merged(results.map(({ errors }) => errors)),
     leaders: total(({ leaders }) => leaders),
     longestGapMs: Math.max(0, ...results.map(({ longestGapMs }) => longestGapMs)),
@@ -50,10 +50,18 @@ export function sumOf(results: readonly RoundResult[], elapsedMs: number): Sum {
 }
 
 /** Formats one round as a line. */
-export function lineOfRound({ seed, machine, settings, operations, acknowledged, harm, ...rest }: RoundResult): string {
+export function lineOfRound({
+  seed,
+  machine,
+  settings,
+  operations,
+  acknowledged,
+  injected,
+  ...rest
+}: RoundResult): string {
   const verdict = rest.failure === undefined ? 'ok  ' : 'FAIL';
   const calls = `${operations.ok} answered, ${operations.fail} refused, ${operations.info} unknown`;
-  const kills = `${harm.kills} kills (${harm.leaderKills} of leaders), ${harm.killsOfAll} of all`;
+  const kills = `${injected.kills} kills (${injected.leaderKills} of leaders), ${injected.killsOfAll} of all`;
   const times = `gap ${Math.round(rest.longestGapMs)} ms, back after ${Math.round(rest.recoveryMs)} ms`;
   return `${verdict} ${seed} ${machine} (${settings}): ${calls}, ${acknowledged} changes; ${kills}; ${rest.leaders} leaders; ${times}`;
 }

@@ -27,12 +27,12 @@ test('three real nodes under all faults lose no acknowledged write, and end in t
   timeout: 4 * minutes,
 }, async () => {
   const [seed, seconds] = [Date.now() % 1_000_000, 8];
-  const { failure, acknowledged, compared, harm, leaders } = await play({ seed, seconds, faults: faultKinds });
+  const { failure, acknowledged, compared, injected, leaders } = await play({ seed, seconds, faults: faultKinds });
   const again = `again: npm run torture -- --minutes 0 --seed ${seed} --round-seconds ${seconds}`;
   expect(failure, again).toBeUndefined();
   // An empty run would prove nothing.
   expect(acknowledged, again).toBeGreaterThan(0);
-  expect([...harm.faults.keys()]).not.toEqual([]);
+  expect([...injected.faults.keys()]).not.toEqual([]);
   expect(leaders).toBeGreaterThan(0);
   expect(compared).toBe(3);
 });

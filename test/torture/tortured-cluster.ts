@@ -10,7 +10,7 @@ import { type CommandResult, raftctl } from '../end-to-end/raftctl.js';
 import type { MachineName } from './clients.js';
 import { LinkProxy } from './link-proxy.js';
 import { Links } from './links.js';
-import { OtherClocks } from './other-clock.js';
+import { SkewedClocks } from './skewed-clock.js';
 import { SmallDisk } from './small-disk.js';
 import { canTellOwners } from './socket-owner.js';
 
@@ -48,7 +48,7 @@ const stack = /^ {4}at .*\d+:\d+/m;
 export class TorturedCluster {
   readonly links: Links;
   readonly disks: ReadonlyMap<number, SmallDisk>;
-  readonly clocks: OtherClocks | undefined;
+  readonly clocks: SkewedClocks | undefined;
   /** Faults that this machine does not support, with the reasons. */
   readonly missing: readonly string[];
   readonly #lives = new Map<number, Life>();
@@ -73,13 +73,13 @@ export class TorturedCluster {
     for (const id of ids) mkdirSync(join(folder, `node-${id}`));
     const disks = ids.map((id) => [id, SmallDisk.make(folder, `node-${id}`)] as const);
     this.disks = new Map(disks.flatMap(([id, disk]) => (typeof disk === 'string' ? [] : [[id, disk]])));
-    const clocks = OtherClocks.make(folder);
+    const clocks = SkewedClocks.make(folder);
     this.clocks = typeof clocks === 'string' ? undefined : clocks;
     const noDisk = disks.map(([, disk]) => disk).find((disk) => typeof disk === 'string');
     this.missing = [
-      noDisk && `no disk fills up: ${noDisk}`,
-      typeof clocks === 'string' && `all clocks are the machine's: ${clocks}`,
-      !canTellOwners && `links are left alone: whose a connection is cannot be told on ${process.platform}`,
+      noDisk && `no disk faults: ${noDisk}`,
+      typeof clocks === 'string' && `no clock faults: ${clocks}`,
+      !canTellOwners && `no link faults: socket owners are unknown on ${process.platform}`,
     ].filter((reason) => typeof reason === 'string');
     this.#client = createClient({ endpoints: this.endpoints, timeoutMs: 1500 });
   }
@@ -124,15 +124,15 @@ export class TorturedCluster {
 
   /** Starts a node, or starts it again, and waits until it serves. */
   async startNode(id: number, clock = ''): Promise<void> {
-    const patience = new AbortController();
-    const late = pause(startMsMax, undefined, { signal: patience.signal }).then(
+    const timeout = new AbortController();
+    const late = pause(startMsMax, undefined, { signal: timeout.signal }).then(
       () => Promise.reject(new Error(`node ${id} was started, and has not served within ${startMsMax} ms`)),
       () => {},
     );
     try {
       await Promise.race([this.launch(id, clock).listening(), late]);
     } finally {
-      patience.abort();
+      timeout.abort();
     }
   }
 
@@ -241,7 +241,9 @@ export class TorturedCluster {
       if (life?.process === process && life.wanted === 'up') life.wanted = 'stopped';
       return;
     }
-    const meant = { up: 'nobody ended it', killed: 'it was killed', stopped: 'it was asked to stop' }[wanted];
+    const meant = { up: 'it should still be running', killed: 'it was killed', stopped: 'it was asked to stop' }[
+      wanted
+    ];
     const said = process.stderr.slice(Math.max(0, (line?.index ?? process.stderr.length) - 2000)).slice(0, 4000);
     this.#broken.abort(new Error(`node ${id} ended with ${how.exitCode ?? how.signal}; ${meant}. It said:\n${said}`));
   }

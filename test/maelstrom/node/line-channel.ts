@@ -47,7 +47,7 @@ export class LineChannel {
     }
     if (this.#rest.length <= lineCharactersMax) return;
     this.#rest = '';
-    if (!this.#skipping) this.logger.warn('a line is too long and is left out', { lineCharactersMax });
+    if (!this.#skipping) this.logger.warn('a line is too long and is dropped', { lineCharactersMax });
     this.#skipping = true;
   }
 
@@ -55,6 +55,6 @@ export class LineChannel {
     if (line.trim() === '') return;
     const message = parseEnvelope(line);
     if (typeof message !== 'string') onMessage(message);
-    else this.logger.warn('a line is no message and is left out', { reason: message, begin: line.slice(0, 80) });
+    else this.logger.warn('a line is not a message and is dropped', { reason: message, begin: line.slice(0, 80) });
   }
 }

@@ -70,7 +70,7 @@ export class Links {
   }
 
   /** Returns the sender's id, or undefined if the message must be dropped. */
-  speakerOf(src: string, { life, yours }: Body): number | undefined {
+  senderOf(src: string, { life, yours }: Body): number | undefined {
     const link = this.#byName(src);
     if (link?.hello === undefined) return undefined;
     if (yours !== this.options.life) this.#sayHello(link);

@@ -12,13 +12,13 @@ import { openStore } from '../../../src/storage/index.js';
 import { MaelstromTransport, type MaelstromTransportOptions } from './maelstrom-transport.js';
 
 /** The node names from Maelstrom's `init` message. */
-export interface Cast {
+export interface NodeNames {
   readonly self: string;
   readonly all: readonly string[];
 }
 
 export interface MaelstromNodeOptions {
-  readonly cast: Cast;
+  readonly names: NodeNames;
   /** The parent folder of the nodes' data directories. */
   readonly dataDir: string;
   readonly tickMs: number;
@@ -42,17 +42,17 @@ export class MaelstromNode {
    * @throws RaftctlError as `openStore`, or E_ALREADY_BOOTSTRAPPED if the data belongs to another cluster
    */
   static async start(options: MaelstromNodeOptions): Promise<MaelstromNode> {
-    const { cast, logger, tickMs, snapshotEntries } = options;
-    const spec = bootstrapSpec(cast.all);
-    const id = nodeIdOf(cast, cast.self);
+    const { names, logger, tickMs, snapshotEntries } = options;
+    const spec = bootstrapSpec(names.all);
+    const id = nodeIdOf(names, names.self);
     const stateMachine = new KvMachine();
-    const dataDir = join(options.dataDir, cast.self);
+    const dataDir = join(options.dataDir, names.self);
     const store = await openStore({ dataDir, nodeId: id, stateMachine: stateMachine.name, logger });
     const transport = new MaelstromTransport({ ...options.transport, clock, logger });
     const raft = new RaftNode({
       id,
-      name: cast.self,
-      address: cast.self,
+      name: names.self,
+      address: names.self,
       version: programVersion(),
       config: { ...defaultNodeConfig, tickMs, snapshotEntries, keepEntries: Math.floor(snapshotEntries / 10) },
       ...{ store, transport, stateMachine, clock, logger },
@@ -81,12 +81,12 @@ export class MaelstromNode {
 }
 
 /** Ids count from 1, in the order of the names. */
-export function nodeIdOf({ all }: Pick<Cast, 'all'>, name: string): number {
+export function nodeIdOf({ all }: Pick<NodeNames, 'all'>, name: string): number {
   return all.toSorted().indexOf(name) + 1;
 }
 
 /** Name of the node with this id. */
-export function nameOf({ all }: Pick<Cast, 'all'>, id: number): string | undefined {
+export function nameOf({ all }: Pick<NodeNames, 'all'>, id: number): string | undefined {
   return all.toSorted()[id - 1];
 }
 

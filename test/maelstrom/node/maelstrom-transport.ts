@@ -93,11 +93,11 @@ export class MaelstromTransport implements Transport {
 
   /** Passes a peer's messages to the core. Drops those with the wrong sender or receiver. */
   onBatch({ src, body }: Envelope): void {
-    const from = this.#links?.speakerOf(src, body);
+    const from = this.#links?.senderOf(src, body);
     if (from === undefined) return;
     const messages = this.#decode(src, body['batch']).filter((message) => {
       const reason = whyDropped(message, from, this.#nodeId);
-      if (reason !== undefined) this.options.logger.warn('a message is left out', { from: src, reason });
+      if (reason !== undefined) this.options.logger.warn('a message is dropped', { from: src, reason });
       return reason === undefined;
     });
     if (messages.length > 0) this.#events?.onMessages(messages);
@@ -108,7 +108,7 @@ export class MaelstromTransport implements Transport {
    * @throws RequestError if the part is out of order
    */
   async onSnapshotPart({ src, body }: Envelope): Promise<void> {
-    const from = this.#links?.speakerOf(src, body);
+    const from = this.#links?.senderOf(src, body);
     if (from === undefined) throw new RequestError(Code.temporarilyUnavailable, 'the nodes are not connected');
     await this.#parts?.take(from, this.#nodeId, receivedPart(body));
   }

@@ -58,7 +58,7 @@ export function parseEnvelope(line: string): Envelope | string {
   } catch {
     return 'the line is not JSON';
   }
-  if (!isRecord(message)) return 'the message is no JSON object';
+  if (!isRecord(message)) return 'the message is not a JSON object';
   const { src, dest, body } = message;
   if (typeof src !== 'string' || typeof dest !== 'string') return 'src and dest of a message are strings';
   if (!isBody(body)) return 'the body of a message has a type, and whole numbers as msg_id and in_reply_to';

@@ -94,7 +94,7 @@ export class RequestHandler {
       return reply;
     } catch (thrown) {
       if (!(thrown instanceof RequestError) || thrown.code !== Code.temporarilyUnavailable) throw thrown;
-      throw new RequestError(Code.crash, `${dest} has refused it, and does it if it comes again: ${thrown.message}`);
+      throw new RequestError(Code.crash, `${dest} refused the request, but may apply a duplicate: ${thrown.message}`);
     }
   }
 }

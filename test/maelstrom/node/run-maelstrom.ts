@@ -6,7 +6,7 @@ import type { Logger } from '../../../src/base/logger.js';
 import { stderrLogger } from '../../../src/daemon/log.js';
 import { Calls } from './calls.js';
 import { LineChannel } from './line-channel.js';
-import { type Cast, MaelstromNode, nameOf } from './maelstrom-node.js';
+import { MaelstromNode, type NodeNames, nameOf } from './maelstrom-node.js';
 import { type MaelstromOptions, readOptions, usage } from './options.js';
 import { type Body, Code, type Envelope, isBody, RequestError } from './protocol.js';
 import { errorBody, RequestHandler } from './request-handler.js';
@@ -42,7 +42,7 @@ class MaelstromProgram {
   readonly #channel: LineChannel;
   readonly #life = Date.now();
   readonly #calls = new Calls(this.#life, (dest, body) => this.#send(dest, body));
-  #cast: Cast | undefined;
+  #names: NodeNames | undefined;
   #starting: Promise<MaelstromNode> | undefined;
   #node: MaelstromNode | undefined;
   #handler: RequestHandler | undefined;
@@ -85,10 +85,10 @@ class MaelstromProgram {
       if (body.type === 'init') return await this.#init(body);
       const [node, handler] = [this.#node, this.#handler];
       if (node === undefined || handler === undefined) {
-        throw new RequestError(Code.temporarilyUnavailable, 'the node has not been told who it is: init comes first');
+        throw new RequestError(Code.temporarilyUnavailable, 'the node is not initialized: send init first');
       }
-      if (dest !== this.#cast?.self)
-        throw new RequestError(Code.nodeNotFound, `this is ${this.#cast?.self}, not ${dest}`);
+      if (dest !== this.#names?.self)
+        throw new RequestError(Code.nodeNotFound, `this is ${this.#names?.self}, not ${dest}`);
       switch (body.type) {
         case 'read':
         case 'write':
@@ -112,11 +112,11 @@ class MaelstromProgram {
     if (typeof self !== 'string' || !isNames(all) || !all.includes(self)) {
       throw new RequestError(Code.malformedRequest, 'init takes node_id, one of the different names in node_ids');
     }
-    if (this.#cast !== undefined && JSON.stringify(this.#cast) !== JSON.stringify({ self, all })) {
-      throw new RequestError(Code.abort, `this node is ${this.#cast.self} already`);
+    if (this.#names !== undefined && JSON.stringify(this.#names) !== JSON.stringify({ self, all })) {
+      throw new RequestError(Code.abort, `this node is ${this.#names.self} already`);
     }
-    this.#cast = { self, all };
-    this.#starting ??= this.#start(this.#cast);
+    this.#names = { self, all };
+    this.#starting ??= this.#start(this.#names);
     try {
       await this.#starting;
     } catch (thrown) {
@@ -128,10 +128,10 @@ class MaelstromProgram {
     return { type: 'init_ok' };
   }
 
-  async #start(cast: Cast): Promise<MaelstromNode> {
+  async #start(names: NodeNames): Promise<MaelstromNode> {
     const { dataDir, tickMs, snapshotEntries } = this.options;
     const node = await MaelstromNode.start({
-      ...{ cast, dataDir, tickMs, snapshotEntries, logger: this.logger },
+      ...{ names, dataDir, tickMs, snapshotEntries, logger: this.logger },
       transport: {
         life: this.#life,
         calls: this.#calls,
@@ -141,12 +141,12 @@ class MaelstromProgram {
     });
     node.raft.onFatal(() => this.#end(1));
     this.#node = node;
-    this.#handler = new RequestHandler(node.raft, this.#calls, (id) => nameOf(cast, id));
+    this.#handler = new RequestHandler(node.raft, this.#calls, (id) => nameOf(names, id));
     return node;
   }
 
   #send(dest: string, body: Body): void {
-    this.#channel.send({ src: this.#cast?.self ?? '', dest, body });
+    this.#channel.send({ src: this.#names?.self ?? '', dest, body });
   }
 }
 
@@ -159,5 +159,5 @@ function isNames(names: unknown): names is readonly string[] {
 function forwarded({ client, request }: Body): { readonly client: string; readonly body: Body } {
   const isChange = isBody(request) && (request.type === 'write' || request.type === 'cas');
   if (typeof client === 'string' && isChange) return { client, body: request };
-  throw new RequestError(Code.malformedRequest, 'what is passed on is a write or cas, with its client');
+  throw new RequestError(Code.malformedRequest, 'a forwarded request must be a write or cas, and name its client');
 }

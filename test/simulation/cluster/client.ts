@@ -14,7 +14,7 @@ import type { VirtualTime } from './virtual-time.js';
 export interface ClientSettings {
   readonly thinkMs: number;
   /** Timeout of a call, including retries. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** Timeout of one attempt. */
   readonly attemptMs: number;
   /** Approximate pause between attempts. */
@@ -78,7 +78,7 @@ export class SimulatedClient {
   #calls = 0;
   #target: number;
   /** A reader that stays with a node while it responds, even after that node has lost the leadership. */
-  readonly #isLoyal: boolean;
+  readonly #isSticky: boolean;
 
   /** @param isReader whether the client mostly reads, at a high rate and from any node */
   constructor(
@@ -88,7 +88,7 @@ export class SimulatedClient {
   ) {
     this.#process = world.nextProcess();
     this.#target = randomInt(random, 0, world.nodes.length);
-    this.#isLoyal = isReader && random() < 0.5;
+    this.#isSticky = isReader && random() < 0.5;
   }
 
   /** Makes calls until the workload ends. */
@@ -97,21 +97,21 @@ export class SimulatedClient {
     while (this.world.isOpen) {
       const pause = time.sleep(this.random() * (this.isReader ? READER_THINK_MS : settings.thinkMs));
       // A reader picks a random node, or a new leader as soon as it is elected.
-      if (this.isReader && !this.#isLoyal)
+      if (this.isReader && !this.#isSticky)
         this.#target = await Promise.race([pause.then(() => this.#anyTarget()), this.world.nextLeader()]);
       else await pause;
       if (!this.world.isOpen) return;
       if (!this.isReader && this.random() < TOGETHER_CHANCE) await this.#changeTogether();
-      else await this.call(this.#anyKey(), this.#anyCall(), settings.patienceMs);
+      else await this.call(this.#anyKey(), this.#anyCall(), settings.timeoutMs);
     }
   }
 
   /** Makes one call, with retries. Returns undefined if it fails. */
-  async call(key: string, call: Call, patienceMs: number): Promise<Answer | undefined> {
+  async call(key: string, call: Call, timeoutMs: number): Promise<Answer | undefined> {
     const { time } = this.world;
     const end = this.#begin(this.#process, key, call);
     const session = this.#sessionFor(call);
-    const untilMs = time.nowMs + patienceMs;
+    const untilMs = time.nowMs + timeoutMs;
     let isUnknown = false;
     while (time.nowMs < untilMs) {
       const outcome = await this.#attempt((node, signal) => this.#ask(node, key, call, session, signal));
@@ -139,7 +139,7 @@ export class SimulatedClient {
     const { time, settings } = this.world;
     const count = randomInt(this.random, 2, TOGETHER_MAX + 1);
     let waiting = Array.from({ length: count }, () => this.#beginChange());
-    const untilMs = time.nowMs + settings.patienceMs;
+    const untilMs = time.nowMs + settings.timeoutMs;
     let isFinal = false;
     while (waiting.length > 0 && !isFinal && time.nowMs < untilMs) {
       const sent = waiting.filter(() => this.random() < 0.8);
@@ -220,18 +220,18 @@ export class SimulatedClient {
 
   #turnTo({ leader }: Failure): void {
     if (leader !== undefined) this.#target = leader - 1;
-    else if (!this.#isLoyal || this.random() < 0.2) this.#target = this.#anyTarget();
+    else if (!this.#isSticky || this.random() < 0.2) this.#target = this.#anyTarget();
   }
 
   #attempt<T>(ask: (node: RaftNode, signal: AbortSignal) => Promise<T>): Promise<Outcome<T>> {
-    const attemptMs = this.isReader && !this.#isLoyal ? READER_ATTEMPT_MS : this.world.settings.attemptMs;
+    const attemptMs = this.isReader && !this.#isSticky ? READER_ATTEMPT_MS : this.world.settings.attemptMs;
     return attempt(this.world, this.random, this.#target, attemptMs, ask);
   }
 
   /** A reader ends its pause early if a new leader is elected. */
   async #pauseBetweenAttempts(): Promise<void> {
     const pause = this.world.time.sleep((0.1 + this.random()) * this.world.settings.pauseMs);
-    if (!this.isReader || this.#isLoyal) await pause;
+    if (!this.isReader || this.#isSticky) await pause;
     else this.#target = await Promise.race([pause.then(() => this.#target), this.world.nextLeader()]);
   }
 

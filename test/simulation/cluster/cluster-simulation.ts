@@ -6,8 +6,8 @@ import { checkHistory } from '../../linearizability/check-history.js';
 import type { HistoryStep } from '../../linearizability/history.js';
 import { hold, Ledger } from '../ledger.js';
 import { Trace } from '../trace.js';
-import { awaitAgreement } from './agreement.js';
 import { type ClientWorld, SimulatedClient } from './client.js';
+import { awaitConvergence } from './convergence.js';
 import { Counters } from './counters.js';
 import { FAULTS, type FaultName } from './faults.js';
 import { install, Machine } from './machine.js';
@@ -142,8 +142,8 @@ export class ClusterSimulation {
     void this.#operate(operator);
     await this.advance(profile.chaosMs);
     this.#isOpen = false;
-    this.trace.record('peace');
-    await awaitAgreement(this);
+    this.trace.record('healing');
+    await awaitConvergence(this);
     const why = checkHistory(this.history);
     hold(why === undefined, 'I7 linearizable', () => `${why}`);
   }
@@ -156,14 +156,14 @@ export class ClusterSimulation {
 
   /** Advances virtual time, and checks the invariants after each event. Throws the first failure. */
   async advance(ms: number, isOver: () => boolean = () => false): Promise<void> {
-    const behind = () => {
+    const afterEvent = () => {
       try {
         this.watch.look();
       } catch (thrown) {
         this.fail(thrown instanceof Error ? thrown : new Error(String(thrown)));
       }
     };
-    await this.time.run(this.time.nowMs + ms, behind, () => this.failure !== undefined || isOver());
+    await this.time.run(this.time.nowMs + ms, afterEvent, () => this.failure !== undefined || isOver());
     if (this.failure !== undefined) throw this.failure;
   }
 
@@ -196,7 +196,7 @@ export class ClusterSimulation {
   }
 
   /** Bootstraps a node into another cluster with the same members, after it has started. */
-  foundOtherCluster(node: SimulatedNode): void {
+  bootstrapOtherCluster(node: SimulatedNode): void {
     const own = this.#spec();
     const members = own.members.map(({ instance: _, ...member }) => member);
     const spec = { ...own, members, clusterId: 'badc0de0badc0de0badc0de0badc0de0' };
@@ -289,7 +289,7 @@ export class ClusterSimulation {
       config: profile.config,
       newStateMachine: () =>
         new WatchedMachine(this.dialect.newMachine(), (command, position) => {
-          if (position > 0) this.counters.add('command applied behind another of its entry');
+          if (position > 0) this.counters.add('command applied after another of its entry');
           if (this.dialect.isUnique(command.payload)) commands.applies(command, position);
         }),
       trace: this.options.tracer,

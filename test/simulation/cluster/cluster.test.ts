@@ -31,7 +31,13 @@ describe('a simulated cluster under faults', () => {
       counters.addAll(outcome.counters);
     }
     // An empty run would prove nothing.
-    for (const what of ['leader elected', 'change acknowledged', 'read answered', 'agreed in peace', 'hello refused']) {
+    for (const what of [
+      'leader elected',
+      'change acknowledged',
+      'read answered',
+      'converged after healing',
+      'hello refused',
+    ]) {
       expect(counters.of(what), what).toBeGreaterThan(0);
     }
   });
@@ -56,7 +62,7 @@ describe('a simulated cluster under faults', () => {
     });
     expect(failure?.error.message).toBeUndefined();
     expect(virtualMs).toBeGreaterThan(1_800_000);
-    expect([counters.of('agreed in peace'), history.length > 100]).toEqual([1, true]);
+    expect([counters.of('converged after healing'), history.length > 100]).toEqual([1, true]);
   });
 
   test('skips the faults that shrinking leaves out', async () => {
@@ -102,8 +108,8 @@ describe('two configurations', () => {
   test.each([
     ['differ in one voter', configuration([1, 2]), configuration([1, 2, 3])],
     ['share a half', configuration([1, 2]), configuration([3, 4], [1, 2])],
-    ['are a joint one and where it leads to', configuration([3, 4], [1, 2]), configuration([3, 4])],
-    ['are a joint one and where it came from', configuration([3, 4], [1, 2]), configuration([1, 2])],
+    ['are a joint one and its incoming half', configuration([3, 4], [1, 2]), configuration([3, 4])],
+    ['are a joint one and its outgoing half', configuration([3, 4], [1, 2]), configuration([1, 2])],
   ])('may follow each other if they %s', (_, before, after) => {
     expect(() => checkSuccession(before, after, 9)).not.toThrow();
   });
@@ -112,8 +118,8 @@ describe('two configurations', () => {
     ['differ in two voters', configuration([1, 2]), configuration([3, 4])],
     ['share no half', configuration([1, 2]), configuration([3, 4], [1, 3])],
     ['have a learner that votes', configuration([1, 2]), configuration([1, 2], [], [2])],
-    ['are joint both, and not the same', configuration([3, 4], [1, 2]), configuration([3, 5], [1, 2])],
-    ['leave nobody', configuration([1]), configuration([])],
+    ['are two different joint ones', configuration([3, 4], [1, 2]), configuration([3, 5], [1, 2])],
+    ['leave no voter', configuration([1]), configuration([])],
   ])('may not follow each other if they %s', (_, before, after) => {
     expect(() => checkSuccession(before, after, 9)).toThrow('I8');
   });

@@ -8,19 +8,19 @@ import { playInJobs } from './jobs.js';
 import { MIXTURES, PROFILES, profileOf, secondsOf } from './profile.js';
 import { shrink } from './shrink.js';
 
-const USAGE = `npm run sim -- [options]: plays clusters of whole nodes under faults, in virtual time.
+const USAGE = `npm run sim -- [options]: simulates clusters of complete nodes under faults, in virtual time.
 
   --seed S        first seed (default: by the clock)
   --seeds N       how many (default: 1 with --seed, else 100)
   --minutes M     as many seeds as fit into M minutes instead
-  --jobs N        in so many processes at once (default: 1); not with --minutes
-  --keep-going    goes on behind a run that fails
-  --twice N       plays the first N seeds a second time, which must go the same way
+  --jobs N        number of parallel processes (default: 1); not with --minutes
+  --keep-going    continues after a failed run
+  --twice N       repeats the first N seeds, and checks that the results are identical
   --profile P     ${PROFILES.join(', ')};
-                  mix, the default: one after the other of them, but for long; all: four of long to each of mix
-  --seconds T     virtual seconds of chaos a run (default: 1150 of long, 15 of the others)
+                  mix, the default: the dense profiles in turn; all: four of long to each of mix
+  --seconds T     virtual seconds of faults per run (default: 1150 for long, otherwise 15)
   --without A,B   leaves out the faults of these numbers
-  --shrink        of a run that fails, looks for the fewest faults and the shortest time with which it still does
+  --shrink        reduces a failing run to the fewest faults and the shortest time
   --history FILE  writes what the clients saw, as lines of JSON
   --trace FILE    writes the events of all cores, in the form of etcd/raft's state trace
   --json FILE     writes the figures
@@ -131,7 +131,7 @@ async function playAgain({ options, digest }: Outcome, { playedTwice }: Figures)
   playedTwice.seeds++;
   if (again.digest === digest) return;
   playedTwice.differed++;
-  process.stdout.write(`${commandFor(options)} went another way the second time\n`);
+  process.stdout.write(`${commandFor(options)} differed the second time\n`);
 }
 
 function report({ options, profile, failure }: Outcome, { failures }: Figures): void {

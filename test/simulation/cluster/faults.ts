@@ -189,7 +189,7 @@ export const FAULTS = {
     simulation.watch.forget(node.id);
     node.damage = 'foreign';
     node.start();
-    simulation.foundOtherCluster(node);
+    simulation.bootstrapOtherCluster(node);
     return `n${node.id} is of another cluster`;
   },
   'node left behind': (simulation) => {

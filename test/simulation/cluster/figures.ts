@@ -77,10 +77,8 @@ export function describeFigures({ firstSeed, total, profiles, playedTwice, failu
         ([name, amount]) =>
           `  ${name.padEnd(8)} ${amount.runs} runs, ${amount.simulatedHours.toFixed(2)} h, ${timesReal(amount)} times real time`,
       ),
-    ...(playedTwice.seeds > 0
-      ? [`${playedTwice.seeds} seeds played twice: ${playedTwice.differed} went another way`]
-      : []),
-    ...(runs > 50 && rare.length > 0 ? [`never met: ${rare.join(', ')}`] : []),
+    ...(playedTwice.seeds > 0 ? [`${playedTwice.seeds} seeds played twice: ${playedTwice.differed} differed`] : []),
+    ...(runs > 50 && rare.length > 0 ? [`never reached: ${rare.join(', ')}`] : []),
     ...failures.map(({ seed, profile, message, again }) => `seed ${seed} of ${profile}: ${message}\n  again: ${again}`),
   ];
   return `${lines.join('\n')}\n`;

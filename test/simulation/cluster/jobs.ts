@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { addFigures, type Figures, newFigures } from './figures.js';
 
 /** Interval between progress reports. */
-const LOOK_MS = 60_000;
+const POLL_MS = 60_000;
 
 /**
  * Distributes the seeds over several processes, round-robin.
@@ -26,7 +26,7 @@ export async function playInJobs(
     for (const file of files) if (existsSync(file)) addFigures(all, JSON.parse(readFileSync(file, 'utf8')));
     return all;
   };
-  const timer = setInterval(() => onProgress(sum()), LOOK_MS);
+  const timer = setInterval(() => onProgress(sum()), POLL_MS);
   try {
     const parts = files.map((file, job) => {
       const count = Math.floor((seeds - job - 1) / jobs) + 1;

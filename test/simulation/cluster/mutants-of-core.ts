@@ -80,7 +80,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: 'X9',
     profile: 'network',
-    what: 'a vote is given without a look at the log',
+    what: 'a vote is granted without comparing logs',
     changes: [
       {
         file: 'raft/election',
@@ -92,7 +92,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: 'X9-unsaved',
     profile: 'disk',
-    what: 'a vote is not written before it is told',
+    what: 'a vote is sent without being written',
     changes: [
       {
         file: 'raft/ready',
@@ -164,7 +164,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: 'X14',
     profile: 'network',
-    what: 'an append that brings nothing new cuts off what is behind it',
+    what: 'a duplicate append truncates later entries',
     changes: [
       {
         file: 'raft/raft-log',
@@ -181,7 +181,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: 'X15',
     profile: 'network',
-    what: 'the window of a follower is never given back',
+    what: 'the window of a follower is never freed',
     changes: [{ file: 'raft/leader', from: 'progress.ins.freeTo(index);', to: '' }],
   },
   {
@@ -211,7 +211,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: 'X25',
     profile: 'network',
-    what: 'a heartbeat tells a commit index beyond what the follower has',
+    what: 'a heartbeat carries a commit index beyond what the follower has',
     changes: [
       {
         file: 'raft/replication',
@@ -229,7 +229,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: 'X27',
     profile: 'network',
-    what: 'all nodes have the same election time-out, and any message begins it anew',
+    what: 'all nodes have the same election timeout, and any message resets it',
     changes: [
       {
         file: 'raft/raft',
@@ -246,7 +246,7 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: 'X28',
     profile: 'network',
-    what: 'check-quorum counts who was heard from at any time',
+    what: 'check-quorum never resets the activity of peers',
     changes: [
       {
         file: 'raft/tracker/progress-tracker',
@@ -257,7 +257,7 @@ export const coreMutants: readonly Mutant[] = [
   },
   {
     name: 'X29',
-    what: 'the quota of uncommitted bytes is not given back',
+    what: 'the quota of uncommitted bytes is not released',
     changes: [
       {
         file: 'raft/membership',

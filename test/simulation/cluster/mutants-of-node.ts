@@ -40,7 +40,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     name: 'X22-batch',
-    what: 'a retry is applied again where it comes together with others',
+    what: 'a retry is applied again if it is part of a batch',
     changes: [{ file: 'node/state/sessions', from: ': first.sequence > known.highest;', to: ': true;' }],
   },
   {
@@ -56,7 +56,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     name: 'X24',
-    what: 'an acknowledgement is found by order, whosever entry it is',
+    what: 'a result goes to the oldest caller, even if the entry is not its own',
     changes: [
       {
         file: 'node/loop/proposals',

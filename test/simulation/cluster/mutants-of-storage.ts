@@ -5,7 +5,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: 'X13',
     profile: 'disk',
-    what: 'the applied index is written behind the state',
+    what: 'the applied index is written later than the state',
     changes: [
       {
         file: 'storage/lmdb-store',
@@ -67,7 +67,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'X30',
-    what: 'a page of entries is cut to nothing where the first one is larger than the limit',
+    what: 'a page of entries is empty if the first one is larger than the limit',
     changes: [
       {
         file: 'storage/log/entry-log',
@@ -78,7 +78,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'X31',
-    what: 'the term at the index of the snapshot is another one',
+    what: 'the term at the index of the snapshot is wrong',
     changes: [
       {
         file: 'storage/log/entry-log',

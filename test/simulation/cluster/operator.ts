@@ -13,7 +13,7 @@ type Task = (node: RaftNode, operator: Operator) => Promise<unknown>;
 /** The operator's tasks, with their relative frequency. */
 const TASKS: readonly (readonly [weight: number, name: string, task: Task])[] = [
   [30, 'member change', (node, operator) => operator.changeMembers(node)],
-  [12, 'bare change', (node, operator) => operator.changeBarely(node)],
+  [12, 'bare change', (node, operator) => operator.proposeBareChange(node)],
   [8, 'leader transfer', (node, { anyId }) => node.transferLeader(anyId(), undefined)],
   [3, 'step down', (node) => node.stepDown(1000)],
   [10, 'snapshot', (node, { random }) => node.triggerSnapshot(randomInt(random, 0, 6))],
@@ -53,7 +53,7 @@ export class Operator {
 
   /** Proposes a bare change on a new leader, which may not have committed anything yet. */
   actOnNewLeader(id: number): void {
-    this.#ask(this.simulation.nodes[id - 1], 'bare change', (node) => this.changeBarely(node));
+    this.#ask(this.simulation.nodes[id - 1], 'bare change', (node) => this.proposeBareChange(node));
   }
 
   #ask(target: SimulatedNode | undefined, name: string, task: Task): void {
@@ -104,7 +104,7 @@ export class Operator {
   }
 
   /** Proposes a configuration change directly to the core, which must be safe without the executor. */
-  async changeBarely(node: RaftNode): Promise<void> {
+  async proposeBareChange(node: RaftNode): Promise<void> {
     const { random, simulation } = this;
     const { core, applied } = node['context'];
     const { voters, learners } = applied.confState;

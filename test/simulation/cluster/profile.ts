@@ -164,7 +164,7 @@ function forMonths(profile: Profile, random: Random): Profile {
     client: {
       ...profile.client,
       thinkMs: oneOf(4000, 15_000),
-      patienceMs: oneOf(15_000, 60_000),
+      timeoutMs: oneOf(15_000, 60_000),
       attemptMs: oneOf(2000, 8000),
       pauseMs: 2000,
       keyMs: oneOf(60_000, 300_000),
@@ -220,7 +220,7 @@ function drawAny(random: Random, name: ProfileName, chaosMs: number): Profile {
     config: drawConfig(random),
     client: {
       thinkMs: oneOf(100, 300, 1000),
-      patienceMs: oneOf(3000, 10_000),
+      timeoutMs: oneOf(3000, 10_000),
       attemptMs: oneOf(500, 2500),
       pauseMs: 200,
       leaseReads: !isWildClock && chance(0.5),

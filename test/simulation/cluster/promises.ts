@@ -56,7 +56,7 @@ export class Promises {
     const own = { term: raft.raftLog.lastTerm(), index: raft.raftLog.lastIndex() };
     hold(
       end.term > own.term || (end.term === own.term && end.index >= own.index),
-      'I3 a vote goes to who knows no less',
+      'I3 a vote goes to an up-to-date candidate',
       () => `node ${voter} at ${own.term}/${own.index} for ${candidate} at ${end.term}/${end.index}`,
     );
   }

@@ -1,6 +1,6 @@
 /** Rare paths that a large set of runs must reach. A path that is never reached is not tested. */
 const SOMETIMES: readonly string[] = [
-  'agreed in peace',
+  'converged after healing',
   'election lost',
   'pre-vote lost',
   'leader deposed',
@@ -12,7 +12,7 @@ const SOMETIMES: readonly string[] = [
   'repeated snapshot transfer refused',
   'snapshot offered while another one is installed',
   'call of unknown outcome',
-  'command applied behind another of its entry',
+  'command applied after another of its entry',
   'retry of a change made together',
   'old message replayed',
   'message duplicated',

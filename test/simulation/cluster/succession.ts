@@ -11,7 +11,7 @@ export function checkSuccession(before: ConfState, after: ConfState, index: numb
   const isJoint = ({ votersOutgoing }: ConfState) => votersOutgoing.length > 0;
   hold(after.voters.length > 0, 'I8 there is a voter', facts);
   const both = new Set([...after.voters, ...after.votersOutgoing]);
-  hold(!after.learners.some((id) => both.has(id)), 'I8 a learner is no voter', facts);
+  hold(!after.learners.some((id) => both.has(id)), 'I8 a learner is not a voter', facts);
   if (isJoint(before) && isJoint(after)) {
     const same = sameIds(before.voters, after.voters) && sameIds(before.votersOutgoing, after.votersOutgoing);
     hold(same, 'I8 a joint configuration is left before the next one', facts);

@@ -18,7 +18,7 @@ const REPEATED_MS_MAX = 30;
 const PING_MS = 1000;
 
 /** The cached result of the last handshake between two nodes. */
-interface Greeting {
+interface Handshake {
   readonly epoch: number;
   readonly peerLife: number;
   /** The configuration indexes and cluster ids at that time. */
@@ -38,7 +38,7 @@ export class SimulatedTransport implements Transport {
   #identity: PeerIdentity | undefined;
   #events: TransportEvents | undefined;
   #peers: readonly Member[] = [];
-  readonly #greetings = new Map<number, Greeting>();
+  readonly #handshakes = new Map<number, Handshake>();
   /** The content and the time of each peer's last ping. */
   readonly #told = new Map<number, ToldCommit & { readonly atMs: number }>();
   readonly #life: number;
@@ -92,7 +92,7 @@ export class SimulatedTransport implements Transport {
       if (identity === undefined || other === undefined || this.#events === undefined) return;
       const message = Message.decode(bytes);
       if (whyDropped(message, from, this.machine.id) !== undefined) {
-        counters.add('message refused at the door');
+        counters.add('message dropped by the transport');
         return;
       }
       const obstacle = this.#obstacle(from);
@@ -218,7 +218,7 @@ export class SimulatedTransport implements Transport {
     const [self, other] = [this.#identity, end?.identity];
     if (end === undefined || self === undefined || other === undefined) return 'not there';
     const { epoch } = this.network;
-    const last = this.#greetings.get(to);
+    const last = this.#handshakes.get(to);
     if (last?.epoch === epoch && last.peerLife === end.#life && isOf(last, self, other)) return last.obstacle;
     const hellos = [
       makeHello(self, to, this.#told.get(to)),
@@ -230,7 +230,7 @@ export class SimulatedTransport implements Transport {
     const clusters = [self.clusterId, other.clusterId] as const;
     const known = [other.isKnown(self.nodeId), self.isKnown(to)] as const;
     const lost = [hasLost(self), hasLost(other)] as const;
-    this.#greetings.set(to, { epoch, peerLife: end.#life, indexes, clusters, known, lost, obstacle });
+    this.#handshakes.set(to, { epoch, peerLife: end.#life, indexes, clusters, known, lost, obstacle });
     // Each side processes the other's hello before any message.
     if (this.network.passes(self.nodeId, to) && self.clusterId !== '' && other.clusterId !== '') {
       end.#hear(hellos[0]);
@@ -306,7 +306,7 @@ function hasLost(identity: PeerIdentity): boolean {
 }
 
 /** Whether a cached handshake is still valid. */
-function isOf({ indexes, clusters, known, lost }: Greeting, self: PeerIdentity, other: PeerIdentity): boolean {
+function isOf({ indexes, clusters, known, lost }: Handshake, self: PeerIdentity, other: PeerIdentity): boolean {
   return (
     known[0] === other.isKnown(self.nodeId) &&
     known[1] === self.isKnown(other.nodeId) &&

@@ -40,7 +40,7 @@ export class VirtualTime {
    * Runs events until `untilMs`, until the queue is empty, or until `isOver` returns true.
    * @param afterEvent called after each event and its promise callbacks
    */
-  run(untilMs: number, behind: () => void, isOver: () => boolean = () => false): Promise<void> {
+  run(untilMs: number, afterEvent: () => void, isOver: () => boolean = () => false): Promise<void> {
     return new Promise((resolve, reject) => {
       let hasRun = false;
       let isDone = false;
@@ -48,7 +48,7 @@ export class VirtualTime {
       const step = () => {
         if (isDone) return;
         try {
-          if (hasRun) behind();
+          if (hasRun) afterEvent();
           isDone = isOver() || !this.#happen(untilMs);
           hasRun = true;
         } catch (thrown) {

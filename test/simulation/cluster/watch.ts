@@ -83,13 +83,13 @@ export class ClusterWatch {
       const node = this.#nodeOf(id);
       // This node now belongs to another cluster.
       if (node.damage === 'foreign') continue;
-      this.#lookAtDisk(node);
+      this.#checkDisk(node);
       hold(
         node.damage === 'put back' || node.running?.node['context'].lost === undefined,
         'I11 only a node that has lost entries is taken out',
         () => `node ${node.id}: ${JSON.stringify(node.running?.node['context'].lost)}`,
       );
-      if (node.running !== undefined) this.#lookAtCore(node, node.running.node['context'].core);
+      if (node.running !== undefined) this.#checkCore(node, node.running.node['context'].core);
     }
     this.#touched.clear();
   }
@@ -99,7 +99,7 @@ export class ClusterWatch {
     this.checks++;
     const { machine, damage } = this.#nodeOf(message.from);
     const isFromStranger = damage === 'foreign' || damage === 'wiped';
-    hold(!isFromStranger, 'I10 nobody talks to who is not who it was', () => `node ${message.to} to ${message.from}`);
+    hold(!isFromStranger, 'I10 a wiped or foreign node is not accepted', () => `node ${message.to} to ${message.from}`);
     this.ledger.sends(message);
     this.#promises.sends(message, this.#nodeOf(message.from).running?.node['context'].core.raft);
     if (damage !== undefined || message.reject) return;
@@ -144,7 +144,7 @@ export class ClusterWatch {
     }
   }
 
-  #lookAtDisk(node: SimulatedNode): void {
+  #checkDisk(node: SimulatedNode): void {
     const written = this.#writtenBy(node.id);
     if (node.damage !== undefined) return;
     if (written.hasApplied) {
@@ -166,12 +166,12 @@ export class ClusterWatch {
     written.entries.clear();
   }
 
-  #lookAtCore(node: SimulatedNode, core: RawNode): void {
+  #checkCore(node: SimulatedNode, core: RawNode): void {
     const { raft } = core;
     const { raftLog } = raft;
     const last = this.#last.get(node.id);
     this.checks++;
-    if (last !== undefined && isAsIt(last, core)) {
+    if (last !== undefined && isUnchanged(last, core)) {
       // The other checks depend only on state that has not changed.
       this.#promises.look(node.id, raft);
       if (raft.role === 'leader') this.#checkContact(node, raft, last);
@@ -344,7 +344,7 @@ export class ClusterWatch {
 }
 
 /** Whether all state that the invariants depend on is unchanged. */
-function isAsIt(last: Progress, core: RawNode): boolean {
+function isUnchanged(last: Progress, core: RawNode): boolean {
   const { raft } = core;
   const { raftLog } = raft;
   return (

@@ -6,12 +6,12 @@ import { MUTANTS, type Mutant } from '../cluster/mutants.js';
 
 const USAGE = `npm run sim:mutants -- [--only X1,X2] [--seed S] [--seeds N] [--seconds T] [--json FILE]
 
-Puts each of the known bugs back in, one after the other, and plays runs until a rule is broken. A bug that is not noticed within N seeds is
+Plants each known bug in turn, and simulates until an invariant is broken. seeds is
 a fault of the simulator, and makes the command fail.
 `;
 
 /** A mutant that runs longer counts as hung. A thousand seeds take less. */
-const PATIENCE_MS = 20 * 60_000;
+const TIMEOUT_MS = 20 * 60_000;
 
 /** The result for one mutant. */
 interface Verdict {
@@ -55,7 +55,7 @@ function play({ name, what, profile = 'mix' }: Mutant, seeds: readonly string[])
   const args = ['--mutant', name, '--profile', profile, ...seeds];
   const child = spawn(process.execPath, [run, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
   // Some bugs cause an endless loop.
-  const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE_MS);
+  const timer = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS);
   const output: Buffer[] = [];
   child.stdout.on('data', (bytes: Buffer) => output.push(bytes));
   child.stderr.on('data', (bytes: Buffer) => output.push(bytes));

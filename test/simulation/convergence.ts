@@ -8,13 +8,13 @@ import type { Simulation } from './simulation.js';
 const ROUNDS_MAX = 1500;
 
 /** Rounds after which removed nodes are stopped. By then every node knows the newest term. */
-const PATIENCE_ROUNDS = 200;
+const GRACE_ROUNDS = 200;
 
 /**
  * Heals all faults and checks liveness (I12). The group must elect a leader, commit a proposal, and reach the same log
  * and state on every member.
  */
-export function awaitPeace(simulation: Simulation): void {
+export function awaitConvergence(simulation: Simulation): void {
   const { network, nodes, trace } = simulation;
   network.heal();
   network.faults = { lose: 0, duplicate: 0, reorder: 0 };
@@ -28,21 +28,17 @@ export function awaitPeace(simulation: Simulation): void {
     playRound(simulation);
     const raft = leaderOf(simulation)?.alive?.raft;
     if (raft === undefined) continue;
-    if (round > PATIENCE_ROUNDS) turnOffStrangers(simulation, raft.tracker.conf.members());
+    if (round > GRACE_ROUNDS) stopRemovedNodes(simulation, raft.tracker.conf.members());
     // A node that was removed and added again needs a snapshot that includes it. Applications take them periodically.
-    if (round > PATIENCE_ROUNDS) simulation.nodes[raft.id - 1]?.compact();
+    if (round > GRACE_ROUNDS) simulation.nodes[raft.id - 1]?.compact();
     if (proposed?.term !== raft.term || raft.tracker.conf.isJoint()) {
       proposed = proposeLast(simulation, raft.id);
     } else if (simulation.ledger.committedIndex >= proposed.index && membersAgree(simulation)) {
-      trace.record(`peace after ${round} rounds`);
+      trace.record(`converged after ${round} rounds`);
       return;
     }
   }
-  hold(
-    false,
-    'I12 the group agrees once it is left in peace',
-    () => `${ROUNDS_MAX} rounds, ${committedBefore} were committed`,
-  );
+  hold(false, 'I12 the group converges after healing', () => `${ROUNDS_MAX} rounds, ${committedBefore} were committed`);
 }
 
 /** Ticks every node once, then delivers messages and flushes writes. */
@@ -54,7 +50,7 @@ function playRound(simulation: Simulation): void {
       return `tick ${node.id}`;
     });
   }
-  for (let deliveries = 0; deliveries < 500 && simulation.network.underWayCount > 0; deliveries++) {
+  for (let deliveries = 0; deliveries < 500 && simulation.network.inFlightCount > 0; deliveries++) {
     simulation.act(deliver);
     flushAll(simulation);
   }
@@ -68,7 +64,7 @@ function flushAll({ nodes }: Simulation): void {
 }
 
 /** Stops removed nodes, as an operator would. They may keep campaigning or leading, which the group cannot prevent. */
-function turnOffStrangers({ nodes }: Simulation, members: ReadonlySet<number>): void {
+function stopRemovedNodes({ nodes }: Simulation, members: ReadonlySet<number>): void {
   for (const node of nodes) {
     if (node.alive !== undefined && !members.has(node.id)) node.crash(node.disk.pendingCount);
   }

@@ -28,19 +28,19 @@ const peerRefusals: ReadonlySet<number> = new Set([
 ]);
 
 /** Classifies how a call ended. The result starts with `BAD` if that is a failure. */
-export function judge(path: string, end: WireEnd): string {
+export function classify(path: string, end: WireEnd): string {
   if (end.hung) return 'BAD the server never ended the call';
   if (end.grpcStatus === undefined) {
     if (end.httpStatus === undefined || end.httpStatus === 200) return end.answerBytes > 0 ? 'hung up on' : 'reset';
     return `HTTP ${end.httpStatus}`;
   }
   if (end.grpcStatus === status.OK) return 'taken';
-  if (end.detail !== undefined) return judgeDetail(end.detail.code, end);
+  if (end.detail !== undefined) return classifyDetail(end.detail.code, end);
   const isPeers = path.startsWith('/raftctl.v1.TransportService/') && peerRefusals.has(end.grpcStatus);
-  return isPeers ? `${status[end.grpcStatus]} to a peer` : judgeBare(end);
+  return isPeers ? `${status[end.grpcStatus]} to a peer` : classifyBare(end);
 }
 
-function judgeDetail(code: string, end: WireEnd): string {
+function classifyDetail(code: string, end: WireEnd): string {
   if (code === 'E_INTERNAL') return `BAD a defect: ${end.grpcMessage}`;
   if (!isErrorCode(code)) return `BAD there is no code ${code}`;
   // A caller without credentials gets a different gRPC status for the same code.
@@ -49,7 +49,7 @@ function judgeDetail(code: string, end: WireEnd): string {
   return wanted === end.grpcStatus ? code : `BAD ${code} as ${status[end.grpcStatus ?? 0]}, not ${status[wanted ?? 0]}`;
 }
 
-function judgeBare({ grpcStatus = -1, grpcMessage }: WireEnd): string {
+function classifyBare({ grpcStatus = -1, grpcMessage }: WireEnd): string {
   const name = status[grpcStatus] ?? String(grpcStatus);
   const isLibrary = libraryRefusals.get(grpcStatus)?.test(grpcMessage) === true;
   return isLibrary ? name : `BAD ${name} without a code of ours: ${grpcMessage}`;

@@ -19,12 +19,12 @@ import { plan as changePlan, event } from '../cli/change-fixture.js';
 import { collected, wish } from '../recovery/collected.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { Chance } from './chance.js';
-import { type Budget, type DoorReport, FuzzFailure, Outcomes } from './fuzzing.js';
+import { type Budget, FuzzFailure, Outcomes, type TargetReport } from './fuzzing.js';
 import { mutate } from './mutations.js';
 
 /** A file format: a valid sample and its parser. */
 interface Kind {
-  readonly sound: Buffer;
+  readonly valid: Buffer;
   /** @param path of a file that holds the same bytes */
   readonly read: (bytes: Buffer, path: string) => unknown;
   /** For a format with a checksum, the only result that the parser may return. */
@@ -55,8 +55,8 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
   const times = { notBefore: new Date(Date.now() - dayMs), notAfter: new Date(Date.now() + dayMs) };
   const { cert, key } = CertificateAuthority.create({ name: 'a', ...times }).issue({ name: 'x', ...times });
   const pem = (bytes: string | Buffer, name: string) => ({ name, bytes: Buffer.from(bytes) });
-  const of = (sound: string, read: Kind['read'], said?: string): Kind => ({
-    sound: Buffer.from(sound),
+  const of = (valid: string, read: Kind['read'], said?: string): Kind => ({
+    valid: Buffer.from(valid),
     read,
     ...(said === undefined ? {} : { said }),
   });
@@ -81,7 +81,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
     tokens: of(tokenLine('admin', 'ops', newToken()), (bytes) => TokenTable.parse(text(bytes), 'tokens')),
     certificate: of(cert, (bytes) => checkCertifiedKey(pem(bytes, 'cert'), pem(key, 'key'), Date.now())),
     key: of(key, (bytes) => checkCertifiedKey(pem(cert, 'cert'), pem(bytes, 'key'), Date.now())),
-    snapshot: { sound: Buffer.from(snapshotFile({ index: 50, term: 2 }, [])), read: (_, path) => readSnapshotAt(path) },
+    snapshot: { valid: Buffer.from(snapshotFile({ index: 50, term: 2 }, [])), read: (_, path) => readSnapshotAt(path) },
   };
 }
 
@@ -103,7 +103,7 @@ function inOrder(value: unknown): unknown {
  * Mutates files of every format. Each must be parsed or refused with a `RaftctlError`. A file with a checksum must
  * never give different content.
  */
-export async function fuzzDocuments(seed: number, budget: Budget): Promise<DoorReport> {
+export async function fuzzDocuments(seed: number, budget: Budget): Promise<TargetReport> {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-fuzz-'));
   const outcomes = new Outcomes();
   try {
@@ -112,7 +112,7 @@ export async function fuzzDocuments(seed: number, budget: Budget): Promise<DoorR
     for (const one of budget.seeds(seed)) {
       const chance = new Chance(one);
       const [name, kind] = chance.pick([first, ...others]);
-      const bytes = mutate(kind.sound, chance);
+      const bytes = mutate(kind.valid, chance);
       const path = join(folder, name);
       writeFileSync(path, bytes, { mode: 0o600 });
       const outcome = await outcomeOf(kind, bytes, path);
@@ -126,12 +126,12 @@ export async function fuzzDocuments(seed: number, budget: Budget): Promise<DoorR
   }
 }
 
-async function outcomeOf({ read, said, sound }: Kind, bytes: Buffer, path: string): Promise<string> {
+async function outcomeOf({ read, said, valid }: Kind, bytes: Buffer, path: string): Promise<string> {
   try {
-    const read1 = await read(bytes, path);
-    const isChanged = !bytes.equals(sound);
-    const isOther = said !== undefined && read1 !== said;
-    return isChanged && isOther ? 'BAD changed, and taken all the same' : 'taken';
+    const parsed = await read(bytes, path);
+    const isChanged = !bytes.equals(valid);
+    const isOther = said !== undefined && parsed !== said;
+    return isChanged && isOther ? 'BAD accepted with changed content' : 'taken';
   } catch (thrown) {
     if (thrown instanceof RaftctlError && thrown.code !== 'E_INTERNAL') return 'refused';
     return `BAD ${thrown instanceof Error ? thrown.stack : String(thrown)}`;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { seededRandom } from '../../src/base/random.js';
 import { examineDamages, isBad } from '../bit-rot/bit-rot.js';
-import { type Budget, type DoorReport, FuzzFailure, Outcomes } from './fuzzing.js';
+import { type Budget, FuzzFailure, Outcomes, type TargetReport } from './fuzzing.js';
 
 /** Path of the script that examines a damaged directory in a child process. Under vitest it is transpiled first. */
 async function examinerOf(url: string): Promise<string> {
@@ -15,7 +15,7 @@ async function examinerOf(url: string): Promise<string> {
  * Flips bits, zeroes pages and truncates files in a data directory. The node must refuse to start, return the correct
  * data, or report the damage.
  */
-export async function fuzzDirectory(seed: number, budget: Budget): Promise<DoorReport> {
+export async function fuzzDirectory(seed: number, budget: Budget): Promise<TargetReport> {
   const outcomes = new Outcomes();
   const seeds: number[] = [];
   function* randoms() {

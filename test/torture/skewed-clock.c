@@ -1,8 +1,8 @@
 /*
- * Another clock for one process: preloaded in front of the C library (LD_PRELOAD), `other-clock.ts` says with what.
+ * Skews the clocks of one process. skewed-clock.ts loads this with LD_PRELOAD and sets these variables:
  *
- *   OTHER_CLOCK_RATE       how many seconds pass in one; of all clocks
- *   OTHER_CLOCK_OFFSET_S   seconds by which the wall clock is wrong when the process begins
+ *   SKEWED_CLOCK_RATE       rate of all clocks, relative to real time
+ *   SKEWED_CLOCK_OFFSET_S   seconds by which the wall clock is wrong when the process begins
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -26,9 +26,9 @@ static int right(clockid_t clock, struct timespec *time) { return (int)syscall(S
 static long long nanoseconds(struct timespec time) { return time.tv_sec * SECOND + time.tv_nsec; }
 
 __attribute__((constructor)) static void begin(void) {
-  const char *text = getenv("OTHER_CLOCK_RATE");
+  const char *text = getenv("SKEWED_CLOCK_RATE");
   if (text != NULL) rate = atof(text);
-  text = getenv("OTHER_CLOCK_OFFSET_S");
+  text = getenv("SKEWED_CLOCK_OFFSET_S");
   if (text != NULL) offset = (long long)(atof(text) * SECOND);
   for (clockid_t clock = 0; clock < CLOCKS; clock++) {
     struct timespec time;
@@ -68,7 +68,7 @@ time_t time(time_t *where) {
   return now.tv_sec;
 }
 
-/* A process that waits for a second of its own clock. */
+/* Converts a timeout from skewed time to real time. */
 static int scaled(int timeout) { return timeout <= 0 ? timeout : (int)(timeout / rate) + 1; }
 
 int epoll_pwait(int file, struct epoll_event *events, int count, int timeout, const sigset_t *signals) {

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MaelstromProcess } from '../maelstrom/maelstrom-process.js';
 import { Chance } from './chance.js';
-import { type Door, FuzzFailure, Outcomes } from './fuzzing.js';
+import { FuzzFailure, Outcomes, type Target } from './fuzzing.js';
 import { mutate } from './mutations.js';
 
 /** Lines between two health checks of the node. */
-const lookEvery = 200;
+const checkEvery = 200;
 /** Response timeout, long enough for a busy machine. */
 const answerMs = 30_000;
 
@@ -40,7 +40,7 @@ const values = [
 ] as const;
 
 /** Writes mutated requests to the standard input of a `raftctl-maelstrom` process. */
-export const fuzzMaelstrom: Door = async (seed, budget) => {
+export const fuzzMaelstrom: Target = async (seed, budget) => {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-fuzz-maelstrom-'));
   const node = new Conversation(folder);
   const outcomes = new Outcomes();
@@ -50,7 +50,7 @@ export const fuzzMaelstrom: Door = async (seed, budget) => {
     for (const one of budget.seeds(seed)) {
       node.say(hostileLine(new Chance(one)));
       outcomes.add('said');
-      if (outcomes.inputs % lookEvery === 0) await expectServing(node, seed, outcomes);
+      if (outcomes.inputs % checkEvery === 0) await expectServing(node, seed, outcomes);
     }
     await expectServing(node, seed, outcomes);
   } finally {
@@ -64,11 +64,11 @@ export const fuzzMaelstrom: Door = async (seed, budget) => {
 async function expectServing(node: Conversation, seed: number, { inputs }: Outcomes): Promise<void> {
   try {
     const value = `value after ${inputs}`;
-    await node.ask({ type: 'write', key: 'look', value });
-    const answer = await node.ask({ type: 'read', key: 'look' });
+    await node.ask({ type: 'write', key: 'checkHealth', value });
+    const answer = await node.ask({ type: 'read', key: 'checkHealth' });
     if (answer['value'] !== value) throw new Error(`wrote ${value}, and read ${JSON.stringify(answer)}`);
   } catch (thrown) {
-    throw new FuzzFailure(`it answers no more: ${String(thrown)}`, seed, inputs);
+    throw new FuzzFailure(`the node stopped responding: ${String(thrown)}`, seed, inputs);
   }
 }
 
@@ -109,7 +109,7 @@ class Conversation {
     for (;;) {
       const id = ++this.#lastId;
       const answered = new Promise<Readonly<Record<string, unknown>>>((resolve) => this.#waiting.set(id, resolve));
-      this.say(JSON.stringify({ src: `look-${id}`, dest: 'n1', body: { ...request, msg_id: id } }));
+      this.say(JSON.stringify({ src: `checkHealth-${id}`, dest: 'n1', body: { ...request, msg_id: id } }));
       const answer = await Promise.race([answered, this.#ended(), expired()]);
       if (answer['code'] !== 11) return answer;
     }

@@ -24,7 +24,7 @@ describe('watch', () => {
   /** Resolves when the watcher has printed a matching event. */
   const until = (what: string, fits: (event: Event) => boolean) =>
     new Promise<Event>((resolve, reject) => {
-      const limit = setTimeout(() => reject(new Error(`nobody told of ${what}: ${told}`)), 30_000);
+      const limit = setTimeout(() => reject(new Error(`no event for ${what}: ${told}`)), 30_000);
       const look = () => {
         const found = told.endsWith('\n') ? events().find(fits) : undefined;
         if (found === undefined) return;

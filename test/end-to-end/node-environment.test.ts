@@ -11,7 +11,7 @@ import { raftctl } from './raftctl.js';
 const folder = temporaryFolder();
 afterAll(() => folder.remove());
 
-const patience = { timeout: 45_000 };
+const pollOptions = { timeout: 45_000 };
 
 /** Command line of a node on a port of its own. */
 async function newNode(dataDir: string): Promise<{ address: string; args: string[] }> {
@@ -32,7 +32,7 @@ function accepts(address: string): Promise<boolean> {
 
 /** Bootstraps the node and writes a key. */
 async function expectToServe(address: string): Promise<void> {
-  await expect.poll(() => accepts(address), patience).toBe(true);
+  await expect.poll(() => accepts(address), pollOptions).toBe(true);
   for (const line of [`cluster bootstrap --node 1=${address}`, 'wait leader', 'kv put key 1']) {
     const { exitCode, stderr } = await raftctl([...line.split(' '), '-e', address], folder.path);
     expect(exitCode, stderr).toBe(0);
@@ -45,7 +45,7 @@ const closedPipe = 'mkfifo closed; exec 8<>closed 9>closed 8>&-';
 
 test.each([
   ['a full disk', 'exec 9>/dev/full'],
-  ['a pipe that nobody reads', fullPipe],
+  ['a pipe that is full', fullPipe],
   ['a pipe that is closed', closedPipe],
 ])('a node whose log and output go to %s serves, and stops cleanly', async (name, setup) => {
   const { address, args } = await newNode(name);
@@ -64,7 +64,7 @@ test('a node that has lost its terminal serves, and stops cleanly', async () => 
   // The shell outlives its terminal, so that it can record the node's exit code.
   const shell = `trap '' HUP; ${command} & echo $! >pid; wait $!; echo $? >'${result}'`;
   const terminal = spawn('script', ['-qec', shell, '/dev/null'], { cwd: folder.path, stdio: 'ignore' });
-  await expect.poll(() => accepts(address), patience).toBe(true);
+  await expect.poll(() => accepts(address), pollOptions).toBe(true);
   const pid = Number(readFileSync(join(folder.path, 'pid'), 'utf8'));
   onTestFinished(() => {
     if (!existsSync(result)) process.kill(pid, 'SIGKILL');
@@ -73,7 +73,7 @@ test('a node that has lost its terminal serves, and stops cleanly', async () => 
   await ending(terminal);
   await expectToServe(address);
   process.kill(pid, 'SIGTERM');
-  await expect.poll(() => existsSync(result) && readFileSync(result, 'utf8'), patience).toBe('0\n');
+  await expect.poll(() => existsSync(result) && readFileSync(result, 'utf8'), pollOptions).toBe('0\n');
 });
 
 test('a node accepts a Kubernetes volume that it can access only through fsGroup', async ({ skip }) => {
@@ -119,7 +119,7 @@ test('SIGUSR1, SIGUSR2, SIGPIPE and SIGHUP leave a node running, and open no deb
   });
   await expectToServe(address);
   for (const signal of ['SIGUSR1', 'SIGUSR2', 'SIGPIPE', 'SIGHUP'] as const) node.kill(signal);
-  await expect.poll(() => log, patience).toContain('SIGHUP: credentials are read again');
+  await expect.poll(() => log, pollOptions).toContain('SIGHUP: credentials are read again');
   node.kill('SIGTERM');
   expect(await ended).toEqual({ exitCode: 0, signal: null });
   expect(log).not.toContain('Debugger');

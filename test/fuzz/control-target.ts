@@ -1,26 +1,26 @@
 import { Chance } from './chance.js';
-import { type Budget, type DoorReport, FuzzFailure, Outcomes } from './fuzzing.js';
+import { classify } from './classify.js';
+import { type Budget, FuzzFailure, Outcomes, type TargetReport } from './fuzzing.js';
 import { hostileBytes } from './hostile-messages.js';
-import { judge } from './judgement.js';
 import { allMethods, type Method } from './protos.js';
 import { RunningNode } from './running-node.js';
 import { WireClient, type WireEnd } from './wire-client.js';
 
 /** Number of concurrent calls. */
-const atOnce = 16;
+const concurrency = 16;
 /** Inputs between two health checks of the node. */
-const lookEvery = 480;
+const checkEvery = 480;
 /** Call deadlines. Most calls return at once, but watches run until the deadline. */
 const timeoutsMs = [20, 100, 400] as const;
 
 /** Sends hostile messages, corrupt encodings and noise to every gRPC method of a real node. */
-export async function fuzzControl(seed: number, budget: Budget): Promise<DoorReport> {
+export async function fuzzControl(seed: number, budget: Budget): Promise<TargetReport> {
   const methods = allMethods();
   return await fuzzNode(seed, budget, async (client, chance) => {
     const [first, ...others] = methods;
     if (first === undefined) throw new Error('there is no method');
     const method = chance.pick([first, ...others]);
-    return judge(method.path, await callHostile(client, method, chance));
+    return classify(method.path, await callHostile(client, method, chance));
   });
 }
 
@@ -44,7 +44,7 @@ export async function fuzzNode(
   seed: number,
   budget: Budget,
   play: (client: WireClient, chance: Chance, node: RunningNode) => Promise<string>,
-): Promise<DoorReport> {
+): Promise<TargetReport> {
   const node = await RunningNode.start();
   const outcomes = new Outcomes();
   try {
@@ -52,9 +52,9 @@ export async function fuzzNode(
     const playBatch = async () => {
       // Cancelling during a response loses part of the flow-control window, so each batch gets a new connection.
       const client = await WireClient.connect(node.address);
-      const judged = await Promise.all(batch.map((one) => play(client, new Chance(one), node)));
+      const results = await Promise.all(batch.map((one) => play(client, new Chance(one), node)));
       client.close();
-      judged.forEach((outcome, at) => {
+      results.forEach((outcome, at) => {
         if (outcome.startsWith('BAD')) throw new FuzzFailure(`${outcome}; ${node.defect ?? ''}`, batch[at] ?? seed);
         outcomes.add(outcome);
       });
@@ -63,24 +63,24 @@ export async function fuzzNode(
     };
     for (const one of budget.seeds(seed)) {
       batch.push(one);
-      if (batch.length === atOnce) await playBatch();
-      if (outcomes.inputs > 0 && batch.length === 0 && outcomes.inputs % lookEvery === 0)
-        await look(node, seed, outcomes);
+      if (batch.length === concurrency) await playBatch();
+      if (outcomes.inputs > 0 && batch.length === 0 && outcomes.inputs % checkEvery === 0)
+        await checkHealth(node, seed, outcomes);
     }
     await playBatch();
-    await look(node, seed, outcomes);
+    await checkHealth(node, seed, outcomes);
   } finally {
     await node.close();
   }
   return outcomes;
 }
 
-async function look(node: RunningNode, seed: number, { inputs }: Outcomes): Promise<void> {
+async function checkHealth(node: RunningNode, seed: number, { inputs }: Outcomes): Promise<void> {
   try {
     await node.expectServing();
     node.expectNoGrowth();
   } catch (thrown) {
-    throw new FuzzFailure(`it serves no more: ${String(thrown)}`, seed, inputs);
+    throw new FuzzFailure(`the node stopped serving: ${String(thrown)}`, seed, inputs);
   }
   if (node.defect !== undefined) throw new FuzzFailure(node.defect, seed, inputs);
 }

@@ -6,21 +6,21 @@ import { GOOD_NETWORK } from './network.js';
 import type { SimulatedNode } from './node.js';
 
 /** Election timeouts within which a healed cluster must converge. That is 60 on the slowest clock. */
-const PEACE_ELECTIONS_MAX = 120;
+const CONVERGENCE_ELECTIONS_MAX = 120;
 /** Timeouts of the final calls, in election timeouts: for one call, and for all together. */
 const CALL_ELECTIONS_MAX = 5;
 const WAIT_ELECTIONS_MAX = 15;
 /** Events within which the cluster must converge. An endless message loop takes many events but little time. */
-const PEACE_EVENTS_MAX = 100_000;
+const CONVERGENCE_EVENTS_MAX = 100_000;
 /** Interval between convergence checks. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /**
  * Heals all faults and checks liveness (I12). The cluster must elect a leader, leave a joint configuration, acknowledge
  * a write and read it back. Every member must reach the same index. If too few undamaged voters remain for a quorum,
  * the run is only counted.
  */
-export async function awaitAgreement(simulation: ClusterSimulation): Promise<void> {
+export async function awaitConvergence(simulation: ClusterSimulation): Promise<void> {
   const { network, nodes, time, counters } = simulation;
   network.heal();
   network.quality = GOOD_NETWORK;
@@ -30,14 +30,14 @@ export async function awaitAgreement(simulation: ClusterSimulation): Promise<voi
     machine.faults.failsNextFlush = false;
     machine.pausedUntilMs = time.nowMs;
   }
-  const untilMs = time.nowMs + PEACE_ELECTIONS_MAX * simulation.electionMs;
+  const untilMs = time.nowMs + CONVERGENCE_ELECTIONS_MAX * simulation.electionMs;
   const world = { ...simulation.world, settings: { ...simulation.world.settings, lose: 0 } };
   const client = new SimulatedClient(world, seededRandom(simulation.nodes.length));
-  const eventsMax = time.count + PEACE_EVENTS_MAX;
+  const eventsMax = time.count + CONVERGENCE_EVENTS_MAX;
   let isProven = false;
   while (time.nowMs < untilMs && time.count < eventsMax) {
     for (const node of nodes) if (!node.machine.isOn && node.damage !== 'damaged') node.start();
-    await simulation.advance(LOOK_MS);
+    await simulation.advance(POLL_MS);
     if (isQuorumLost(simulation)) {
       counters.add('quorum lost for good');
       return;
@@ -47,11 +47,11 @@ export async function awaitAgreement(simulation: ClusterSimulation): Promise<voi
     if (simulation.configuration()?.votersOutgoing.length !== 0) continue;
     isProven ||= await proves(simulation, client);
     if (isProven && membersAgree(simulation)) {
-      counters.add('agreed in peace');
+      counters.add('converged after healing');
       return;
     }
   }
-  hold(false, 'I12 the cluster agrees once it is left in peace', () => describe(simulation, isProven));
+  hold(false, 'I12 the cluster converges after healing', () => describe(simulation, isProven));
 }
 
 /** Does the operator's part: undrains the node, resumes its elections, and leaves a joint configuration. */
@@ -80,11 +80,11 @@ function isQuorumLost(simulation: ClusterSimulation): boolean {
 async function proves(simulation: ClusterSimulation, client: SimulatedClient): Promise<boolean> {
   let written: boolean | undefined;
   const key = 'last';
-  const patienceMs = CALL_ELECTIONS_MAX * simulation.electionMs;
+  const timeoutMs = CALL_ELECTIONS_MAX * simulation.electionMs;
   const asked = client
-    .call(key, { f: 'write', value: `last ${simulation.time.nowMs}` }, patienceMs)
+    .call(key, { f: 'write', value: `last ${simulation.time.nowMs}` }, timeoutMs)
     .then(async (answer) => {
-      written = answer !== undefined && (await client.call(key, { f: 'read' }, patienceMs)) !== undefined;
+      written = answer !== undefined && (await client.call(key, { f: 'read' }, timeoutMs)) !== undefined;
     });
   asked.catch((thrown: unknown) => simulation.fail(thrown instanceof Error ? thrown : new Error(String(thrown))));
   await simulation.advance(WAIT_ELECTIONS_MAX * simulation.electionMs, () => written !== undefined);

@@ -1,9 +1,9 @@
 import { gzipSync } from 'node:zlib';
 import { permissions } from '../../src/base/permissions.js';
 import type { Chance } from './chance.js';
-import { fuzzNode } from './control-door.js';
-import type { Door } from './fuzzing.js';
-import { judge } from './judgement.js';
+import { classify } from './classify.js';
+import { fuzzNode } from './control-target.js';
+import type { Target } from './fuzzing.js';
 import { mutate } from './mutations.js';
 import { framed, WireClient, type WireEnd } from './wire-client.js';
 
@@ -15,12 +15,12 @@ const paths = Object.entries(permissions).flatMap(([service, methods]) =>
 const bomb = gzipSync(Buffer.alloc(16 * 1024 * 1024));
 
 /** Fuzzes the gRPC framing: paths, headers, length prefixes and compression. */
-export const fuzzFrames: Door = (seed, budget) =>
+export const fuzzFrames: Target = (seed, budget) =>
   fuzzNode(seed, budget, async (_, chance, { address }) => {
     // An input may break its connection, so each gets its own.
     const client = await WireClient.connect(address);
     const path = hostilePath(chance);
-    const outcome = judge(path, await callHostile(client, path, chance));
+    const outcome = classify(path, await callHostile(client, path, chance));
     client.close();
     return outcome;
   });

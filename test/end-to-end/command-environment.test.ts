@@ -10,21 +10,21 @@ afterAll(() => folder.remove());
 
 const shell = (script: string) => runShell(script, folder.path);
 
-const nobody = '-e 127.0.0.1:1 --timeout 1s';
+const deadEndpoint = '-e 127.0.0.1:1 --timeout 1s';
 const noStack = /\n {4}at |E_INTERNAL|Error:/;
 
 describe('bad input 48: standard input', () => {
   test.each([
-    ['that is closed', `raftctl kv put key - ${nobody} <&-`, 2],
-    ['that is a directory', `raftctl kv put key - ${nobody} </`, 2],
-    ['that is empty', `raftctl propose - ${nobody} </dev/null`, 2],
-    ['of a gigabyte without a line end', `head -c 1100M /dev/zero | raftctl propose --batch - ${nobody}`, 3],
-    ['that never ends', `raftctl kv put key - ${nobody} </dev/zero`, 2],
-    ['that is no UTF-8', `printf '"\\xff"' | raftctl kv put key - ${nobody}`, 2],
-    ['with a NUL', `printf '"\\0"' | raftctl kv put key - ${nobody}`, 2],
+    ['that is closed', `raftctl kv put key - ${deadEndpoint} <&-`, 2],
+    ['that is a directory', `raftctl kv put key - ${deadEndpoint} </`, 2],
+    ['that is empty', `raftctl propose - ${deadEndpoint} </dev/null`, 2],
+    ['of a gigabyte without a line end', `head -c 1100M /dev/zero | raftctl propose --batch - ${deadEndpoint}`, 3],
+    ['that never ends', `raftctl kv put key - ${deadEndpoint} </dev/zero`, 2],
+    ['that is not UTF-8', `printf '"\\xff"' | raftctl kv put key - ${deadEndpoint}`, 2],
+    ['with a NUL', `printf '"\\0"' | raftctl kv put key - ${deadEndpoint}`, 2],
     [
       'with a byte order mark and the line ends of Windows',
-      `printf '\\xef\\xbb\\xbf"v"\\r\\n' | raftctl kv put key - ${nobody}`,
+      `printf '\\xef\\xbb\\xbf"v"\\r\\n' | raftctl kv put key - ${deadEndpoint}`,
       3,
     ],
   ])('%s', async (_, script, exitCode) => {
@@ -37,7 +37,7 @@ describe('bad input 48: standard input', () => {
   });
 
   test('a token can be read from a pipe', async () => {
-    const run = await shell(`raftctl status ${nobody} --insecure --token-file <(echo a-token)`);
+    const run = await shell(`raftctl status ${deadEndpoint} --insecure --token-file <(echo a-token)`);
     expect(run.stderr).toContain('code: E_CONN_REFUSED (exit 3)');
   });
 });
@@ -48,8 +48,8 @@ describe('bad input 49: standard output and signals', () => {
       shell('set -o pipefail; raftctl help options | head -1'),
       shell('raftctl version >&-'),
       shell('raftctl version >/dev/full'),
-      shell(`raftctl status ${nobody} 2>/dev/full`),
-      shell(`raftctl status ${nobody} 2>&-`),
+      shell(`raftctl status ${deadEndpoint} 2>/dev/full`),
+      shell(`raftctl status ${deadEndpoint} 2>&-`),
     ]);
     expect(runs.map(({ exitCode }) => exitCode)).toEqual([0, 0, 1, 3, 3]);
     for (const { stderr } of runs) expect(stderr).not.toMatch(noStack);
@@ -67,7 +67,7 @@ describe('bad input 49: standard output and signals', () => {
   });
 
   test('there is no colour without a terminal or with TERM=dumb', async () => {
-    const run = await shell(`unset NO_COLOR; TERM=dumb raftctl status ${nobody} --json`);
+    const run = await shell(`unset NO_COLOR; TERM=dumb raftctl status ${deadEndpoint} --json`);
     expect(run.stdout + run.stderr).not.toContain('\u001b');
     expect(JSON.parse(run.stdout)).toMatchObject({ ok: false, exitCode: 3 });
   });
@@ -118,11 +118,11 @@ describe('Ctrl-C before the response', () => {
 
 describe('bad input 50: a machine in a bad state', () => {
   test.each([
-    ['no home', `env -u HOME -u XDG_CONFIG_HOME '${process.execPath}' '${binary}' status ${nobody}`, 3],
-    ['a home that is not there', `HOME=/nowhere XDG_CONFIG_HOME=/nowhere raftctl status ${nobody}`, 3],
+    ['no home', `env -u HOME -u XDG_CONFIG_HOME '${process.execPath}' '${binary}' status ${deadEndpoint}`, 3],
+    ['a home that is not there', `HOME=/nowhere XDG_CONFIG_HOME=/nowhere raftctl status ${deadEndpoint}`, 3],
     ['a home that is a file', `HOME=/etc/passwd XDG_CONFIG_HOME=/etc/passwd raftctl status`, 2],
     ['a folder that was removed', 'mkdir gone; cd gone; rmdir ../gone; raftctl status', 2],
-    ['a folder for temporary files that is not there', `TMPDIR=/nowhere raftctl status ${nobody}`, 3],
+    ['a folder for temporary files that is not there', `TMPDIR=/nowhere raftctl status ${deadEndpoint}`, 3],
   ])('%s', async (_, script, exitCode) => {
     const run = await shell(script);
     expect(run.stderr).toContain('code: E_');
@@ -131,7 +131,7 @@ describe('bad input 50: a machine in a bad state', () => {
   });
 
   test('a low limit on open files makes the command fail without output', async () => {
-    const run = await shell(`ulimit -n 20; raftctl status ${nobody}`);
+    const run = await shell(`ulimit -n 20; raftctl status ${deadEndpoint}`);
     expect(run.exitCode).not.toBe(0);
     expect(run.stdout).toBe('');
   });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { allCommands, type CommandClass } from '../cli/all-commands.js';
 import { type CommandRun, runCommand } from '../cli/run-command.js';
 import { Chance } from './chance.js';
-import { type Budget, type DoorReport, FuzzFailure, Outcomes } from './fuzzing.js';
+import { type Budget, FuzzFailure, Outcomes, type TargetReport } from './fuzzing.js';
 
 /** Commands that start something, take over the terminal, or run until they are interrupted. */
 const leftOut = new Set(['node:start', 'playground', 'top', 'completion', 'watch', 'audit:tail', 'certs:create']);
@@ -61,12 +61,12 @@ const words = [
 ] as const;
 
 /** Runs every command with random flags and values, against an address with no node. */
-export async function fuzzArguments(seed: number, budget: Budget): Promise<DoorReport> {
+export async function fuzzArguments(seed: number, budget: Budget): Promise<TargetReport> {
   const commands = [...(await allCommands())].filter(([id]) => !leftOut.has(id));
   const [first, ...others] = commands;
   if (first === undefined) throw new Error('there is no command');
   const outcomes = new Outcomes();
-  const restore = emptySurroundings();
+  const restore = useCleanEnvironment();
   try {
     for (const one of budget.seeds(seed)) {
       const chance = new Chance(one);
@@ -82,7 +82,7 @@ export async function fuzzArguments(seed: number, budget: Budget): Promise<DoorR
 }
 
 /** Switches to a temporary folder and a clean environment. Returns a function that switches back. */
-function emptySurroundings(): () => void {
+function useCleanEnvironment(): () => void {
   const [cwd, env, folder] = [process.cwd(), process.env, mkdtempSync(join(tmpdir(), 'raftctl-fuzz-'))];
   process.chdir(folder);
   process.env = { PATH: env['PATH'], HOME: folder, RAFTCTL_CONFIG: '/nowhere', NODE_ENV: 'production', NO_COLOR: '1' };

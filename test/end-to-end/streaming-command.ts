@@ -1,15 +1,15 @@
 import { type Ending, ending, startBinary } from './binary.js';
 
 /** The fields of an `-o ndjson` line that tests use. */
-export interface ToldEvent {
+export interface StreamEvent {
   readonly kind: string;
   readonly phase?: string;
   readonly changeId?: string;
 }
 
 /** A command process with `-o ndjson`. A test can follow its events and kill it. */
-export class TellingCommand {
-  readonly events: ToldEvent[] = [];
+export class StreamingCommand {
+  readonly events: StreamEvent[] = [];
   readonly ended: Promise<Ending>;
   readonly #child;
   #rest = '';
@@ -31,8 +31,8 @@ export class TellingCommand {
   }
 
   /** Resolves with true when the command reports `phase`, or with false if it exits first. */
-  async tellsOf(phase: string): Promise<boolean> {
-    const fits = (event: ToldEvent) => event.kind === 'ChangeEvent' && event.phase === phase;
+  async reports(phase: string): Promise<boolean> {
+    const fits = (event: StreamEvent) => event.kind === 'ChangeEvent' && event.phase === phase;
     for (;;) {
       if (this.events.some(fits)) return true;
       if (this.#hasEnded) return false;
@@ -42,11 +42,12 @@ export class TellingCommand {
 
   /** Resolves when the command reports `phase`. Rejects if it exits first. */
   async phase(phase: string): Promise<void> {
-    if (!(await this.tellsOf(phase))) throw new Error(`it ended before it told of ${phase}:\n${this.told}`);
+    if (!(await this.reports(phase)))
+      throw new Error(`the command exited before it reported ${phase}:\n${this.output}`);
   }
 
   /** All output, for failure messages. */
-  get told(): string {
+  get output(): string {
     return `${this.events.map((event) => JSON.stringify(event)).join('\n')}\n${this.#stderr}`;
   }
 
@@ -58,7 +59,7 @@ export class TellingCommand {
   #hear(text: string): void {
     const lines = `${this.#rest}${text}`.split('\n');
     this.#rest = lines.pop() ?? '';
-    this.events.push(...lines.filter(Boolean).map((line) => JSON.parse(line) as ToldEvent));
+    this.events.push(...lines.filter(Boolean).map((line) => JSON.parse(line) as StreamEvent));
     this.#wake();
   }
 

@@ -9,11 +9,11 @@ import { onTerminal } from './terminal.js';
 const page = fileURLToPath(new URL('../../docs/status.md', import.meta.url));
 
 /** Writes an example into the page, below the marker with its name. */
-function keepPicture(name: string, command: string, picture: string): void {
+function saveExample(name: string, command: string, output: string): void {
   const text = readFileSync(page, 'utf8');
   const block = new RegExp(`(<!-- ${name} -->\n)\`\`\`console\n[\\s\\S]*?\n\`\`\``);
   expect(text, `${page} has a place for ${name}`).toMatch(block);
-  const shown = `$ ${command}\n${picture.trimEnd()}`;
+  const shown = `$ ${command}\n${output.trimEnd()}`;
   if (process.env['REWRITE'] === '1')
     writeFileSync(
       page,
@@ -38,8 +38,8 @@ describe('status', () => {
     const widest = Math.max(...terminal.split('\n').map(({ length }) => length));
     expect(widest, terminal).toBeLessThanOrEqual(80);
     expect(Math.max(...piped.stdout.split('\n').map(({ length }) => length)), piped.stdout).toBeLessThanOrEqual(80);
-    keepPicture(`${name}, on a terminal`, 'raftctl status', terminal);
-    keepPicture(`${name}, through a pipe`, 'raftctl status | cat', piped.stdout);
+    saveExample(`${name}, on a terminal`, 'raftctl status', terminal);
+    saveExample(`${name}, through a pipe`, 'raftctl status | cat', piped.stdout);
     return { pipe: piped.stdout, terminal };
   }
 
@@ -125,6 +125,6 @@ describe('status', () => {
     expect(words).toMatch(/It can go neither on nor back: no majority of incoming/);
     const doctor = await cluster.runText(['doctor'], [1]);
     expect(doctor.stdout).toContain('1 of 3 voters of {1,4,5} is in reach, 2 are needed');
-    keepPicture('stuck, what the doctor says', 'raftctl doctor', doctor.stdout);
+    saveExample('stuck, what the doctor says', 'raftctl doctor', doctor.stdout);
   });
 });
