@@ -14,7 +14,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override baseFlags = wholeClusterFlags;
   static override kind = 'Doctor';
 
-  async run(): Promise<DoctorData> {
+  override async run(): Promise<DoctorData> {
     const view = await this.view();
     const data = diagnose(await examine(await this.connect(), view));
     const error = doctorError(data);

@@ -21,7 +21,7 @@ export default class Progress extends WatchCommand<typeof Progress> {
   static override flags = watchFlags;
   static override kind = 'Progress';
 
-  async run(): Promise<ProgressListData | undefined> {
+  override async run(): Promise<ProgressListData | undefined> {
     if (this.flags.watch) {
       await this.watchWith('Progress', async (view) => {
         const data = progressOf(view);

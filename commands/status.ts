@@ -16,7 +16,7 @@ export default class Status extends WatchCommand<typeof Status> {
   static override flags = watchFlags;
   static override kind = 'ClusterStatus';
 
-  async run(): Promise<ClusterStatusData | NodeDetailData | undefined> {
+  override async run(): Promise<ClusterStatusData | NodeDetailData | undefined> {
     const { node, watch } = this.flags;
     if (watch) {
       await this.watchWith('ClusterStatus', (view) => statusScreen(view, this.#options));

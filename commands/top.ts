@@ -17,7 +17,7 @@ export default class Top extends WatchCommand<typeof Top> {
   static override flags = { interval: watchFlags.interval };
   static override kind = 'ClusterStatus';
 
-  async run(): Promise<void> {
+  override async run(): Promise<void> {
     const { stdout, stdin, env } = process;
     const fits =
       stdout.isTTY === true && stdin.isTTY === true && stdout.columns >= topWidthMin && env['TERM'] !== 'dumb';
@@ -31,7 +31,7 @@ export default class Top extends WatchCommand<typeof Top> {
   }
 
   /** All of it is shown while it runs. */
-  protected text(): string {
+  protected override text(): string {
     return '';
   }
 }

@@ -26,7 +26,7 @@ export default class Wait extends ClusterCommand<typeof Wait> {
   };
   static override kind = 'Wait';
 
-  async run(): Promise<WaitData> {
+  override async run(): Promise<WaitData> {
     const conditions = this.args.conditions.map(parseCondition);
     const client = await this.connect({ timeoutMs: lookTimeoutMs });
     const { data, error } = await waitFor(client, conditions, this.flags.timeout, (line) => {

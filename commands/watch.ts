@@ -22,7 +22,7 @@ export default class Watch extends ClusterCommand<typeof Watch> {
   };
   static override kind = 'Event';
 
-  async run(): Promise<void> {
+  override async run(): Promise<void> {
     requireLines(this.format);
     const { types, since, exec } = this.flags;
     const options = {
@@ -39,7 +39,7 @@ export default class Watch extends ClusterCommand<typeof Watch> {
   }
 
   /** Each event is written when it happens; there is no more to say at the end. */
-  protected text(): string {
+  protected override text(): string {
     return '';
   }
 }

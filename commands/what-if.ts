@@ -50,7 +50,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   static override kind = 'WhatIf';
   readonly #seenAt = new Date();
 
-  async run(): Promise<WhatIfData> {
+  override async run(): Promise<WhatIfData> {
     const { down, zone = [], partition, during, matrix } = this.flags;
     const assumption = {
       down,

@@ -1,5 +1,4 @@
-import { Flags } from '@oclif/core';
-import { isWanted, toAuditData } from '../../src/cli/access/audit.js';
+import { auditFilterFlags, matchesFilter, toAuditData } from '../../src/cli/access/audit.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
@@ -7,37 +6,32 @@ import { parseEventTypes, requireLines } from '../../src/cli/status/events.js';
 import { LineWriter, readerGone } from '../../src/cli/terminal/interrupted.js';
 
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {
-  static override summary = 'tell who asks for which change as it happens, one JSON document a line';
+  static override summary = 'stream audit records, one JSON document per line';
   static override description =
-    'Goes on until Ctrl-C, at another node when the one that tells it dies. With --since, first what was asked for after a sequence number: who keeps the last seq that it has seen misses nothing. --since 0 tells all that is remembered.';
+    'Runs until Ctrl-C, and switches to another node if one fails. Pass the last seq you saw to --since to miss nothing. --since 0 starts with the oldest record.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --since 48210 --verb member',
-    "<%= config.bin %> <%= command.id %> --since 0 | jq -c '[.ts, .who, .verb, .result]'",
+    'raftctl audit tail',
+    'raftctl audit tail --since 48210 --verb member',
+    "raftctl audit tail --since 0 | jq -c '[.ts, .who, .verb, .result]'",
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    since: numberFlag({ description: 'first what came after this sequence number', min: 0, helpValue: 'SEQ' }),
-    who: Flags.string({ description: 'only what somebody of this name asks for', helpValue: 'NAME' }),
-    verb: Flags.string({ description: 'only this command, or those that begin so', helpValue: 'VERB' }),
+    since: numberFlag({ description: 'start after this sequence number', helpValue: 'SEQ' }),
+    ...auditFilterFlags,
   };
   static override kind = 'AuditRecord';
 
-  async run(): Promise<void> {
+  override async execute() {
     requireLines(this.format);
-    const { since, who, verb } = this.flags;
+    const { since } = this.flags;
     const client = await this.connect();
     const onMove = (address: string, { message }: Error) => this.progress(`${message}; going on at ${address}`);
     const options = { types: parseEventTypes('audit'), onMove, ...(since === undefined ? {} : { since }) };
     const lines = new LineWriter();
     for await (const event of client.watchEvents(options, readerGone())) {
       const record = toAuditData(event);
-      if (record !== undefined && isWanted(record, { who, verb })) await lines.write(safeJson(JSON.stringify(record)));
+      if (record !== undefined && matchesFilter(record, this.flags))
+        await lines.write(safeJson(JSON.stringify(record)));
     }
-  }
-
-  /** Each record is written when it comes; there is no more to say at the end. */
-  protected text(): string {
-    return '';
   }
 }

@@ -1,49 +1,35 @@
 import { Args, Flags } from '@oclif/core';
-import {
-  answerText,
-  type CanIData,
-  judgeVerbs,
-  permissionsText,
-  refusalOf,
-  type VerbData,
-  verbsMeant,
-} from '../../src/cli/access/permissions.js';
+import { RaftctlError, usageError } from '../../src/base/errors.js';
+import { allVerbs, checkVerbs, findVerb } from '../../src/cli/access/permissions.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { renderTable } from '../../src/cli/terminal/table.js';
 
 export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
-  static override summary = 'say whether you may run a command: yes (exit 0) or no (exit 4)';
+  static override summary = 'check whether you may run a command: exit 0 for yes, 4 for no';
   static override description =
-    'The node that answers says so, by the role that you have there; nothing is run. With --list all commands are shown, and the exit is 0. A plan that changes nothing, such as member plan, needs what the change needs.';
+    'Asks a node about your role; the command is not run. --list shows all commands and exits with 0. A dry run or a plan needs the same role as the change itself.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> member change',
-    '<%= config.bin %> <%= command.id %> --list',
-    '<%= config.bin %> <%= command.id %> kv put -q && <%= config.bin %> kv put colour \'"green"\'',
+    'raftctl auth can-i member change',
+    'raftctl auth can-i --list',
+    'raftctl auth can-i kv put -q && raftctl kv put colour \'"green"\'',
   ];
-  static override strict = false;
-  static override args = { verb: Args.string({ description: 'a command, as member change' }) };
-  static override flags = { list: Flags.boolean({ description: 'all commands' }) };
+  static override args = { verb: Args.string({ description: 'a command, such as member change', multiple: true }) };
+  static override flags = { list: Flags.boolean({ description: 'check all commands' }) };
   static override kind = 'CanI';
 
-  async run(): Promise<CanIData> {
-    const words = this.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
-    const data = await judgeVerbs(verbsMeant(words, this.flags.list === true), () => this.connect());
-    const only = this.#only(data);
-    const refusal = only && refusalOf(only);
-    if (refusal !== undefined) this.answer(refusal);
-    return data;
-  }
-
-  protected override text(data: CanIData): string | Promise<string> {
-    const only = this.#only(data);
-    return only === undefined ? permissionsText(data, this.tableOptions) : answerText(only);
-  }
-
-  protected override names({ verbs }: CanIData): readonly string[] {
-    return verbs.filter(({ allowed }) => allowed).map(({ verb }) => `verb/${verb}`);
-  }
-
-  /** The one command that was asked for. */
-  #only({ verbs }: CanIData): VerbData | undefined {
-    return this.flags.list ? undefined : verbs[0];
+  override async execute() {
+    const { verb: words = [] } = this.args;
+    if (words.length > 0 === Boolean(this.flags.list))
+      throw usageError('name one command, or give --list', 'raftctl auth can-i --list');
+    const verbs = await checkVerbs(this.flags.list ? allVerbs() : [findVerb(words.join(' '))], () => this.connect());
+    const names = verbs.filter(({ allowed }) => allowed).map(({ verb }) => `verb/${verb}`);
+    if (this.flags.list) {
+      const rows = verbs.map(({ verb, needs, allowed }) => [verb, needs ?? '-', allowed ? 'yes' : 'no']);
+      return { data: { verbs }, text: () => renderTable(['VERB', 'NEEDS', 'ALLOWED'], rows, this.tableOptions), names };
+    }
+    const { verb, allowed, needs } = verbs[0]!;
+    if (!allowed) this.answer(new RaftctlError('E_PERMISSION', `${verb} needs the role ${needs}`));
+    const text = needs === null ? 'yes: it asks no node' : `${allowed ? 'yes' : 'no'}: it needs ${needs}`;
+    return { data: { verbs }, text, names };
   }
 }

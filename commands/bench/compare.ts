@@ -31,7 +31,7 @@ export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
   };
   static override kind = 'BenchComparison';
 
-  async run(): Promise<BenchComparisonData> {
+  override async run(): Promise<BenchComparisonData> {
     const [before, after] = [await readBenchFile(this.args.before), await readBenchFile(this.args.after)];
     const difference = differenceText(before.settings, after.settings);
     if (difference !== undefined) this.caution({ code: 'W_SETTINGS', message: difference });

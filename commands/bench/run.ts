@@ -44,7 +44,7 @@ export default class BenchRun extends LoadCommand<typeof BenchRun> {
   };
   static override kind = 'Bench';
 
-  async run(): Promise<BenchData> {
+  override async run(): Promise<BenchData> {
     const { clients: callers, size: valueBytes, rate: perSecond, 'read-ratio': readShare, duration, out } = this.flags;
     if (out !== undefined) await checkBenchFile(out, this.flags.overwrite);
     const settings = { callers, valueBytes, perSecond, readShare };

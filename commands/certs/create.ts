@@ -1,60 +1,41 @@
 import { Flags } from '@oclif/core';
 import {
-  type CertsData,
   certsText,
   createCerts,
   parseClientCertificate,
   parseNodeCertificate,
 } from '../../src/cli/access/certificates.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { numberFlag } from '../../src/cli/index.js';
+import { dirFlag, numberFlag } from '../../src/cli/command/flags.js';
 
 export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
-  static override summary =
-    'make certificates for the nodes and clients of a cluster, and an authority that signs them';
+  static override summary = 'create a CA, and certificates for nodes and clients';
   static override description =
-    'For a laboratory, or a small cluster whose authority is kept in a safe place. The authority is made where --dir has none, and used again where it has; nothing is written over. Certificates name their cluster and their holder, so nodes that use them take no others: cluster bootstrap needs the same --cluster-id. Keys can be read by their owner alone.';
+    'For a lab, or a small cluster whose CA key is kept safe. Uses the CA in --dir, or creates one; no file is overwritten. Certificates contain the cluster id, so give cluster bootstrap the same --cluster-id. Only the owner can read the keys.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --dir certs --node 1=10.0.0.1 --node 2=10.0.0.2 --node 3=10.0.0.3 --client admin:ops',
-    '<%= config.bin %> <%= command.id %> --dir certs --client viewer:grafana --client operator:ci --days 30',
-    "<%= config.bin %> <%= command.id %> --dir certs --node 1=localhost,127.0.0.1 --json | jq -r '.data.clusterId'",
+    'raftctl certs create --dir certs --node 1=10.0.0.1 --node 2=10.0.0.2 --node 3=10.0.0.3 --client admin:ops',
+    'raftctl certs create --dir certs --client viewer:grafana --client operator:ci --days 30',
+    "raftctl certs create --dir certs --node 1=localhost,127.0.0.1 --json | jq -r '.data.clusterId'",
   ];
   static override flags = {
-    dir: Flags.string({
-      description: 'folder for the files; is made where it is not there',
-      helpValue: 'DIR',
-      required: true,
-    }),
-    node: Flags.string({
-      description: 'a node, and the names or addresses at which it is dialled',
-      helpValue: 'ID=HOST,…',
-      multiple: true,
-    }),
+    dir: dirFlag({ description: 'folder for the files; created if it is missing', required: true }),
+    node: Flags.string({ description: 'a node, and its host names or IPs', helpValue: 'ID=HOST,…', multiple: true }),
     client: Flags.string({
       description: 'a client and its role: viewer, operator, admin or breakglass',
       helpValue: 'ROLE:NAME',
       multiple: true,
     }),
-    'cluster-id': Flags.string({
-      description: 'instead of a random one, or that of the authority: 32 hex digits',
-      helpValue: 'ID',
-    }),
-    days: numberFlag({ description: 'how long the certificates are good', min: 1, max: 3650, default: 365 }),
+    'cluster-id': Flags.string({ description: '32 hex digits [default: that of the CA, or random]', helpValue: 'ID' }),
+    days: numberFlag({ description: 'how long the certificates are valid', min: 1, max: 3650, default: 365 }),
   };
   static override kind = 'Certificates';
 
-  async run(): Promise<CertsData> {
+  override async execute() {
     const { dir, node = [], client = [], days, 'cluster-id': clusterId } = this.flags;
     const nodes = node.map(parseNodeCertificate);
     const clients = client.map(parseClientCertificate);
-    return createCerts({ dir, clusterId, nodes, clients, days }, new Date());
-  }
-
-  protected override text(data: CertsData): Promise<string> {
-    return certsText(data, this.tableOptions);
-  }
-
-  protected override names({ files }: CertsData): readonly string[] {
-    return files.map(({ cert }) => `certificate/${cert}`);
+    const data = createCerts({ dir, clusterId, nodes, clients, days }, new Date());
+    const names = data.files.map(({ cert }) => `certificate/${cert}`);
+    return { data, text: () => certsText(data, this.tableOptions), names };
   }
 }

@@ -39,7 +39,7 @@ export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
   };
   static override kind = 'CheckDisk';
 
-  async run(): Promise<CheckDiskData> {
+  override async run(): Promise<CheckDiskData> {
     const { dir, size: writeBytes, duration: durationMs, 'election-timeout': electionTimeoutMs } = this.flags;
     const { examineDisk } = await import('../../src/daemon/offline/inspection.js');
     this.progress(`writes below ${dir} for ${formatDuration(durationMs)}; Ctrl-C stops it`);

@@ -23,7 +23,7 @@ export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   };
   static override kind = 'CheckNet';
 
-  async run(): Promise<CheckNetData> {
+  override async run(): Promise<CheckNetData> {
     const data = toCheckNetData(await lookRepeatedly(() => this.view(), this.flags.duration));
     const error = checkNetError(data);
     if (error !== undefined) this.answer(error);

@@ -35,7 +35,7 @@ export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
   };
   static override kind = 'CheckPerf';
 
-  async run(): Promise<CheckPerfData> {
+  override async run(): Promise<CheckPerfData> {
     const { load, duration: durationMs, keep } = this.flags;
     const { perSecond, callers } = perfLoads[load];
     const settings = { perSecond, callers, valueBytes: perfValueBytes, readShare: 0 };

@@ -1,45 +1,41 @@
 import { Flags } from '@oclif/core';
-import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { bootstrapCluster } from '../../src/cli/command/cluster-command.js';
-import { connectionFlags, memberAddressFlag, outputFlags } from '../../src/cli/command/flags.js';
-import type { BootstrapResult } from '../../src/client/index.js';
+import { usageError } from '../../src/base/errors.js';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { findDuplicate } from '../../src/cli/command/flag-values.js';
+import { memberAddressFlag, nameFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 
-// This command's --node names the nodes that are to be, so the one that picks the node to ask has no place here.
-const { node: _, ...otherConnectionFlags } = connectionFlags;
-
-export default class ClusterBootstrap extends BaseCommand<typeof ClusterBootstrap> {
-  static override summary = 'make one cluster of fresh nodes';
+export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBootstrap> {
+  static override summary = 'form a cluster from new nodes';
   static override description =
-    'Asks every node first; nothing is written anywhere unless all can take part. The same command again changes nothing, and finishes what an interrupted one left.';
+    'Checks every node first, and writes nothing unless all can join. Running it again is safe, and finishes an interrupted bootstrap.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --node 1=127.0.0.1:7401 --node 2=127.0.0.1:7402 --node 3=127.0.0.1:7403',
-    '<%= config.bin %> <%= command.id %> --node 1=10.0.0.1:7400 --name prod --cacert ca.pem',
-    "<%= config.bin %> <%= command.id %> --node 1=127.0.0.1:7401 --json | jq -r '.data.clusterId'",
+    'raftctl cluster bootstrap --node 1=127.0.0.1:7401 --node 2=127.0.0.1:7402 --node 3=127.0.0.1:7403',
+    'raftctl cluster bootstrap --node 1=10.0.0.1:7400 --name prod --cacert ca.pem',
+    "raftctl cluster bootstrap --node 1=127.0.0.1:7401 --json | jq -r '.data.clusterId'",
   ];
-  static override baseFlags = { ...outputFlags, ...otherConnectionFlags };
+  static override baseFlags = wholeClusterFlags;
   static override flags = {
-    node: memberAddressFlag({ description: 'a voter, and where it listens', required: true }),
-    learner: memberAddressFlag({ description: 'a learner, and where it listens' }),
-    name: Flags.string({ description: 'name of the cluster, for people', default: '', helpValue: 'NAME' }),
-    'cluster-id': Flags.string({ description: 'instead of a random one: 32 hex digits', helpValue: 'ID' }),
+    node: memberAddressFlag({ description: 'a voter and its address', required: true }),
+    learner: memberAddressFlag({ description: 'a learner and its address' }),
+    name: nameFlag({ description: 'name of the cluster', default: '' }),
+    'cluster-id': Flags.string({ description: '32 hex digits [default: random]', helpValue: 'ID' }),
   };
   static override kind = 'Bootstrap';
   static override mutating = true;
 
-  async run(): Promise<BootstrapResult> {
+  override async execute() {
     const { node: voters, learner: learners = [], name, 'cluster-id': clusterId } = this.flags;
-    const plan = { name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) };
-    const result = await bootstrapCluster(plan, this.flags);
-    this.cluster = { id: result.clusterId, name, incarnation: 1 };
-    return result;
-  }
-
-  protected override text({ clusterId, changed, nodes }: BootstrapResult): string {
-    const names = nodes.map((node) => node.name).join(',');
-    return changed ? `cluster ${clusterId} of ${names}` : `cluster ${clusterId} of ${names}: bootstrapped so before`;
-  }
-
-  protected override names({ clusterId }: BootstrapResult): readonly string[] {
-    return [`cluster/${clusterId}`];
+    const nodes = [...voters, ...learners];
+    const endpoints = nodes.map(({ address }) => address);
+    const [sameId, sameAddress] = [findDuplicate(nodes.map(({ id }) => id)), findDuplicate(endpoints)];
+    if (sameId !== undefined) throw usageError(`node ${sameId} is named twice`);
+    if (sameAddress !== undefined) throw usageError(`two nodes have the address ${sameAddress}`);
+    // Here --node gives the endpoints, and not the one node to ask.
+    this.values = { ...this.values, endpoints, isOneCluster: true, node: undefined };
+    const client = await this.connect();
+    const data = await client.bootstrap({ name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) });
+    this.cluster = { id: data.clusterId, name, incarnation: 1 };
+    const line = `cluster ${data.clusterId} of ${data.nodes.map((node) => node.name).join(',')}`;
+    return { data, text: data.changed ? line : `${line}: already bootstrapped`, names: [`cluster/${data.clusterId}`] };
   }
 }

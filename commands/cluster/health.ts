@@ -25,7 +25,7 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
   static override baseFlags = wholeClusterFlags;
   static override kind = 'Health';
 
-  async run(): Promise<HealthData> {
+  override async run(): Promise<HealthData> {
     const view = await this.view();
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
     const now = new Date();

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { numberFlag } from '../../src/cli/index.js';
+import { numberFlag } from '../../src/cli/command/flags.js';
 import { eventsText, parseEventTypes, parseSince, withLeaderships } from '../../src/cli/status/events.js';
 
 /** `data` of `cluster history`. */
@@ -26,7 +26,7 @@ export default class ClusterHistory extends ClusterCommand<typeof ClusterHistory
   };
   static override kind = 'History';
 
-  async run(): Promise<HistoryData> {
+  override async run(): Promise<HistoryData> {
     const { type, limit } = this.flags;
     const { seq, agoMs } = parseSince(this.flags.since ?? '0');
     const types = type === undefined ? [] : parseEventTypes(type);

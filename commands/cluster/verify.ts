@@ -1,3 +1,4 @@
+import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, numberFlag, sizeFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import {
@@ -7,7 +8,6 @@ import {
   verifyError,
   verifyText,
 } from '../../src/cli/health/verify.js';
-import { RaftctlError } from '../../src/client/index.js';
 
 export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> {
   static override summary = 'compare the state of all nodes behind one and the same entry';
@@ -34,7 +34,7 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
   };
   static override kind = 'Verify';
 
-  async run(): Promise<VerifyData> {
+  override async run(): Promise<VerifyData> {
     const { at = 0, rate = 0, 'wait-timeout': waitMs } = this.flags;
     const view = await this.view();
     const members = view.nodes.filter(({ member }) => member !== undefined);

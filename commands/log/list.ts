@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { numberFlag } from '../../src/cli/index.js';
+import { numberFlag } from '../../src/cli/command/flags.js';
 import { type LogEntriesData, logEntriesText, readEntries } from '../../src/cli/status/log.js';
 
 export default class LogList extends ClusterCommand<typeof LogList> {
@@ -18,7 +18,7 @@ export default class LogList extends ClusterCommand<typeof LogList> {
   };
   static override kind = 'LogEntries';
 
-  async run(): Promise<LogEntriesData> {
+  override async run(): Promise<LogEntriesData> {
     const { from, to, last, node } = this.flags;
     return readEntries(await this.connect(), { from, to, last }, node);
   }

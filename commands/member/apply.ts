@@ -1,32 +1,38 @@
 import { Args } from '@oclif/core';
+import { localUser } from '../../src/cli/access/audit.js';
+import { readInputText } from '../../src/cli/files/read-file.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
-import type { ChangeData } from '../../src/cli/member/change-data.js';
-import { whoAsks } from '../../src/cli/member/change-flags.js';
-import { applied, plannedRequest, readPlanFile, requireCluster, requirePlansOwn } from '../../src/cli/member/plan.js';
+import {
+  earlierResult,
+  parsePlanFile,
+  plannedRequest,
+  refusePlanFlags,
+  requireCluster,
+} from '../../src/cli/member/plan.js';
 
 export default class MemberApply extends ChangeCommand<typeof MemberApply> {
-  static override summary = 'carry out a plan that raftctl member plan has written';
+  static override summary = 'apply a plan from raftctl member plan';
   static override description =
-    'Just that plan: where the configuration is another one by now, or the plan would be, it is refused with exit 10. Applying a plan again that was carried out changes nothing. A file that was edited is refused with exit 2.';
+    'Runs exactly this plan. Exits with 10 if the configuration or the plan would be different now, and with 2 if the file was edited. Applying a plan twice changes nothing.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> plan.json',
-    '<%= config.bin %> <%= command.id %> plan.json --yes --reason OPS-412',
-    '<%= config.bin %> <%= command.id %> plan.json --dry-run',
+    'raftctl member apply plan.json',
+    'raftctl member apply plan.json --yes --reason OPS-412',
+    'raftctl member apply plan.json --dry-run',
   ];
-  static override args = { file: Args.string({ description: 'file with the plan', required: true }) };
+  static override args = { file: Args.string({ description: 'the plan file', required: true }) };
 
-  async run(): Promise<ChangeData> {
-    requirePlansOwn(this.flags);
-    const file = await readPlanFile(this.args.file);
+  override async execute() {
+    refusePlanFlags(this.flags);
+    const file = parsePlanFile(this.args.file, await readInputText(this.args.file));
     const client = await this.connect();
     await requireCluster(client, file, this.args.file);
     const { 'dry-run': dryRun, reason } = this.flags;
-    const before = dryRun ? undefined : await applied(client, file.request.requestId);
+    const before = dryRun ? undefined : await earlierResult(client, file.request.requestId);
     if (before !== undefined) {
-      this.progress(`change ${before.id} was carried out before`);
-      return before;
+      this.progress(`change ${before.id} was already applied`);
+      return this.output(before);
     }
-    const request = plannedRequest(file, whoAsks());
+    const request = plannedRequest(file, localUser());
     return this.send({ ...request, dryRun, reason: reason ?? request.reason });
   }
 }

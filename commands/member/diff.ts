@@ -1,43 +1,30 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import {
-  differenceError,
-  diffMembers,
-  type MemberDiffData,
-  memberDiffText,
-  readSpec,
-} from '../../src/cli/member/member-file.js';
+import { fileFlag } from '../../src/cli/command/flags.js';
+import { differenceError, diffMembers, memberDiffText, readSpec } from '../../src/cli/member/member-file.js';
 import { toMemberListData } from '../../src/cli/member/members.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
-  static override summary = 'compare the members with what a file describes';
+  static override summary = 'compare the members with a file';
   static override description =
-    'Shows who differs and which commands would make the cluster what the file of raftctl member export says. What the file does not say of a member is not compared.';
+    'Reads a file from raftctl member export. Shows the members that differ, and the commands that would make the cluster match. Fields that the file omits are not compared.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> -f members.yaml',
-    '<%= config.bin %> <%= command.id %> -f members.yaml --detailed-exitcode',
-    "<%= config.bin %> <%= command.id %> -f members.yaml --json | jq -r '.data.commands[]'",
+    'raftctl member diff -f members.yaml',
+    'raftctl member diff -f members.yaml --detailed-exitcode',
+    "raftctl member diff -f members.yaml --json | jq -r '.data.commands[]'",
   ];
   static override flags = {
-    file: Flags.string({ char: 'f', description: 'file with the description', required: true, helpValue: 'FILE' }),
-    'detailed-exitcode': Flags.boolean({ description: 'end with exit 13 where something differs' }),
+    file: fileFlag({ char: 'f', description: 'the member file', required: true }),
+    'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if there are differences' }),
   };
   static override kind = 'MemberDiff';
 
-  async run(): Promise<MemberDiffData> {
+  override async execute() {
     const spec = await readSpec(this.flags.file);
     const client = await this.connect();
     const members = await client.listMembers();
     const data = diffMembers(toMemberListData(members, await client.view()), spec, members.clusterId);
     if (!data.same && this.flags['detailed-exitcode']) this.answer(differenceError(data, this.flags.file));
-    return data;
-  }
-
-  protected override text(data: MemberDiffData): string {
-    return memberDiffText(data, this.style);
-  }
-
-  protected override names({ differences }: MemberDiffData): readonly string[] {
-    return differences.map(({ id }) => `member/${id}`);
+    return { data, text: memberDiffText(data, this.style), names: data.differences.map(({ id }) => `member/${id}`) };
   }
 }

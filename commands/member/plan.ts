@@ -1,59 +1,54 @@
 import { Flags } from '@oclif/core';
+import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { refuseToOverwrite } from '../../src/cli/files/write-file.js';
-import type { ChangeData } from '../../src/cli/member/change-data.js';
+import { fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
+import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
+import { planRefusal } from '../../src/cli/member/change-data.js';
 import { planFlags, promotionFlags, spareFlag, toRequest } from '../../src/cli/member/change-flags.js';
-import { makePlan, planError, writePlanFile } from '../../src/cli/member/plan.js';
+import { makePlan } from '../../src/cli/member/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
 import { plannedTarget, targetFlags } from '../../src/cli/member/target.js';
 
 export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
-  static override summary = 'plan a change of the members, and write the plan down';
+  static override summary = 'plan a membership change, and save the plan';
   static override description =
-    'The server plans and checks; nothing is changed. A plan written with --out is carried out by raftctl member apply: just that plan, and only while the configuration is still the one that it was made for.';
+    'The leader plans and checks the change, but does not start it. raftctl member apply runs exactly the saved plan, and only if the configuration has not changed.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --voters 1,3,4 --out plan.json',
-    '<%= config.bin %> <%= command.id %> --replace 3 --with 10.0.0.6:7400 --out p.json',
-    '<%= config.bin %> <%= command.id %> --remove 2 --detailed-exitcode',
+    'raftctl member plan --voters 1,3,4 --out plan.json',
+    'raftctl member plan --replace 3 --with 10.0.0.6:7400 --out p.json',
+    'raftctl member plan --remove 2 --detailed-exitcode',
   ];
   static override flags = {
     ...targetFlags,
     ...planFlags,
     ...promotionFlags,
     ...spareFlag,
-    out: Flags.string({ description: 'where to write the plan', helpValue: 'FILE', helpGroup: 'CHANGE' }),
-    overwrite: Flags.boolean({ description: 'replace a file of this name', default: false, helpGroup: 'CHANGE' }),
-    'detailed-exitcode': Flags.boolean({
-      description: 'end with exit 13 where the plan would change something',
-      helpGroup: 'CHANGE',
-    }),
+    out: fileFlag({ description: 'file for the plan' }),
+    overwrite: overwriteFlag,
+    'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if the plan would change something' }),
   };
   static override kind = 'Plan';
 
-  async run(): Promise<ChangeData> {
+  override async execute() {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
     const client = await this.connect();
-    const target = await plannedTarget(client, this.flags, (line) => this.progress(line));
-    const request = toRequest(target, this.flags, true);
-    const { data, file } = await makePlan(client, request);
-    const error = planError(data, this.flags['detailed-exitcode']);
-    if (error?.code === 'E_REFUSED') this.fail(error);
-    else if (error !== undefined) this.answer(error);
-    if (out !== undefined && error?.code !== 'E_REFUSED') {
-      await writePlanFile(out, file);
-      this.progress(`written to ${out}. Carry it out with: raftctl member apply ${out}`);
+    const target = await plannedTarget(client, this.flags, this.progress);
+    const { data, file } = await makePlan(
+      client,
+      toRequest({ ...target, explicitLeave: this.flags['explicit-leave'] }, this.flags, true),
+    );
+    const refusal = planRefusal(data);
+    this.fail(refusal);
+    if (this.flags['detailed-exitcode'] && !data.unchanged) {
+      this.answer(new RaftctlError('E_DIFFERS', 'the plan changes something'));
     }
-    return data;
-  }
-
-  protected override async text(data: ChangeData): Promise<string> {
-    if (data.unchanged) return 'nothing to change';
-    const plan = await planText(data, { ...this.tableOptions, style: this.style, cluster: this.cluster });
-    return `${plan}\nA plan: nothing was changed.`;
-  }
-
-  protected override names({ id }: ChangeData): readonly string[] {
-    return [`change/${id}`];
+    if (out !== undefined && refusal === undefined) {
+      await writeDocumentFile(out, file, 0o644);
+      this.progress(`written to ${out}. Apply it with: raftctl member apply ${out}`);
+    }
+    const plan = await planText(data, { ...this.tableOptions, style: this.style });
+    const text = data.unchanged ? 'nothing to change' : `${plan}\nA plan: nothing was changed.`;
+    return { data, text, names: [`change/${data.id}`] };
   }
 }

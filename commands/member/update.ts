@@ -1,60 +1,40 @@
 import { Flags } from '@oclif/core';
+import { localUser } from '../../src/cli/access/audit.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { addressFlag, idArg, numberFlag } from '../../src/cli/command/flags.js';
-import { whoAsks } from '../../src/cli/member/change-flags.js';
-import { type MemberUpdateData, memberUpdateText, updateMember } from '../../src/cli/member/members.js';
-import { confirmOrRefuse } from '../../src/cli/terminal/confirm.js';
+import { addressFlag, idArg, nameFlag, numberFlag, reasonFlag } from '../../src/cli/command/flags.js';
+import { planFlags } from '../../src/cli/member/change-flags.js';
+import { updateMember } from '../../src/cli/member/members.js';
+import { confirm } from '../../src/cli/terminal/confirm.js';
 
 export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {
-  static override summary = 'give a member another address, name, zone or priority';
-  static override description =
-    'What is not given stays. The sets of voters and learners stay as they are: for those there is raftctl member change.';
+  static override summary = 'change the address, name, zone or priority of a member';
+  static override description = 'Other fields stay the same. To change voters and learners, use raftctl member change.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> 3 --address 10.0.0.33:7400',
-    '<%= config.bin %> <%= command.id %> 3 --zone eu-west-1c --name n3',
-    '<%= config.bin %> <%= command.id %> 3 --priority 10',
+    'raftctl member update 3 --address 10.0.0.33:7400',
+    'raftctl member update 3 --zone eu-west-1c --name n3',
+    'raftctl member update 3 --priority 10',
   ];
   static override args = { id: idArg({ description: 'id of the member', required: true }) };
   static override flags = {
-    address: addressFlag({ description: 'where it listens from now on', helpGroup: 'CHANGE' }),
-    name: Flags.string({ description: 'its name, for people', helpValue: 'NAME', helpGroup: 'CHANGE' }),
-    zone: Flags.string({ description: 'where it stands: a zone fails as one', helpValue: 'ZONE', helpGroup: 'CHANGE' }),
-    priority: numberFlag({
-      min: -(2 ** 31),
-      max: 2 ** 31 - 1,
-      description: 'the higher, the sooner it is elected',
-      helpValue: 'N',
-      helpGroup: 'CHANGE',
-    }),
-    'if-config-index': numberFlag({
-      description: 'refuse unless this is the index of the configuration',
-      min: 1,
-      helpValue: 'N',
-      helpGroup: 'CHANGE',
-    }),
-    yes: Flags.boolean({ char: 'y', description: 'although nobody answers at the address', helpGroup: 'CHANGE' }),
-    reason: Flags.string({ description: 'why, for the log', helpValue: 'TEXT', default: '', helpGroup: 'CHANGE' }),
+    address: addressFlag({ description: 'new address' }),
+    name: nameFlag({ description: 'new name' }),
+    zone: Flags.string({ description: 'new failure zone', helpValue: 'ZONE' }),
+    priority: numberFlag({ min: -(2 ** 31), max: 2 ** 31 - 1, description: 'a higher priority is elected sooner' }),
+    'if-config-index': planFlags['if-config-index'],
+    yes: Flags.boolean({ char: 'y', description: 'do not ask if the new address is unreachable' }),
+    reason: reasonFlag,
   };
   static override kind = 'Member';
   static override mutating = true;
 
-  async run(): Promise<MemberUpdateData> {
+  override async execute() {
     const { address, name, zone, priority, 'if-config-index': ifConfigIndex = 0, reason } = this.flags;
-    const request = { id: this.args.id, address, name, zone, priority, ifConfigIndex, by: whoAsks(), reason };
+    const request = { id: this.args.id, address, name, zone, priority, ifConfigIndex, by: localUser(), reason };
     const client = await this.connect();
     this.requireReason(reason);
     return updateMember(client, request, async (warning) => {
       this.caution(warning);
-      if (!this.flags.yes)
-        await confirmOrRefuse('Nodes that are started later would not find it. Change it all the same?');
+      if (!this.flags.yes) await confirm('Nodes that start later would not find it. Change it anyway?');
     });
-  }
-
-  protected override text(data: MemberUpdateData): string {
-    return memberUpdateText(data);
-  }
-
-  protected override names({ id }: MemberUpdateData): readonly string[] {
-    return [`member/${id}`];
   }
 }

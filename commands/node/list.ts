@@ -17,7 +17,7 @@ export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override flags = { 'sort-by': sortFlag };
   static override kind = 'NodeList';
 
-  async run(): Promise<{ nodes: readonly NodeData[] }> {
+  override async run(): Promise<{ nodes: readonly NodeData[] }> {
     const view = await this.view();
     return { nodes: sortRows(toStatusData(view, new Date()).nodes, this.flags['sort-by'], view) };
   }

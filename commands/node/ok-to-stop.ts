@@ -23,7 +23,7 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   };
   static override kind = 'OkToStop';
 
-  async run(): Promise<OkToStopData> {
+  override async run(): Promise<OkToStopData> {
     const data = toOkToStopData(await this.view(), this.args.ids, this.flags['require-tolerance']);
     const error = okToStopError(data);
     if (error !== undefined) this.answer(error);

@@ -13,7 +13,7 @@ export default class NodeShow extends ClusterCommand<typeof NodeShow> {
   static override args = { id: idArg({ description: 'id of the node', required: true }) };
   static override kind = 'Node';
 
-  async run(): Promise<NodeDetailData> {
+  override async run(): Promise<NodeDetailData> {
     return toNodeDetailData(await this.ownView(this.args.id));
   }
 

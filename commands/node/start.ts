@@ -1,15 +1,14 @@
-import { BaseCommand } from '../../src/cli/index.js';
+import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { nodeFlags, settingsArguments } from '../../src/cli/node/start-flags.js';
 
 export default class NodeStart extends BaseCommand<typeof NodeStart> {
   static override summary = 'run a node in the foreground';
   static override description =
-    'Prints one line on stdout once it serves; the log goes to stderr. Stops cleanly on SIGTERM and SIGINT, having handed over where it leads; ' +
-    'a second signal ends it at once. SIGHUP reads certificates and tokens again. If the log cannot be written, the node goes on without it. A fresh node waits for cluster bootstrap, or for member add.';
+    'Prints one line on stdout when it is serving, and logs to stderr. On SIGTERM or SIGINT it gives up leadership and stops cleanly; a second signal stops it at once. SIGHUP reloads certificates and tokens. The node keeps running if it cannot write to stderr. A new node waits for cluster bootstrap or member add.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --id 1 --data-dir data/1 --listen 127.0.0.1:7401',
-    '<%= config.bin %> <%= command.id %> --id 4 --data-dir data/4 --listen 127.0.0.1:7404 --join 127.0.0.1:7401',
-    '<%= config.bin %> <%= command.id %> --config /etc/raftctl/node.yaml',
+    'raftctl node start --id 1 --data-dir data/1 --listen 127.0.0.1:7401',
+    'raftctl node start --id 4 --data-dir data/4 --listen 127.0.0.1:7404 --join 127.0.0.1:7401',
+    'raftctl node start --config /etc/raftctl/node.yaml',
   ];
   static override kind = 'Node';
   static override flags = nodeFlags;
@@ -23,7 +22,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
     await super.init();
   }
 
-  async run(): Promise<void> {
+  override async execute() {
     const { flags } = this;
     const { 'tls-cert': cert, 'tls-key': key, 'tls-ca': ca } = flags;
     const { runDaemon } = await import('../../src/daemon/index.js');
@@ -52,10 +51,5 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
         appendReserveBytes: flags['append-reserve'],
       },
     });
-  }
-
-  /** The one line is printed while the node runs; there is no more to say at its end. */
-  protected text(): string {
-    return '';
   }
 }

@@ -1,29 +1,25 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { type DrainData, drainText, undrainNode } from '../../src/cli/node/leading.js';
 
 export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
   static override summary = 'let a drained node lead again';
-  static override description = 'Asking again is no error.';
+  static override description = 'Running it again is fine.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> 2',
-    '<%= config.bin %> wait node=2:caught-up && <%= config.bin %> <%= command.id %> 2',
-    "<%= config.bin %> <%= command.id %> 2 --json | jq '.data.unchanged'",
+    'raftctl node undrain 2',
+    'raftctl wait node=2:caught-up && raftctl node undrain 2',
+    "raftctl node undrain 2 --json | jq '.data.unchanged'",
   ];
   static override baseFlags = wholeClusterFlags;
   static override args = { id: idArg({ description: 'id of the node', required: true }) };
   static override kind = 'Drain';
   static override mutating = true;
 
-  async run(): Promise<DrainData> {
-    return undrainNode(await this.connect(), this.args.id);
-  }
-
-  protected override text(data: DrainData): string {
-    return drainText(data);
-  }
-
-  protected override names({ id }: DrainData): readonly string[] {
-    return [`node/${id}`];
+  override async execute() {
+    const { id } = this.args;
+    const client = await this.connect();
+    const { unchanged } = await client.undrain(id);
+    const { leader } = await client.nodeStatus(id);
+    const data = { id, drained: false, unchanged, wasLeader: false, leader: leader || null, ms: null };
+    return { data, text: `node ${id} ${unchanged ? 'was not drained' : 'may lead again'}`, names: [`node/${id}`] };
   }
 }

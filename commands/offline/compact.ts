@@ -1,52 +1,35 @@
-import { Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag } from '../../src/cli/command/flags.js';
-import { type LookedAtData, lookedAtText } from '../../src/cli/recovery/offline.js';
+import { backupDirFlag, confirmFlag, dataDirFlag } from '../../src/cli/command/flags.js';
+import { offlineHeader } from '../../src/cli/recovery/offline.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 import { formatBytes } from '../../src/cli/terminal/units.js';
 
-/** `data` of `offline compact`. */
-interface OfflineCompactData extends LookedAtData {
-  readonly bytesBefore: number;
-  readonly bytesAfter: number;
-  readonly backup: string;
-}
-
 export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
-  static override summary = 'give back the free pages of a stopped node’s database';
+  static override summary = 'shrink the database of a stopped node';
   static override description =
-    'A database file never becomes smaller by itself. The directory is copied first, and where to is said; the database is then written anew without its free pages, held against the old one record by record, and takes its place in one step. Refused while the node runs (exit 10).';
-  static override examples = ['<%= config.bin %> <%= command.id %> --data-dir data/1 --confirm prod'];
-  static override flags = {
-    'data-dir': dataDirFlag,
-    'backup-dir': Flags.string({
-      description: 'folder for the copy [default: the one that --data-dir is in]',
-      helpValue: 'DIR',
-    }),
-    confirm: Flags.string({ description: 'name of the cluster, instead of typing it', helpValue: 'NAME' }),
-  };
+    'A database file never shrinks by itself. This command backs up the directory, and rewrites the database without its free pages. It compares every record, then replaces the old file atomically. Exits with 10 if the node is running.';
+  static override examples = ['raftctl offline compact --data-dir data/1 --confirm prod'];
+  static override flags = { 'data-dir': dataDirFlag, 'backup-dir': backupDirFlag, confirm: confirmFlag };
   static override kind = 'OfflineCompact';
   static override mutating = true;
 
-  async run(): Promise<OfflineCompactData> {
+  override async execute() {
     const { offlineCompact } = await import('../../src/daemon/offline/index.js');
     const { 'data-dir': dataDir, 'backup-dir': backupDir, confirm } = this.flags;
-    const { bytesBefore, bytesAfter, backup, ...looked } = await offlineCompact({
-      ...{ dataDir, backupDir, now: new Date() },
+    const data = await offlineCompact({
+      dataDir,
+      backupDir,
+      now: new Date(),
       permit: async (facts) => {
-        this.progress(lookedAtText(facts));
-        const question = `Type the name of the cluster to compact ${dataDir}`;
-        await confirmName({ name: facts.confirmedBy, question, given: confirm });
+        this.progress(offlineHeader(facts));
+        await confirmName(facts.confirmedBy, `compact ${dataDir}`, confirm);
       },
     });
-    return { ...looked, bytesBefore, bytesAfter, backup };
-  }
-
-  protected override text({ dataDir, bytesBefore, bytesAfter, backup }: OfflineCompactData): string {
-    return `compacted  ${dataDir}  ${formatBytes(bytesBefore)} -> ${formatBytes(bytesAfter)}   copy: ${backup}`;
-  }
-
-  protected override names({ nodeId }: OfflineCompactData): readonly string[] {
-    return [`node/${nodeId}`];
+    const sizes = `${formatBytes(data.bytesBefore)} -> ${formatBytes(data.bytesAfter)}`;
+    return {
+      data,
+      text: `compacted  ${data.dataDir}  ${sizes}   copy: ${data.backup}`,
+      names: [`node/${data.nodeId}`],
+    };
   }
 }

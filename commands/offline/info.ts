@@ -1,28 +1,20 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/command/flags.js';
-import { type OfflineInfoData, offlineInfoText, toOfflineInfo } from '../../src/cli/recovery/offline.js';
+import { offlineInfoOutput } from '../../src/cli/recovery/offline.js';
 
 export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {
-  static override summary = 'show what the data directory of a stopped node says';
+  static override summary = 'show the data directory of a stopped node';
   static override description =
-    'Node, cluster and incarnation, term and vote, log, configuration and members. Refused while the node runs (exit 10): raftctl node show asks it. A directory on a network file system is refused, too.';
+    'Shows node, cluster, incarnation, term, vote, log, configuration and members. Exits with 10 if the node is running; use raftctl node show instead. A directory on a network file system is refused too.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --data-dir data/1',
-    "<%= config.bin %> <%= command.id %> --data-dir data/1 --json | jq '.data.hardState'",
+    'raftctl offline info --data-dir data/1',
+    "raftctl offline info --data-dir data/1 --json | jq '.data.hardState'",
   ];
   static override flags = { 'data-dir': dataDirFlag };
   static override kind = 'OfflineInfo';
 
-  async run(): Promise<OfflineInfoData> {
+  override async execute() {
     const { offlineInfo } = await import('../../src/daemon/offline/index.js');
-    return toOfflineInfo(await offlineInfo(this.flags['data-dir']));
-  }
-
-  protected override text(data: OfflineInfoData): Promise<string> {
-    return offlineInfoText(data, this.tableOptions);
-  }
-
-  protected override names({ nodeId }: OfflineInfoData): readonly string[] {
-    return [`node/${nodeId}`];
+    return offlineInfoOutput(await offlineInfo(this.flags['data-dir']), this.tableOptions);
   }
 }

@@ -1,40 +1,35 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
-import { readDocumentFile } from '../../src/cli/files/write-file.js';
-import {
-  checkRecovery,
-  type RecoveryVerifyData,
-  recoveryCheckText,
-  recoveryError,
-} from '../../src/cli/recovery/recover.js';
+import { readDocumentFile } from '../../src/cli/recovery/plan-command.js';
+import { checkRecovery, recoveryError } from '../../src/cli/recovery/recover.js';
+import { renderTable } from '../../src/cli/terminal/table.js';
 import { openDocument } from '../../src/recovery/index.js';
 
 export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> {
-  static override summary = 'look whether a recovered cluster is as it was planned';
+  static override summary = 'step 4: check that a recovered cluster matches its plan';
   static override description =
-    'Last step, with the nodes running again: asks each of them, and writes nothing. Where no endpoints are given, the addresses of the plan are asked. Ends with exit 0 where all is as planned, 5 where it is not.';
+    'Start the nodes first. This command changes nothing. Without endpoints it uses the addresses in the plan. Exits with 5 if the cluster does not match.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> rec.json',
-    '<%= config.bin %> <%= command.id %> rec.json --endpoints 10.0.0.1:7400',
-    "<%= config.bin %> <%= command.id %> rec.json --json | jq '.data.checks[] | select(.ok | not)'",
+    'raftctl recover verify rec.json',
+    'raftctl recover verify rec.json --endpoints 10.0.0.1:7400',
+    "raftctl recover verify rec.json --json | jq '.data.checks[] | select(.ok | not)'",
   ];
-  static override args = { plan: Args.string({ description: 'file of recover plan', required: true }) };
+  static override args = { plan: Args.string({ description: 'file from recover plan', required: true }) };
   static override kind = 'RecoveryVerify';
 
-  async run(): Promise<RecoveryVerifyData> {
+  override async execute() {
     const { plan: file } = this.args;
     const plan = openDocument('RecoveryPlan', await readDocumentFile(file), file);
     if (!isClusterNamed(this.flags)) {
       this.values = { ...this.values, endpoints: plan.survivors.map(({ address }) => address) };
     }
-    const data = checkRecovery(plan, await this.view());
-    const error = recoveryError(data);
-    if (error !== undefined) this.fail(error);
-    return data;
-  }
-
-  protected override text(data: RecoveryVerifyData): Promise<string> {
-    return recoveryCheckText(data, this.style, this.tableOptions);
+    const checks = checkRecovery(plan, await this.view());
+    this.fail(recoveryError(checks));
+    const ok = checks.every((check) => check.ok);
+    const rows = checks.map((check) => [check.id, check.ok ? 'ok' : 'FAIL', check.message]);
+    const table = await renderTable(['CHECK', 'STATUS', 'MESSAGE'], rows, this.tableOptions);
+    const verdict = ok ? 'recovered as planned' : this.style.red('not as planned');
+    return { data: { ok, checks }, text: `${table}\n${verdict}` };
   }
 }

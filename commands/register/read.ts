@@ -1,24 +1,23 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag } from '../../src/cli/command/flags.js';
-import { type RegisterValueData, toRegisterValueData } from '../../src/cli/kv/kv.js';
+import { encodeBytes } from '../../src/cli/kv/payload.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override summary = 'read the register';
   static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --consistency local --node 2',
-    "<%= config.bin %> <%= command.id %> --json | jq -r '.data.version'",
+    'raftctl register read',
+    'raftctl register read --consistency local --node 2',
+    "raftctl register read --json | jq -r '.data.version'",
   ];
-  static override flags = { consistency: consistencyFlag({ description: 'how fresh it must be', default: 'quorum' }) };
+  static override flags = { consistency: consistencyFlag };
   static override kind = 'RegisterValue';
 
-  async run(): Promise<RegisterValueData> {
-    const { value } = await (await this.connect()).register.read(this.flags.consistency);
-    return toRegisterValueData(value);
-  }
-
-  protected override text({ value }: RegisterValueData): string {
-    return process.stdout.isTTY ? escapeControl(value) : value;
+  override async execute() {
+    const response = await (await this.connect()).register.read(this.flags.consistency);
+    const { value: bytes = new Uint8Array(), version = 0, modifiedIndex = 0 } = response.value ?? {};
+    const { data: value, dataEncoding: valueEncoding } = encodeBytes(bytes);
+    const text = process.stdout.isTTY ? escapeControl(value) : value;
+    return { data: { value, valueEncoding, bytes: bytes.length, version, modifiedIndex }, text };
   }
 }

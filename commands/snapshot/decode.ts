@@ -6,18 +6,18 @@ import { requireLines } from '../../src/cli/status/events.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 
 export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
-  static override summary = 'write what a snapshot file holds, one JSON document a line';
+  static override summary = 'print the records of a snapshot file, one JSON document per line';
   static override description =
-    'All of it in the order of the keys: those of the state machine, members, changes, sessions, and history, each with its type. Bytes that are no text are in base64. The file is verified first (exit 14), so nothing is written of a damaged one.';
+    'Prints state, members, changes, sessions and history in key order, each with its type. Binary data is in base64. The file is verified first: if it is damaged, the command prints no records and exits with 14.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> prod.snap',
-    `<%= config.bin %> <%= command.id %> prod.snap | jq -r 'select(.type == "kv") | [.key, .value] | @tsv'`,
-    `<%= config.bin %> <%= command.id %> prod.snap | jq -r 'select(.type == "member") | .address'`,
+    'raftctl snapshot decode prod.snap',
+    `raftctl snapshot decode prod.snap | jq -r 'select(.type == "kv") | [.key, .value] | @tsv'`,
+    `raftctl snapshot decode prod.snap | jq -r 'select(.type == "member") | .address'`,
   ];
   static override args = { file: Args.string({ description: 'snapshot file', required: true }) };
   static override kind = 'SnapshotRecord';
 
-  async run(): Promise<void> {
+  override async execute() {
     requireLines(this.format, 'records');
     const { decodeSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const lines = new LineWriter();
@@ -25,10 +25,5 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
       await lines.write(stringifyWithRaw(toRecordLine(record), JSON.stringify));
       if (lines.isGone) break;
     }
-  }
-
-  /** Each record is written when it is read; there is no more to say at the end. */
-  protected text(): string {
-    return '';
   }
 }

@@ -1,57 +1,40 @@
 import { Args, Flags } from '@oclif/core';
+import { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
-import {
-  collectDifferences,
-  differenceLine,
-  diffSummary,
-  type KeyDifferenceData,
-  type SnapshotDiffData,
-  snapshotsDiffer,
-} from '../../src/cli/snapshot/diff.js';
+import { collectDifferences, differenceLine, diffSummary } from '../../src/cli/snapshot/diff.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
-  static override summary = 'compare what is in two snapshot files, key by key';
+  static override summary = 'compare two snapshot files, key by key';
   static override description =
-    'Which keys are only in the second one (+), only in the first (-), or differ (~). Both are read side by side and verified, whatever their size. One document lists the first 1000 differences and counts all; -o ndjson writes each on a line, the counts last.';
+    'Lists keys that were added (+), removed (-) or changed (~). Both files are streamed and verified. JSON output lists the first 1000 differences and counts all of them. -o ndjson prints every difference, then the counts.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> monday.snap tuesday.snap',
-    '<%= config.bin %> <%= command.id %> monday.snap tuesday.snap --detailed-exitcode -q',
-    '<%= config.bin %> <%= command.id %> monday.snap tuesday.snap -o ndjson | jq -r \'select(.change == "removed") | .name\'',
+    'raftctl snapshot diff monday.snap tuesday.snap',
+    'raftctl snapshot diff monday.snap tuesday.snap --detailed-exitcode -q',
+    'raftctl snapshot diff monday.snap tuesday.snap -o ndjson | jq -r \'select(.change == "removed") | .name\'',
   ];
   static override args = {
-    before: Args.string({ description: 'snapshot file', required: true }),
-    after: Args.string({ description: 'snapshot file that it is compared with', required: true }),
+    before: Args.string({ description: 'the older snapshot file', required: true }),
+    after: Args.string({ description: 'the newer snapshot file', required: true }),
   };
   static override flags = {
-    'detailed-exitcode': Flags.boolean({ description: 'end with exit 13 where something differs' }),
+    'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if there are differences' }),
   };
   static override kind = 'SnapshotDiff';
 
-  async run(): Promise<SnapshotDiffData> {
+  override async execute() {
     const { diffSnapshots } = await import('../../src/daemon/offline/snapshot-files.js');
     const { before, after } = this.args;
     const lines = new LineWriter();
-    const lineOf = this.#lineOf;
     const data = await collectDifferences({ before, after }, diffSnapshots(before, after), async (difference) => {
-      if (lineOf !== undefined) await lines.write(lineOf(difference));
+      if (this.format === 'ndjson') await lines.write(safeJson(JSON.stringify(difference)));
+      if (this.format === 'table' || this.wide) await lines.write(differenceLine(difference));
     });
-    if (!data.same && this.flags['detailed-exitcode']) this.answer(snapshotsDiffer(data));
-    return this.format === 'ndjson' ? { ...data, differences: [] } : data;
-  }
-
-  /** What is written of each difference as soon as it is found. */
-  get #lineOf(): ((difference: KeyDifferenceData) => string) | undefined {
-    if (this.format === 'ndjson') return (difference) => safeJson(JSON.stringify(difference));
-    return this.format === 'table' || this.format === 'wide' ? differenceLine : undefined;
-  }
-
-  protected override text(data: SnapshotDiffData): string {
-    return diffSummary(data);
-  }
-
-  protected override names({ differences }: SnapshotDiffData): readonly string[] {
-    return differences.map(({ type, name }) => `${type}/${name}`);
+    if (!data.same && this.flags['detailed-exitcode']) {
+      this.answer(new RaftctlError('E_DIFFERS', `${before} and ${after} differ`));
+    }
+    const names = data.differences.map(({ type, name }) => `${type}/${name}`);
+    return { data: this.format === 'ndjson' ? { ...data, differences: [] } : data, text: diffSummary(data), names };
   }
 }

@@ -1,40 +1,19 @@
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idsArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import {
-  nodesMeant,
-  onEachNode,
-  type SnapshotListData,
-  snapshotListText,
-  snapshotNames,
-  snapshotsOf,
-} from '../../src/cli/snapshot/snapshots.js';
+import { idArg } from '../../src/cli/command/flags.js';
+import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
 
-export default class SnapshotList extends ClusterCommand<typeof SnapshotList> {
-  static override summary = 'list the snapshots that nodes hold';
+export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> {
+  static override summary = 'list the snapshots on the nodes';
   static override description =
-    'With -o wide, the checksum of each file too. A file says when it was made, so files of the same index differ between nodes although the state in them is the same.';
+    '-o wide adds the checksum of each file. A file contains its creation time, so checksums differ between nodes even for the same state.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> 2',
-    "<%= config.bin %> <%= command.id %> --json | jq '.data.snapshots[].index'",
+    'raftctl snapshot list',
+    'raftctl snapshot list 2',
+    "raftctl snapshot list --json | jq '.data.snapshots[].index'",
   ];
-  static override baseFlags = wholeClusterFlags;
-  static override args = { ids: idsArg({ description: 'ids of the nodes; all where none is named', multiple: true }) };
-  static override kind = 'SnapshotList';
+  static override args = { ids: idArg({ description: 'ids of the nodes [default: all]', multiple: true }) };
 
-  async run(): Promise<SnapshotListData> {
+  override async execute() {
     const client = await this.connect();
-    const ids = await nodesMeant(client, this.args.ids ?? []);
-    const { data, error } = await onEachNode(ids, (id) => snapshotsOf(client, id));
-    if (error !== undefined) this.fail(error);
-    return data;
-  }
-
-  protected override text(data: SnapshotListData): Promise<string> {
-    return snapshotListText(data, this.format === 'wide', this.tableOptions);
-  }
-
-  protected override names(data: SnapshotListData): readonly string[] {
-    return snapshotNames(data);
+    return this.onEachNode(this.args.ids ?? [], async (id) => (await client.listSnapshots(id)).snapshots);
   }
 }

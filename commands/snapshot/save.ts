@@ -1,41 +1,30 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { idFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
-import {
-  refuseTerminal,
-  type SnapshotFileData,
-  saveSnapshotFile,
-  snapshotFileLine,
-  streamSnapshot,
-} from '../../src/cli/snapshot/save.js';
+import { refuseTerminal, saveSnapshotFile, snapshotFileLine, streamSnapshot } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
-  static override summary = 'save a snapshot of the cluster to a file, verified';
+  static override summary = 'save a verified backup of the cluster';
   static override description =
-    'All that was acknowledged before the call is in it. The file is there complete, verified and flushed, or not at all: good for cron by its exit code. With - for the file it goes to standard output, unless that is a terminal: verified on the way, so that the exit code says whether all of it was good, and the result is on stderr. With --stale a node answers from what it has, without a leader too.';
+    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> "prod-$(date +%F).snap"',
-    '<%= config.bin %> <%= command.id %> prod.snap --overwrite --reason nightly',
-    '<%= config.bin %> <%= command.id %> last.snap --from 3 --stale',
-    "<%= config.bin %> <%= command.id %> - | ssh backup 'cat >new.snap && raftctl snapshot verify new.snap && mv new.snap prod.snap'",
+    'raftctl snapshot save "prod-$(date +%F).snap"',
+    'raftctl snapshot save prod.snap --overwrite --reason nightly',
+    'raftctl snapshot save last.snap --from 3 --stale',
+    "raftctl snapshot save - | ssh backup 'cat >new.snap && raftctl snapshot verify new.snap && mv new.snap prod.snap'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = {
-    file: Args.string({ description: 'file to write, or - for standard output', required: true }),
-  };
+  static override args = { file: Args.string({ description: 'file to write, or - for stdout', required: true }) };
   static override flags = {
-    from: idFlag({
-      description:
-        'node to take it on; by default the leader, or with --stale, where nobody leads, the one that is furthest',
-    }),
-    stale: Flags.boolean({ description: 'do not ask a quorum whether newer writes were acknowledged', default: false }),
-    overwrite: Flags.boolean({ description: 'replace a file of this name', default: false }),
-    reason: Flags.string({ description: 'why, for the log of the node', helpValue: 'TEXT' }),
+    from: idFlag({ description: 'source node [default: the leader; without one, the most up-to-date node]' }),
+    stale: Flags.boolean({ description: 'skip the quorum check; recent writes may be missing', default: false }),
+    overwrite: overwriteFlag,
+    reason: reasonFlag,
   };
   static override kind = 'SnapshotFile';
 
-  async run(): Promise<SnapshotFileData> {
+  override async execute() {
     const { from, stale, overwrite, reason } = this.flags;
     const { file } = this.args;
     const isStreamed = file === standardOutput;
@@ -47,18 +36,11 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     }
     const { ArrivingSnapshot, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const client = await this.connect();
-    const parts = await client.saveSnapshot(stale, reason ?? '', from);
+    const parts = await client.saveSnapshot(stale, reason, from);
     const saved = isStreamed
       ? await streamSnapshot(process.stdout, parts, new ArrivingSnapshot())
       : await saveSnapshotFile(file, parts, verifySnapshotFile);
-    return { ...saved, stale };
-  }
-
-  protected override text(data: SnapshotFileData): string {
-    return snapshotFileLine(data, 'saved and verified');
-  }
-
-  protected override names({ path }: SnapshotFileData): readonly string[] {
-    return path === standardOutput ? [] : [path];
+    const data = { ...saved, stale };
+    return { data, text: snapshotFileLine(data, 'saved and verified'), names: isStreamed ? [] : [file] };
   }
 }

@@ -3,18 +3,18 @@ import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { fileSha256, type SnapshotFileData, snapshotFileLine } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
-  static override summary = 'verify snapshot files, from the first byte to the last';
+  static override summary = 'verify snapshot files';
   static override description =
-    'Every frame, the order of the records and the trailer are compared with their checksums. Ends with exit 14 at the first file that is damaged or cut short; asks no node.';
+    'Checks every checksum, and the order of the records. Exits with 14 at the first damaged or truncated file. Needs no cluster.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> prod.snap',
-    '<%= config.bin %> <%= command.id %> prod-*.snap -q',
-    '<%= config.bin %> <%= command.id %> prod.snap --json',
+    'raftctl snapshot verify prod.snap',
+    'raftctl snapshot verify prod-*.snap -q',
+    'raftctl snapshot verify prod.snap --json',
   ];
   static override args = { files: Args.string({ description: 'snapshot files', required: true, multiple: true }) };
   static override kind = 'SnapshotFileList';
 
-  async run(): Promise<{ readonly files: readonly SnapshotFileData[] }> {
+  override async execute() {
     const { verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const files: SnapshotFileData[] = [];
     for (const path of this.args.files) {
@@ -22,14 +22,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
       const { index, term, bytes } = info;
       files.push({ path, index, term, bytes, sha256: await fileSha256(path), verified: true, stale: null });
     }
-    return { files };
-  }
-
-  protected override text({ files }: { readonly files: readonly SnapshotFileData[] }): string {
-    return files.map((file) => snapshotFileLine(file, 'verified')).join('\n');
-  }
-
-  protected override names({ files }: { readonly files: readonly SnapshotFileData[] }): readonly string[] {
-    return files.map(({ path }) => path);
+    const text = files.map((file) => snapshotFileLine(file, 'verified')).join('\n');
+    return { data: { files }, text, names: this.args.files };
   }
 }

@@ -86,3 +86,8 @@ export function failureFields(thrown: unknown): { reason: string; code: ErrorCod
     stack: thrown instanceof Error ? thrown.stack : undefined,
   };
 }
+
+/** An E_USAGE error: the caller's input is invalid. */
+export function usageError(message: string, hint?: string): RaftctlError {
+  return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
+}

@@ -3,7 +3,7 @@ import { ExitCode } from '../base/error-codes.js';
 import { unknownCommand, writeRefusal } from './command/errors.js';
 import { connectionFlags, outputFlags } from './command/flags.js';
 
-/** Help of one command with what people look for first: the examples. */
+/** Help of one command, with the examples at the top. */
 class ExamplesFirst extends CommandHelp {
   protected override sections(): ReturnType<CommandHelp['sections']> {
     const sections = super.sections();
@@ -20,19 +20,19 @@ class ExamplesFirst extends CommandHelp {
     return [super.defaultUsage(), ...needed, ...options].join(' ').trim();
   }
 
-  /** Without the summary, which stands above everything. */
+  /** Omits the summary, which is already the first line. */
   protected override description(): string | undefined {
     const { description } = this.command;
     return description === undefined ? undefined : this.wrap(this.render(description));
   }
 }
 
-/** The help of this program: of commands, of groups of commands, and of the topics that are no commands. */
+/** Help for commands, groups of commands and help topics. */
 export default class RaftctlHelp extends Help {
   protected override CommandHelpClass = ExamplesFirst;
   #kept: string[] | undefined;
 
-  /** Help of a command, a group or a topic as text; of the program for no words. @throws RaftctlError E_USAGE where there is none of that name */
+  /** The help for a subject, or the first page. @throws RaftctlError E_USAGE if the subject is unknown */
   async textOf(words: readonly string[]): Promise<string> {
     const id = words.join(':');
     if (words.length > 0 && !topicOf(words) && !this.config.findCommand(id) && !this.config.findTopic(id)) {
@@ -43,7 +43,7 @@ export default class RaftctlHelp extends Help {
     return this.#kept.join('\n').trimEnd();
   }
 
-  /** What `--help` shows. An unknown command ends here, because no command is there to end it. */
+  /** Handles `--help`. No command runs in this case, so errors are printed here. */
   override async showHelp(argv: string[]): Promise<void> {
     try {
       await this.#show(argv);
@@ -56,10 +56,15 @@ export default class RaftctlHelp extends Help {
     }
   }
 
-  override formatRoot(): string {
-    const topics = Object.entries(helpTopics).map(([name, { summary }]): [string, string] => [name, summary]);
-    const list = this.renderList(topics, { indentation: 2, spacer: '\n', stripAnsi: this.opts.stripAnsi ?? false });
-    return `${super.formatRoot()}\n\n${this.section('HELP TOPICS', list)}`;
+  /** The text of `help --all`. */
+  listAll(): string {
+    const commands = this.sortedCommands.map(({ id, summary = '' }): Row => [id.replaceAll(':', ' '), summary]);
+    const topics = Object.entries(helpTopics).map(([name, { summary }]): Row => [name, summary]);
+    return `COMMANDS\n${aligned(commands)}\n\nHELP TOPICS\n${aligned(topics)}`;
+  }
+
+  protected override async showRootHelp(): Promise<void> {
+    this.log(firstPage);
   }
 
   protected override log(...lines: string[]): void {
@@ -74,27 +79,35 @@ export default class RaftctlHelp extends Help {
   }
 }
 
-function topicOf([name, ...rest]: readonly string[]): HelpTopic | undefined {
+function topicOf([name, ...rest]: readonly string[]) {
   return name !== undefined && rest.length === 0 && Object.hasOwn(helpTopics, name) ? helpTopics[name] : undefined;
 }
 
-/** What `raftctl help TOPIC` knows beside the commands: a sentence for the list, and the text. */
-export interface HelpTopic {
-  readonly summary: string;
-  text(): string;
-}
+const firstPage = `raftctl: run and operate a Raft cluster. New here? raftctl playground
 
-/** The topics by name. */
-export const helpTopics: Readonly<Record<string, HelpTopic>> = {
-  'exit-codes': { summary: 'how commands end, for scripts', text: exitCodesText },
-  options: { summary: 'the options that every command has', text: optionsText },
-  environment: { summary: 'variables that are read', text: environmentText },
-  output: { summary: 'forms of the result, and which of them are stable', text: () => output },
-  errors: { summary: 'how an error reads', text: () => errors },
-  scripting: { summary: 'what works well in scripts', text: () => scripting },
+Look      status   top   progress   doctor   what-if   cluster history   wait
+Members   member list | change | add | replace | remove | change revert
+Nodes     node start | drain | undrain | ok-to-stop
+Cluster   cluster bootstrap   leader transfer
+Backup    snapshot save | restore   recover
+Data      kv get | put | list | delete   register read | write   propose
+Access    certs create   auth whoami   audit list
+
+One command:    raftctl COMMAND --help
+Every command:  raftctl help --all
+For scripts:    raftctl help scripting`;
+
+/** The pages of `raftctl help TOPIC`. */
+export const helpTopics: Readonly<Record<string, { readonly summary: string; text(): string }>> = {
+  'exit-codes': { summary: 'what each exit code means', text: exitCodesText },
+  options: { summary: 'options of every command', text: optionsText },
+  environment: { summary: 'environment variables and the configuration file', text: environmentText },
+  output: { summary: 'output formats, and which of them are stable', text: () => output },
+  errors: { summary: 'how to read an error', text: () => errors },
+  scripting: { summary: 'recipes for scripts', text: () => scripting },
 };
 
-/** What each exit code means; a test holds it against `docs/errors.md`. */
+/** A test compares these with `docs/errors.md`. */
 export const exitMeanings: Readonly<Record<keyof typeof ExitCode, string>> = {
   ok: 'done, healthy, condition met, or already so',
   error: 'failed, the reason is known, nothing is pending',
@@ -118,61 +131,61 @@ function exitCodesText(): string {
     ([name, meaning]): Row => [String(ExitCode[name as keyof typeof ExitCode]), meaning],
   );
   const signals: Row = ['130, 143', 'ended by Ctrl-C or by SIGTERM'];
-  return `A command ends with the same code in every form of output.\n\n${aligned([...rows, signals])}
+  return `The exit code is the same in every output format.\n\n${aligned([...rows, signals])}
 
-In a script: 0 go on; 6 and 3 wait and try again; 7 try again with the same --request-id; everything else is for a person.`;
+In a script: after 3 or 6, wait and retry. After 7, retry with the same --request-id. Other failures need a person.`;
 }
 
 function optionsText(): string {
-  const rows = Object.entries({ ...outputFlags, ...connectionFlags }).map(([name, flag]): Row => {
+  const rows = Object.entries({ ...outputFlags, ...connectionFlags }).map(([name, flag]) => {
     const short = 'char' in flag && flag.char !== undefined ? `-${flag.char}, ` : '    ';
     const value = flag.type === 'boolean' ? '' : ` ${flag.helpValue ?? flag.options?.join('|') ?? 'VALUE'}`;
-    return [`${short}--${name}${value}`, flag.description ?? ''];
+    return `  ${short}--${name}${value}\n          ${flag.description}`;
   });
-  return `Every command understands these; those of the connection, every one that talks to a cluster.\n\n${stacked(rows)}
+  return `Every command has the output options. Commands that talk to a cluster have all of these.\n\n${rows.join('\n')}
 
-A duration has a unit: 500ms, 2s, 5m, 1h. An address is HOST:PORT, [IPV6]:PORT or unix:PATH; an http:// in front is left out.`;
+A duration has a unit: 500ms, 2s, 5m, 1h. An address is HOST:PORT, [IPV6]:PORT or unix:PATH; a leading http:// is ignored.`;
 }
 
 function environmentText(): string {
   const ofFlags = Object.entries({ ...outputFlags, ...connectionFlags }).flatMap(([name, flag]): Row[] =>
-    'env' in flag && flag.env !== undefined ? [[flag.env, `stands for --${name}`]] : [],
+    'env' in flag && flag.env !== undefined ? [[flag.env, `sets --${name}`]] : [],
   );
   const others: Row[] = [
     ['RAFTCTL_CONFIG', 'the only configuration file that is read'],
     ['NO_COLOR', 'no colour, whatever its value is'],
-    ['RAFTCTL_NO_COLOR', 'stands for --no-color; 0, false and no count as not given'],
-    ['CI', 'a build job: no questions, as in a script'],
-    ['FORCE_COLOR', 'colour although the stream is no terminal; 0 for none'],
+    ['RAFTCTL_NO_COLOR', 'sets --no-color, unless it is 0, false or no'],
+    ['CI', 'never prompt, as in a script'],
+    ['FORCE_COLOR', 'use colour even without a terminal; 0 for none'],
     ['http_proxy, no_proxy', 'not used: commands and nodes connect directly'],
   ];
   return `${aligned([...ofFlags, ...others])}\n\n${precedence}`;
 }
 
-const precedence = `An empty variable counts as none. raftctl wait has a --timeout of its own.
+const precedence = `An empty variable counts as unset. raftctl wait has its own --timeout.
 
-What is typed goes before what is exported, and what is exported goes before
-the configuration file. The first of these lines says which cluster is meant:
+Flags override variables, and variables override the configuration file.
+The first of these that is set chooses the cluster:
 
-  --context, --endpoints                what is typed
-  RAFTCTL_CONTEXT, RAFTCTL_ENDPOINTS    what is exported
-  currentContext                        of the configuration file
+  1. --context, --endpoints
+  2. RAFTCTL_CONTEXT, RAFTCTL_ENDPOINTS
+  3. currentContext in the configuration file
 
-Endpoints alone mean no context. Endpoints beside a context must be among its
-own endpoints: its credentials are for no other address.
+If you give only endpoints, no context is used. If you give both, the endpoints
+must belong to the context: its credentials go to no other address.
 
 Credentials are --cacert, --tls-server-name, and either --cert with --key or
---token-file. They are looked for in this order:
+--token-file. They are looked up in this order:
 
   1. flags
   2. the context, if --context names it
-  3. variables, unless another cluster is exported beside them
-  4. the context, if it was not typed
+  3. variables, unless the variables also name another cluster
+  4. the context, if a variable or the configuration file names it
 
-With -v a command says which endpoints it uses, and which variables it leaves
-out. The configuration file is ~/.config/raftctl/config.yaml, then
-/etc/raftctl/config.yaml. In a folder of a project, .raftctl.yaml may have a
-currentContext, which chooses one of the contexts there:
+With -v, a command prints the endpoints it uses and the variables it ignores.
+Contexts are defined in ~/.config/raftctl/config.yaml, then in
+/etc/raftctl/config.yaml. A .raftctl.yaml in the working directory may only set
+currentContext. An example:
 
   currentContext: prod
   contexts:
@@ -181,7 +194,7 @@ currentContext, which chooses one of the contexts there:
       clusterId: 4a5ca9bb8a5fd9bb8f8a6bf9b8d25a02   # refuse any other cluster
       tls: { mode: required, ca: ca.pem, cert: ops.pem, key: ops-key.pem }
       auth: { tokenFile: ops.token }                # instead of cert and key
-      protected: true              # a change of the members needs a --reason`;
+      protected: true              # a membership change needs a --reason`;
 
 const output = `The result goes to stdout; progress, questions, warnings and errors go to stderr.
 
@@ -190,14 +203,13 @@ const output = `The result goes to stdout; progress, questions, warnings and err
   -o json     one document, on success and on failure; --json for short
   -o yaml     the same document as YAML
   -o ndjson   the same in one line; member changes write one for each step, watch one for each event
-  -o name     names alone, as member/3
-  -q          ids alone, and no hints
+  -o name     only names, such as member/3
+  -q          only ids, and no hints
 
 A document has apiVersion, kind, ok, exitCode, observedAt, source, cluster, data, warnings and errors. Within raftctl/v1 fields are only
-added. What is not known is null, times are UTC, durations are numbers of milliseconds. A stored JSON value stands in it as it was stored,
-to the last digit.`;
+added. Unknown values are null, times are UTC, durations are milliseconds. Stored JSON values keep every digit.`;
 
-const errors = `An error is one sentence, the facts behind it, what was changed, a hint where there is one, and the code:
+const errors = `An error has a message, facts, a line about what was changed, an optional hint, and a code:
 
   error: no leader — 1 of 2 voters is reachable, 2 are needed
     n1  127.0.0.1:7401  connection refused
@@ -206,12 +218,11 @@ const errors = `An error is one sentence, the facts behind it, what was changed,
   hint: start the voters that are missing
   code: E_NO_QUORUM (exit 6)
 
-In documents the same stands in errors[]: code, message, facts, changed (no, yes or unknown), retryable, leaderHint and hint. Codes are
-stable, sentences are not. With -v the stack of what went wrong inside is added.`;
+Documents have the same in errors[]: code, message, facts, changed (no, yes or unknown), retryable, leaderHint and hint.
+Codes are stable, messages are not. -v adds the stack trace.`;
 
-const scripting = `The exit code says why a command failed (raftctl help exit-codes). Let the
-script end there with "|| exit": "set -e" ignores failures in pipes and
-conditions.
+const scripting = `The exit code says why a command failed (raftctl help exit-codes). Stop the
+script with "|| exit": "set -e" ignores failures in pipes and conditions.
 
   raftctl wait leader --timeout 30s || exit
   leader=$(raftctl leader show -q) || exit
@@ -220,14 +231,14 @@ conditions.
   raftctl cluster health --require-tolerance 1 -q || exit
   raftctl watch --types leader,config --exec ./on-event.sh
 
-A command that asks on a terminal does not ask in a script, which is where
-stdin or stdout is not a terminal. It changes nothing, ends with exit 11 and
-names the flag to add. A change of the members asks if a check warns:
+Commands never prompt if stdin or stdout is not a terminal. They change nothing,
+exit with 11 and name the flag to add. A membership change needs confirmation
+if a check warns:
 
   raftctl member change --voters 1,3 --learners 4,5 --yes || exit
 
-A rolling restart, the leader last. It stops at the first failure, and before
-the next node if one that was restarted is gone again:
+A rolling restart, the leader last. It stops at the first failure, and also if
+a restarted node goes down again:
 
   ids=$(raftctl member list --sort-by leader-last -q) || exit
   for id in $ids; do
@@ -239,27 +250,21 @@ the next node if one that was restarted is gone again:
       raftctl node undrain "$id" || exit
   done
 
-With five voters or more, ok-to-stop --require-tolerance 1 demands that another
-one may fail meanwhile.
+With five or more voters, add --require-tolerance 1 to ok-to-stop. The cluster
+then survives one more failure during the restart.
 
-A --request-id stands for one command and what it says. The same command with
-it again is not applied twice; another command is a change of its own. So a
-write whose result is not known (exit 7) can be sent again:
+The same command with the same --request-id is not applied twice. A different
+command counts as a new change. So you can retry a write whose result is
+unknown (exit 7):
 
   put() { raftctl kv put greeting '"hello"' --request-id "$job"; }
   put || { code=$?; [ "$code" -eq 7 ] && put; } || exit "$code"
 
-Use the forms for programs (raftctl help output), never the text for people.`;
+Parse JSON or YAML (raftctl help output), never the tables.`;
 
 type Row = readonly [name: string, meaning: string];
 
-/** Name and meaning beside each other. */
 function aligned(rows: readonly Row[]): string {
   const width = Math.max(...rows.map(([name]) => name.length));
   return rows.map(([name, meaning]) => `  ${name.padEnd(width)}  ${meaning}`).join('\n');
-}
-
-/** The meaning below the name. */
-function stacked(rows: readonly Row[]): string {
-  return rows.map(([name, meaning]) => `  ${name}\n          ${meaning}`).join('\n');
 }

@@ -31,7 +31,7 @@ export class Directory {
     this.#clusterId = settings.clusterId;
     this.#seeds = [...new Set(settings.endpoints.map(normalizeAddress))];
     if (this.#seeds.length === 0) {
-      throw new RaftctlError('E_USAGE', 'no endpoints: which cluster is meant?', {
+      throw new RaftctlError('E_USAGE', 'no endpoints are given', {
         hint: 'give -e HOST:PORT,…, or set RAFTCTL_ENDPOINTS',
       });
     }

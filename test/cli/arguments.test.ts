@@ -22,7 +22,7 @@ describe('an empty proposal', () => {
     const run = await runCommand(Propose, 'propose', ['', ...nobody]);
     expect(run.exitCode).toBe(2);
     expect(run.stderr).toBe(
-      'error: there is nothing to propose: the data is empty\nhint: for an entry without data: raftctl propose --noop\ncode: E_USAGE (exit 2)\n',
+      'error: there is nothing to propose: the data is empty\nhint: for an empty entry: raftctl propose --noop\ncode: E_USAGE (exit 2)\n',
     );
   });
 
@@ -98,7 +98,7 @@ test('checksums of snapshot files, which differ between nodes, are shown only wh
     createdAt: '2026-01-01T00:00:00.000Z',
     checksum: '3aea6b3d',
   };
-  const data = { snapshots: [snapshot], failed: [] };
+  const data = [snapshot];
   const options = { headers: true, width: undefined };
   expect(await snapshotListText(data, false, options)).not.toMatch(/CHECKSUM|3aea6b3d/);
   expect(await snapshotListText(data, true, options)).toMatch(/CHECKSUM\n.*3aea6b3d$/);

@@ -128,7 +128,7 @@ describe('auth token', () => {
 
     const again = await runCommand(AuthToken, 'auth:token', argv);
     expect(again.exitCode).toBe(10);
-    expect(again.stderr).toContain('is there already, and is not written over');
+    expect(again.stderr).toContain('already exists, and is not overwritten');
     expect(readFileSync(file, 'utf8').trim()).toBe(token);
   });
 

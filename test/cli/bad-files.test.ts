@@ -69,7 +69,7 @@ describe('bad input 48: what is to be stored', () => {
   });
 
   test.each([
-    ['no UTF-8', Buffer.from('"\xff\xfe"', 'latin1'), /is no text in UTF-8/],
+    ['no UTF-8', Buffer.from('"\xff\xfe"', 'latin1'), /is not valid UTF-8/],
     ['a NUL in it', '"a\0b"', /the value is not JSON/],
     ['half a value', '{"a":', /the value is not JSON/],
     ['nested a million deep', '['.repeat(1_000_000), /nested|JSON/],
@@ -99,7 +99,7 @@ describe('bad input 51: configuration', () => {
     ['empty', '', /there is no context "lab"/],
     ['no mapping', '- lab', /line 1: it must have the fields/],
     ['no YAML', 'contexts: {lab', /line 1: /],
-    ['binary', Buffer.from('\xff\xd8\xff\xe0', 'latin1'), /is no text in UTF-8/],
+    ['binary', Buffer.from('\xff\xd8\xff\xe0', 'latin1'), /is not valid UTF-8/],
     ['one key twice', 'contexts:\n  lab: {}\n  lab: {}', /line 3: Map keys must be unique/],
     [
       'a key that there is not',
@@ -120,7 +120,7 @@ describe('bad input 51: configuration', () => {
       'contexts:\n  lab:\n    tls: {mode: maybe}',
       /line 3: mode must be auto, required or off/,
     ],
-    ['a number for a name', 'currentContext: 5', /currentContext must be a text/],
+    ['a number for a name', 'currentContext: 5', /currentContext must be a string/],
     ['another version', 'apiVersion: raftctl/v9', /there is no version raftctl\/v9/],
     ['a bomb of aliases', 'contexts: &a {lab: &b [1,1]}\nx: *a', /there is no field|alias/i],
     ['a value that holds itself', 'contexts: &a {lab: *a}', /alias/i],

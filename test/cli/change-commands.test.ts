@@ -104,7 +104,7 @@ describe('member change', () => {
       await new Promise(() => {});
     });
     const run = await change('--wait-timeout', '1ms', '--request-id', changeId);
-    expect(run).toMatchObject({ exitCode: 8, stderr: expect.stringContaining(`change ${changeId} goes on`) });
+    expect(run).toMatchObject({ exitCode: 8, stderr: expect.stringContaining(`change ${changeId} is still running`) });
     expect(run.stderr).toContain(`hint: raftctl member change watch ${changeId}`);
   });
 
@@ -132,7 +132,7 @@ describe('member change', () => {
     );
     const run = await change();
     expect(run.exitCode).toBe(1);
-    expect(run.stderr).toContain('was given up: node 4 has made no progress for 30s');
+    expect(run.stderr).toContain('failed: node 4 has made no progress for 30s');
     expect(run.stderr).toContain('learners that it added and that stay: 4');
   });
 
@@ -158,12 +158,12 @@ describe('member change status', () => {
       [
         'change 01J8Z3P2QK4T   joint for 4m11s: stuck, nothing moved for 4m11s',
         '  {1,2,3} -> {1,3,4}   learners {} -> {5}   against config @118',
-        '  asked for 2026-09-15T10:00:00Z by anna@desk: OPS-412',
+        '  requested 2026-09-15T10:00:00Z by anna@desk: OPS-412',
         '  joint: commits and elections need both',
         '  in   {1,3,4}  needs 2  acknowledged 1  missing 3,4',
         '  out  {1,2,3}  needs 2  acknowledged 1,2  missing 3',
         '  do: bring back one of n3, n4: the incoming voters need 2 of {1,3,4}',
-        '  cannot be taken back now: leaving, forwards or back, needs 2 of {1,3,4}: n3, n4 are not in reach',
+        '  cannot be aborted now: leaving, forwards or back, needs 2 of {1,3,4}: n3, n4 are not in reach',
         '',
       ].join('\n'),
     );
@@ -202,7 +202,7 @@ describe('member change status', () => {
     nodes[2].on('getChange', () => ({ ...stuckChange(), fromLeader: false }));
     const run = await status();
     expect(run.exitCode).toBe(5);
-    expect(run.stdout).toContain('no leader answers: who has acknowledged what is not known');
+    expect(run.stdout).toContain('no leader answers: acknowledgements are unknown');
   });
 
   test('is shown again with --watch until the change has ended', async () => {
@@ -309,7 +309,7 @@ describe('member change abort', () => {
     const run = await abort();
     expect(run.exitCode).toBe(5);
     expect(run.stderr).toContain('is stuck: it waits for n3, n4');
-    expect(run.stdout).toContain('  to be taken back\n');
+    expect(run.stdout).toContain('  abort requested\n');
   });
 });
 

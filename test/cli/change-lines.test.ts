@@ -1,12 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  advance,
-  beginProgress,
-  type ChangeProgress,
-  changeBlock,
-  heartbeatLine,
-  phaseLine,
-} from '../../src/cli/member/change-progress.js';
+import { ChangeProgress, changeBlock, heartbeatLine, phaseLine } from '../../src/cli/member/change-progress.js';
 import { reportFor } from '../../src/cli/member/follow.js';
 import type { ChangeMembersResponse } from '../../src/client/index.js';
 import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
@@ -14,7 +7,7 @@ import { catchingUp, changeId, event, storyOf } from './change-fixture.js';
 
 /** What a watcher knows after these events, one a second. */
 function watched(...events: readonly ChangeMembersResponse[]): ChangeProgress {
-  return events.reduce((progress, next, at) => advance(progress, next, at * 1000), beginProgress(changeId, 0));
+  return events.reduce((progress, next, at) => progress.advance(next, at * 1000), new ChangeProgress(changeId, 0));
 }
 
 const terminal = { width: 80, unicode: true };
@@ -87,7 +80,7 @@ describe('a change without a terminal', () => {
       '  catching-up      n4 lag 1204, 86/s, eta 14.0s; n5 292 MiB of 812 MiB',
     );
     expect(heartbeatLine(progress, 41_000)).toMatch(/; no progress for 40\.0s$/);
-    expect(heartbeatLine(advance(progress, catchingUp(1100), 41_000), 41_000)).not.toContain('no progress');
+    expect(heartbeatLine(progress.advance(catchingUp(1100), 41_000), 41_000)).not.toContain('no progress');
   });
 
   test('is one line a phase, the plan aside', () => {

@@ -39,6 +39,6 @@ describe('a command that does not exist', () => {
   });
 
   test('is told apart from an option in front of the command', async () => {
-    expect((await ask('--json', ['status'])).stderr).toContain('options go behind the command');
+    expect((await ask('--json', ['status'])).stderr).toContain('options go after the command');
   });
 });

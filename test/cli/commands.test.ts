@@ -77,7 +77,7 @@ describe('every command that fails ends the same in text and in JSON', () => {
 
   test('names the flag, the value and the flag that was meant', async () => {
     const hole = await runCommand(MemberChange, 'member:change', ['--voters', '1,,3']);
-    expect(hole.stderr).toContain('error: --voters: "1,,3" has an empty place');
+    expect(hole.stderr).toContain('error: --voters: "1,,3" has an empty item');
     const typo = await runCommand(MemberChange, 'member:change', ['--voterz', '1']);
     expect(typo.stderr).toContain('did you mean --voters?');
   });

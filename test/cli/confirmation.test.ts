@@ -49,10 +49,9 @@ describe('a question', () => {
 
   test('for a name is answered by --confirm in a script', async () => {
     sitAt(['stdin']);
-    const deed = { name: 'prod', question: 'Type the name' };
-    await expect(confirmName({ ...deed, given: undefined })).rejects.toMatchObject({ hint: 'add --confirm prod' });
-    await expect(confirmName({ ...deed, given: 'test' })).rejects.toMatchObject({ code: 'E_NOT_CONFIRMED' });
-    await confirmName({ ...deed, given: 'prod' });
+    await expect(confirmName('prod', 'go on', undefined)).rejects.toMatchObject({ hint: 'add --confirm prod' });
+    await expect(confirmName('prod', 'go on', 'test')).rejects.toMatchObject({ code: 'E_NOT_CONFIRMED' });
+    await confirmName('prod', 'go on', 'prod');
   });
 });
 

@@ -87,7 +87,7 @@ describe('a set of ids', () => {
     );
   });
 
-  test('is refused when an id stands there twice, wherever', () => {
+  test('is refused when an id is listed twice, wherever', () => {
     fc.assert(
       fc.property(ids, fc.nat(), (set, pick) => {
         const twice = [...set, set[pick % set.length]];

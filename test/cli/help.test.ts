@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import Help from '../../commands/help.js';
 import { ExitCode } from '../../src/base/error-codes.js';
+import { verbMethods } from '../../src/cli/access/permissions.js';
 import { findContext } from '../../src/cli/command/contexts.js';
 import RaftctlHelp, { exitMeanings, helpTopics } from '../../src/cli/help.js';
 import { nodeFlags } from '../../src/cli/node/start-flags.js';
@@ -25,8 +26,23 @@ describe('raftctl help', () => {
     expect(Math.max(...stdout.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(140);
   });
 
-  test('lists the topics with the rest', async () => {
+  test('has a first page that fits 80 by 24, and names only commands that exist', async () => {
     const { stdout } = await runCommand(Help, 'help', []);
+    const lines = stdout.split('\n');
+    expect(lines.length).toBeLessThan(24);
+    expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(80);
+    const cells = stdout
+      .split('\n\n')[1]!
+      .split('\n')
+      .flatMap((line) => line.split(/ {2,}/).slice(1));
+    const named = cells.flatMap((cell) => cell.replaceAll(' | ', `|${cell.split(' ')[0]} `).split('|'));
+    const known = Object.keys(verbMethods);
+    expect(named.filter((name) => !known.some((verb) => `${verb} `.startsWith(`${name} `)))).toEqual([]);
+    expect(named).toEqual(expect.arrayContaining(['propose', 'progress', 'register read', 'kv put']));
+  });
+
+  test('lists the topics with --all', async () => {
+    const { stdout } = await runCommand(Help, 'help', ['--all']);
     for (const topic of Object.keys(helpTopics)) expect(stdout).toContain(`  ${topic}  `);
   });
 
@@ -42,7 +58,7 @@ describe('raftctl help', () => {
 
   test('names every option and every variable', async () => {
     expect((await runCommand(Help, 'help', ['options'])).stdout).toMatch(/-e, --endpoints HOST:PORT,…/);
-    expect((await runCommand(Help, 'help', ['environment'])).stdout).toMatch(/RAFTCTL_TIMEOUT +stands for --timeout/);
+    expect((await runCommand(Help, 'help', ['environment'])).stdout).toMatch(/RAFTCTL_TIMEOUT +sets --timeout/);
   });
 
   test('shows a configuration file that can be read', async () => {

@@ -60,7 +60,7 @@ describe('load on a cluster', () => {
     const plan = join(temporaryFolder(), 'restore.json');
     writeFileSync(plan, 'a plan');
     const taken = await runCommand(BenchRun, 'bench run', [...at, '--out', plan]);
-    expect([taken.exitCode, taken.stderr]).toEqual([10, expect.stringContaining('is there already\nhint: add --over')]);
+    expect([taken.exitCode, taken.stderr]).toEqual([10, expect.stringContaining('already exists\nhint: add --over')]);
     expect(readFileSync(plan, 'utf8')).toBe('a plan');
     expect(nodes[0].requests('put')).toEqual([]);
     nodes[0].on('put', () => new RaftctlError('E_WRONG_STATE_MACHINE', 'the cluster runs register, not kv'));

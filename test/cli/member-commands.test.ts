@@ -2,8 +2,6 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberAdd from '../../commands/member/add.js';
 import MemberDemote from '../../commands/member/demote.js';
 import MemberList from '../../commands/member/list.js';
-import MemberOkToAdd from '../../commands/member/ok-to-add.js';
-import MemberOkToRemove from '../../commands/member/ok-to-remove.js';
 import MemberRemove from '../../commands/member/remove.js';
 import MemberReplace from '../../commands/member/replace.js';
 import MemberShow from '../../commands/member/show.js';
@@ -116,7 +114,7 @@ describe('a node that joins', () => {
     const run = await runCommand(MemberAdd, 'member:add', [fenced.address, ...at]);
     fenced.stop();
     expect(run).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('node 5 at') });
-    expect(run.stderr).toContain('the cluster was recovered without it, and is of incarnation 7320');
+    expect(run.stderr).toContain('the cluster was recovered without it, and has incarnation 7320');
     expect(asked()).toBeUndefined();
   });
 
@@ -216,7 +214,7 @@ describe('member update', () => {
     expect(nodes[0].requests('updateMember')).toEqual([]);
     const run = await update(...given, '--yes');
     expect(run).toMatchObject({ exitCode: 0, stdout: 'member 4  four  127.0.0.1:2  zone b\n' });
-    expect(run.stderr).toContain('warning: nobody answers at 127.0.0.1:2 yet');
+    expect(run.stderr).toContain('warning: no node answers at 127.0.0.1:2 yet');
     const [request] = nodes[0].requests<UpdateMemberRequest>('updateMember');
     expect(request).toMatchObject({ id: 4, name: 'four', zone: 'b', by: expect.stringContaining('@') });
     expect(request?.priority).toBeUndefined();
@@ -232,68 +230,52 @@ describe('member update', () => {
   });
 });
 
-describe('whether members may go or come', () => {
+describe('the exit code of --dry-run', () => {
   const safety = (tolerates: number) => ({ phase: 'after', sets: [], tolerates, minimalCuts: [] });
   const planned = (more: Partial<typeof plan>) =>
     nodes[0].onStream('changeMembers', () =>
       telling(event(ChangePhase.PLANNED, 'planned', { plan: { ...plan, checks: [], ...more } })),
     );
-  const okToRemove = (...argv: string[]) => runCommand(MemberOkToRemove, 'member:ok-to-remove', [...argv, ...at]);
-  const okToAdd = (...argv: string[]) => runCommand(MemberOkToAdd, 'member:ok-to-add', [...argv, ...at]);
+  const dryRun = (...argv: string[]) => runCommand(MemberRemove, 'member:remove', ['2', '--dry-run', ...argv, ...at]);
 
-  test('is answered by the exit code, and in one line', async () => {
-    planned({ safety: [safety(1), safety(0)] });
-    expect(await okToRemove('2')).toEqual({
-      exitCode: 0,
-      stdout: 'yes: every check passes, failure tolerance 1 -> 0: no margin is left\n',
-      stderr: '',
-    });
-    expect(await okToRemove('2', '--require-tolerance', '1')).toMatchObject({
-      exitCode: 5,
-      stdout: 'no: failure tolerance 1 -> 0, and 1 is required\n',
-    });
-    expect(await okToRemove('2', '--require-tolerance', '1', '-q')).toEqual({ exitCode: 5, stdout: '', stderr: '' });
+  test('is 5 if a phase tolerates fewer failures than required', async () => {
+    planned({ safety: [safety(1), safety(0), safety(1)] });
+    expect(await dryRun()).toMatchObject({ exitCode: 0, stderr: '' });
+    const { exitCode, stderr } = await dryRun('--require-tolerance', '1');
+    expect(exitCode).toBe(5);
+    expect(stderr).toContain('failure tolerance is 0 in phase "after", and 1 is required');
     expect(asked()?.dryRun).toBe(true);
-  });
-
-  test('warns of what it costs, the last margin above all, and says no where that must not be lost', async () => {
-    const message = 'failure tolerance drops 1 -> 0: with voters 1,3 the loss of 1 alone, 3 alone stops writes';
-    const checks = [{ id: 'tolerance-loss', status: CheckStatus.WARN, message }];
-    planned({ safety: [safety(1), safety(0)], checks });
-    expect(await okToRemove('2')).toEqual({
-      exitCode: 0,
-      stdout: 'yes: no check fails, failure tolerance 1 -> 0: no margin is left\n',
-      stderr: `warning: tolerance-loss: ${message}\n`,
-    });
-    const json = documentOf(await okToRemove('2', '--json'));
-    expect(json).toMatchObject({ warnings: [{ code: 'W_TOLERANCE_LOSS', message: `tolerance-loss: ${message}` }] });
-    expect(await okToRemove('2', '-q')).toEqual({ exitCode: 0, stdout: '', stderr: '' });
-    expect(await okToRemove('2', '--require-tolerance', '1', '-q')).toMatchObject({ exitCode: 5 });
-    planned({ safety: [safety(2), safety(1)] });
-    expect((await okToRemove('2')).stdout).toBe('yes: every check passes, failure tolerance 2 -> 1\n');
-  });
-
-  test('is no where a check of the server fails, or writes would stop', async () => {
-    planned({ checks: [{ id: 'outgoing-quorum-live', status: CheckStatus.FAIL, message: '1 is live' }] });
-    expect((await okToRemove('2')).stdout).toBe('no: outgoing-quorum-live: 1 is live\n');
     planned({ safety: [safety(0), safety(-1)] });
-    const { data, exitCode } = documentOf(await okToRemove('2', '--json'));
-    expect([exitCode, data]).toMatchObject([5, { ok: false, tolerates: null }]);
+    expect((await dryRun('--require-tolerance', '0')).exitCode).toBe(5);
   });
 
-  test('counts on no new voter to start', async () => {
-    expect(await okToAdd('2')).toMatchObject({
-      exitCode: 0,
-      stdout: 'yes: 5 voters need 3, 3 are live without the new ones; tolerates 2 with them\n',
-    });
-    expect((await okToAdd()).stdout).toContain('4 tolerate no more than 3 do');
-    expect(await okToAdd('4')).toMatchObject({
-      exitCode: 5,
-      stdout: 'no: 7 voters need 4, and 3 are live: writes would stop if the new ones did not start\n',
-    });
-    expect(await okToAdd('4', '-q')).toEqual({ exitCode: 5, stdout: '', stderr: '' });
-    nodes[0].status.runningChange = 'X1';
-    expect((await okToAdd()).stdout).toBe('no: change X1 is running\n');
+  test('ignores the current tolerance, unless nothing changes', async () => {
+    planned({ safety: [safety(0), safety(1)] });
+    expect((await dryRun('--require-tolerance', '1')).exitCode).toBe(0);
+    planned({ safety: [safety(0)] });
+    expect((await dryRun('--require-tolerance', '1')).exitCode).toBe(5);
+  });
+
+  test('is 0 if a check only warns', async () => {
+    const message = 'failure tolerance drops 1 -> 0';
+    planned({ checks: [{ id: 'tolerance-loss', status: CheckStatus.WARN, message }] });
+    const warnings = [{ code: 'W_TOLERANCE_LOSS', message: `tolerance-loss: ${message}` }];
+    expect(documentOf(await dryRun('--json'))).toMatchObject({ exitCode: 0, warnings });
+  });
+
+  test('is 9 if a check fails, for a removal and for an addition', async () => {
+    planned({ checks: [{ id: 'outgoing-quorum-live', status: CheckStatus.FAIL, message: '1 is live' }] });
+    const refused = { exitCode: 9, stderr: expect.stringContaining('outgoing-quorum-live: 1 is live') };
+    expect(await dryRun()).toMatchObject(refused);
+    expect(await runCommand(MemberAdd, 'member:add', ['127.0.0.1:2', '--voter', '--dry-run', ...at])).toMatchObject(
+      refused,
+    );
+  });
+
+  test('--require-tolerance is refused without --dry-run, since it would not stop the change', async () => {
+    expect((await runCommand(MemberRemove, 'member:remove', ['2', '--require-tolerance', '1', ...at])).exitCode).toBe(
+      2,
+    );
   });
 });
 
@@ -301,7 +283,7 @@ test('a plan fits a terminal of 80 columns', async () => {
   const message = 'failure tolerance drops 1 -> 0: with voters 1,3 the loss of 1 alone, 3 alone stops writes';
   const checks = [...plan.checks, { id: 'tolerance-loss', status: CheckStatus.WARN, message }];
   const data = toChangeData({ ...plan, checks }, event(ChangePhase.PLANNED, 'planned'), true);
-  const text = await planText(data, { headers: true, width: 80, style: plainStyle, cluster: undefined });
+  const text = await planText(data, { headers: true, width: 80, style: plainStyle });
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text).toContain(
     [

@@ -101,14 +101,14 @@ describe('a plan in a file', () => {
 
   test.each([
     ['edited', (whole: string) => whole.replace('"maxLag": 7', '"maxLag": 8'), 'it was edited after it was made'],
-    ['torn', (whole: string) => whole.slice(0, 300), 'it is torn, or no JSON'],
-    ['another one', () => '{"kind":"Change"}', 'it is no plan of raftctl member plan'],
-    ['of a later version', (whole: string) => whole.replace('raftctl/v1', 'raftctl/v2'), 'of another version'],
+    ['torn', (whole: string) => whole.slice(0, 300), 'it is truncated, or not JSON'],
+    ['another one', () => '{"kind":"Change"}', 'it was not written by raftctl member plan'],
+    ['of a later version', (whole: string) => whole.replace('raftctl/v1', 'raftctl/v2'), 'from another version'],
   ])('is refused with exit 2 where the file is %s', async (_, damage, why) => {
     writeFileSync(file(), damage(text(file())));
     const run = await apply();
     expect(run.exitCode).toBe(2);
-    expect(run.stderr).toContain(`${file()} is no plan to apply: `);
+    expect(run.stderr).toContain(`${file()} is not a valid plan: `);
     expect(run.stderr).toContain(why);
   });
 
@@ -184,7 +184,7 @@ describe('the members in a file', () => {
         '- 4  learner  n4  127.0.0.1:4',
         '+ 5  learner  n4  127.0.0.1:4  zone z5',
         '',
-        'would be made so by:',
+        'to apply the differences:',
         "  raftctl member update 2 --zone 'a zone'",
         '  raftctl member change --voters 1,2,3 --learners 5 --peer 5=127.0.0.1:4',
         '  raftctl member update 5 --name n4 --zone z5',

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { checkRemoved, type DirectoryFacts } from '../../src/cli/recovery/reset.js';
+import { checkRemoved } from '../../src/cli/recovery/reset.js';
 import type { ClusterView } from '../../src/client/index.js';
+import type { ResetFacts } from '../../src/daemon/offline/reset.js';
 
-const facts: DirectoryFacts = {
+const facts: ResetFacts = {
   ...{ nodeId: 3, clusterId: 'c1', clusterName: 'prod', incarnation: 1, membership: 'voter' },
   ...{ isBegun: false, isFenced: false },
 };
@@ -15,7 +16,7 @@ function view(voters: readonly number[], more: Partial<ClusterView> = {}): Clust
   return { clusterId: 'c1', name: 'prod', incarnation: 1, configIndex: 9, confState, ...rest, ...more };
 }
 
-function outcome(of: Partial<DirectoryFacts>, seen?: ClusterView, accepted: readonly string[] = []): string {
+function outcome(of: Partial<ResetFacts>, seen?: ClusterView, accepted: readonly string[] = []): string {
   try {
     checkRemoved({ ...facts, ...of }, seen, accepted);
     return 'permitted';

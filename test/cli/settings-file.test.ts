@@ -59,9 +59,9 @@ describe('a settings file', () => {
   test.each([
     ['a setting that is none', 'heartbeat: 1', /there is no setting "heartbeat"/],
     ['another settings file', 'config: other.yaml', /there is no setting "config"/],
-    ['a nested value', 'tick: {ms: 1}', /"tick" must be a text/],
-    ['no value', 'tick:', /"tick" must be a text/],
-    ['an empty list', 'join: []', /"join" must be a text/],
+    ['a nested value', 'tick: {ms: 1}', /"tick" must be a string/],
+    ['no value', 'tick:', /"tick" must be a string/],
+    ['an empty list', 'join: []', /"join" must be a string/],
     ['a list of settings', '- id', /"name: value" lines/],
     ['one name twice', 'id: 1\nid: 2', /unique/],
     ['a bomb of aliases', 'id: &a [1, 1]\njoin: [*a, *a]', /alias/i],

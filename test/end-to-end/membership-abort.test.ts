@@ -107,7 +107,7 @@ describe('aborting a change', () => {
       void ended.then(() => resolve(text));
     });
     expect(await ended).toMatchObject({ exitCode: 130 });
-    expect(stderr).toContain(`Come back to it with: raftctl member change watch ${id}`);
+    expect(stderr).toContain(`Re-attach with: raftctl member change watch ${id}`);
     expect((await cluster.run(['member', 'change', 'status'])).exitCode).toBe(8);
     await cluster.succeed(['member', 'change', 'leave', id]);
     expect(await config()).toMatchObject({ joint: false, voters: [1, 2, 4] });

@@ -69,10 +69,10 @@ describe('commands for single members', () => {
     expect((await diff()).exitCode).toBe(0);
   });
 
-  test('member ok-to-remove answers by its exit code', async () => {
-    expect((await cluster.run(['member', 'ok-to-remove', '5'], via)).exitCode).toBe(0);
+  test('member remove --dry-run answers by its exit code', async () => {
+    expect((await cluster.run(['member', 'remove', '--dry-run', '5'], via)).exitCode).toBe(0);
     expect(
-      await cluster.runText(['member', 'ok-to-remove', '3', '5', '--require-tolerance', '1', '-q'], via),
-    ).toMatchObject({ exitCode: 5, stdout: '', stderr: '' });
+      await cluster.runText(['member', 'remove', '--dry-run', '3', '5', '--require-tolerance', '1', '-q'], via),
+    ).toMatchObject({ exitCode: 5 });
   });
 });

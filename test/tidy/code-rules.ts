@@ -112,6 +112,7 @@ export function unfinishedWork(tree: SourceTree): string[] {
 export const wallClockFiles: Readonly<Record<string, string>> = {
   'commands/audit/list.ts': 'events since a time of day',
   'commands/cluster/history.ts': 'events since a time of day',
+  'src/cli/member/change-status.ts': 'age of a recorded change',
   'src/cli/command/connection.ts': 'validity of a certificate',
   'src/client/connection.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/survey.ts': 'how far the clocks of nodes are apart',

@@ -136,6 +136,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/cli',
     areas: {
+      'src/daemon': types,
       'src/base': any,
       'src/client': any,
       'src/load': any,

@@ -1,38 +1,20 @@
+import { hostname, userInfo } from 'node:os';
+import { Flags, type Interfaces } from '@oclif/core';
 import type { HistoryEvent } from '../../client/index.js';
+import { nameFlag } from '../command/flags.js';
 import { type Column, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatTime } from '../terminal/units.js';
 
-/** One record of the audit trail. */
-export interface AuditData {
-  /** The same on all nodes: `audit tail --since` goes on after it anywhere. */
-  readonly seq: number;
-  readonly ts: string;
-  readonly who: string;
-  readonly role: string | null;
-  /** The URI of a certificate, or whose token it was. */
-  readonly identity: string | null;
-  readonly from: string;
-  /** The command that asks for it. */
-  readonly verb: string;
-  readonly target: string;
-  /** ok, or an error code. */
-  readonly result: string;
-  readonly reason: string | null;
-  readonly requestId: string | null;
-  /** So many equal requests at once. */
-  readonly times: number;
-  /** The node that was asked; null for what was done on stopped nodes. */
-  readonly node: number | null;
-}
+type AuditData = NonNullable<ReturnType<typeof toAuditData>>;
 
-/** What is wanted of the trail. */
-export interface AuditFilter {
-  readonly who: string | undefined;
-  readonly verb: string | undefined;
-}
+/** Flags that select audit records. */
+export const auditFilterFlags = {
+  who: nameFlag({ description: 'only requests of this user' }),
+  verb: Flags.string({ description: 'only this command, or this group of commands', helpValue: 'VERB' }),
+};
 
-/** A record as data; undefined for an event of another type. */
-export function toAuditData({ seq, atMs, by, cause, node, reason, audit }: HistoryEvent): AuditData | undefined {
+/** Converts an audit record; undefined for other events. `node` is null for work on stopped nodes. */
+export function toAuditData({ seq, atMs, by, cause, node, reason, audit }: HistoryEvent) {
   if (audit === undefined) return undefined;
   const { role, identity, from, target, result, requestId, times } = audit;
   return {
@@ -52,23 +34,39 @@ export function toAuditData({ seq, atMs, by, cause, node, reason, audit }: Histo
   };
 }
 
-/** Whether a record is wanted: by a name, and by a command or the first words of one. */
-export function isWanted({ who, verb }: AuditData, wanted: AuditFilter): boolean {
+/** Whether the flags select a record. */
+export function matchesFilter({ who, verb }: AuditData, wanted: Interfaces.InferredFlags<typeof auditFilterFlags>) {
   const isVerb = wanted.verb === undefined || verb === wanted.verb || verb.startsWith(`${wanted.verb} `);
   return isVerb && (wanted.who === undefined || who === wanted.who);
 }
 
 const heads = ['TIME', 'WHO', 'FROM', 'VERB', 'TARGET', 'RESULT'];
 const columns: readonly Column[] = heads.map((head) => (head === 'FROM' ? { head, optional: true } : { head }));
-const wideColumns: readonly Column[] = [...heads, 'REASON', 'REQUEST-ID', 'IDENTITY'].map((head) => ({ head }));
+const wideColumns = [...heads, 'REASON', 'REQUEST-ID', 'IDENTITY'];
 
 /** Records as a table, oldest first. */
 export function auditText(records: readonly AuditData[], wide: boolean, options: TableOptions): Promise<string> {
   const rows = records.map(({ ts, who, from, verb, target, result, reason, requestId, identity, times }) => {
-    // Which cluster it is goes without saying, and is long.
+    // The cluster id is long, and the same in every row.
     const shown = wide ? target : target.replace(/ of cluster [0-9a-f]{32}$/, '');
     const row = [formatTime(ts), who, from, verb, shown, times === 1 ? result : `${result} (${times} times)`];
     return wide ? [...row, reason ?? '-', requestId ?? '-', identity ?? '-'] : row;
   });
   return renderTable(wide ? wideColumns : columns, rows, options);
+}
+
+const userCharsMax = 64;
+
+/** `user@host`, for the record of a change. It is not verified. */
+export function localUser(): string {
+  return `${userName()}@${hostname()}`.replaceAll(/\p{C}/gu, '').slice(0, userCharsMax);
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // A container may run under a user id that has no name.
+    return String(process.getuid?.() ?? 'unknown');
+  }
 }

@@ -1,96 +1,66 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import {
-  type CertificateIdentity,
-  formatIdentity,
-  isClientName,
-  isClusterId,
-} from '../../base/certificate-identity.js';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { formatIdentity, isClientName, isClusterId } from '../../base/certificate-identity.js';
+import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
 import { CertificateAuthority, newClusterId, newToken, tokenLine } from '../../credentials/index.js';
+import { findDuplicate } from '../command/flag-values.js';
 import { writeNewFile } from '../files/write-file.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 
 const dayMs = 86_400_000;
-/** The authority outlives what it signs. */
 const authorityDays = 3650;
-/** Clocks differ, and a certificate is used at once. */
+/** Certificates are backdated, so that they are valid at once on a machine with a slow clock. */
 const clockSkewMs = 300_000;
 const authorityName = 'raftctl cluster ';
 
-/** What `certs create` is to make. */
-export interface CertsPlan {
+interface CertsPlan {
   readonly dir: string;
-  /** Undefined: the one of the authority that is there, or a new one. */
+  /** Defaults to the id in the existing CA, or a new one. */
   readonly clusterId: string | undefined;
-  readonly nodes: readonly NodeCertificate[];
-  readonly clients: readonly ClientCertificate[];
-  /** How long the certificates are good. */
+  readonly nodes: readonly ReturnType<typeof parseNodeCertificate>[];
+  readonly clients: readonly ReturnType<typeof parseClientCertificate>[];
   readonly days: number;
 }
 
-/** A client: its role, and its name. */
-export type ClientCertificate = Omit<Extract<CertificateIdentity, { kind: 'client' }>, 'clusterId'>;
-
-/** A node, and the names and addresses at which it is dialled. */
-export interface NodeCertificate {
-  readonly id: number;
-  readonly hosts: readonly string[];
-}
-
 /** `data` of `certs create`. */
-export interface CertsData {
-  readonly clusterId: string;
-  readonly dir: string;
-  /** The authority's certificate, for --tls-ca and --cacert. */
-  readonly ca: string;
-  readonly files: readonly CertificateData[];
-}
+export type CertsData = ReturnType<typeof createCerts>;
 
-/** One certificate that was made. */
-export interface CertificateData {
-  readonly identity: string;
-  readonly cert: string;
-  readonly key: string;
-  readonly expires: string;
-}
-
-/** Reads `1=db-1.example` and `1=db-1.example,10.0.0.1`. @throws RaftctlError E_USAGE */
-export function parseNodeCertificate(text: string): NodeCertificate {
+/** Parses `1=db-1.example,10.0.0.1`. @throws RaftctlError E_USAGE */
+export function parseNodeCertificate(text: string) {
   const [, id, hosts = ''] = /^([1-9][0-9]*)=(.+)$/.exec(text) ?? [];
   const names = hosts.split(',');
   if (id === undefined || !Number.isSafeInteger(Number(id)) || !names.every(isHost)) {
-    throw new RaftctlError('E_USAGE', `"${text}" must be ID=HOST or ID=HOST,HOST, without a port`);
+    throw usageError(`"${text}" must be ID=HOST or ID=HOST,HOST, without a port`);
   }
   return { id: Number(id), hosts: names };
 }
 
 const isHost = (name: string) => isIP(name) !== 0 || /^[A-Za-z0-9.-]+$/.test(name);
 
-/** Reads `admin:ops`. @throws RaftctlError E_USAGE */
-export function parseClientCertificate(text: string): ClientCertificate {
+/** Parses `admin:ops`. @throws RaftctlError E_USAGE */
+export function parseClientCertificate(text: string) {
   const [role = '', name = '', ...more] = text.split(':');
-  if (more.length > 0) throw new RaftctlError('E_USAGE', `"${text}" must be ROLE:NAME`);
-  return { kind: 'client', role: parseClientRole(role), name: parseClientName(name) };
+  if (more.length > 0) throw usageError(`"${text}" must be ROLE:NAME`);
+  if (isClientRole(role)) return { kind: 'client', role, name: parseClientName(name) } as const;
+  throw new RaftctlError('E_USAGE', `there is no role "${role}"`, { facts: [`roles: ${clientRoles.join(', ')}`] });
 }
 
 /**
- * Makes the certificates of a plan, and their authority where it is not there yet. Nothing is written over.
- * @throws RaftctlError E_CONFLICT for a file that is there, E_USAGE for a plan or a folder that cannot be used
+ * Creates certificates, and their CA if there is none yet. It never overwrites a file.
+ * @throws RaftctlError E_CONFLICT if a file exists, E_USAGE for an invalid plan or folder
  */
-export function createCerts(plan: CertsPlan, now: Date): CertsData {
+export function createCerts(plan: CertsPlan, now: Date) {
   const { dir, nodes, clients, days } = plan;
   if (plan.clusterId !== undefined && !isClusterId(plan.clusterId)) {
-    throw new RaftctlError('E_USAGE', `--cluster-id ${plan.clusterId}: must be 32 lower-case hex digits`);
+    throw usageError(`--cluster-id ${plan.clusterId}: must be 32 lower-case hex digits`);
   }
   const wanted = [
     ...nodes.map(({ id, hosts }) => ({ file: `node-${id}`, hosts, who: { kind: 'node', nodeId: id } as const })),
     ...clients.map((who) => ({ file: who.name, hosts: [], who })),
   ];
-  if (wanted.length === 0)
-    throw new RaftctlError('E_USAGE', 'nothing to make: give --node ID=HOST or --client ROLE:NAME');
+  if (wanted.length === 0) throw usageError('nothing to make: give --node ID=HOST or --client ROLE:NAME');
   refuseTaken(dir, ['ca', ...wanted.map(({ file }) => file)]);
   if (mkdirSync(dir, { recursive: true, mode: 0o700 }) !== undefined) chmodSync(dir, 0o700);
   const { authority, clusterId } = openAuthority(plan, now);
@@ -107,15 +77,15 @@ export function createCerts(plan: CertsPlan, now: Date): CertsData {
   return { clusterId, dir, ca: join(dir, 'ca.pem'), files };
 }
 
-/** Before anything is made: files that two would have, and files that are there. */
+/** Checks all file names before the first file is written. */
 function refuseTaken(dir: string, names: readonly string[]): void {
   const [authority = [], ...others] = names.map((name) => [`${name}.pem`, `${name}-key.pem`]);
   const files = others.flat();
-  const twice = files.find((file, at) => authority.includes(file) || files.indexOf(file) !== at);
-  if (twice !== undefined) throw new RaftctlError('E_USAGE', `two files would be called ${twice}`);
+  const twice = findDuplicate([...authority, ...files]);
+  if (twice !== undefined) throw usageError(`two files would be called ${twice}`);
   const there = files.find((file) => existsSync(join(dir, file)));
   if (there === undefined) return;
-  throw new RaftctlError('E_CONFLICT', `${join(dir, there)} is there already, and is not written over`, {
+  throw new RaftctlError('E_CONFLICT', `${join(dir, there)} already exists, and is not overwritten`, {
     hint: 'move it away, or name another --dir',
   });
 }
@@ -142,51 +112,32 @@ function loadAuthority(certFile: string, keyFile: string, wantedId: string | und
       key: readFileSync(keyFile, 'utf8'),
     });
   } catch (thrown) {
-    throw new RaftctlError('E_USAGE', `${certFile} is not an authority that can sign: ${messageOf(thrown)}`, {
-      cause: thrown,
-    });
+    throw usageError(`${certFile} is not an authority that can sign: ${messageOf(thrown)}`);
   }
   const clusterId = authority.name.startsWith(authorityName) ? authority.name.slice(authorityName.length) : wantedId;
-  if (clusterId === undefined)
-    throw new RaftctlError('E_USAGE', `${certFile} does not say its cluster: give --cluster-id`);
+  if (clusterId === undefined) throw usageError(`${certFile} does not say its cluster: give --cluster-id`);
   if (wantedId !== undefined && wantedId !== clusterId) {
     throw new RaftctlError('E_CONFLICT', `${certFile} is the authority of cluster ${clusterId}, not of ${wantedId}`);
   }
   return { authority, clusterId };
 }
 
-/** What was made, and what to do with it. */
+/** The new files, and the next step. */
 export async function certsText(data: CertsData, options: TableOptions): Promise<string> {
-  const heads = ['IDENTITY', 'CERTIFICATE', 'KEY', 'EXPIRES'].map((head) => ({ head }));
   const rows = data.files.map(({ identity, cert, key, expires }) => [identity, cert, key, expires.slice(0, 10)]);
-  const table = await renderTable(heads, rows, options);
+  const table = await renderTable(['IDENTITY', 'CERTIFICATE', 'KEY', 'EXPIRES'], rows, options);
   return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext: raftctl cluster bootstrap --cluster-id ${data.clusterId} …   unless the cluster exists`;
 }
 
-/** `data` of `auth token`: never the token itself. */
-export interface TokenData {
-  readonly name: string;
-  readonly role: ClientRole;
-  readonly file: string;
-  /** For the token file of the nodes. */
-  readonly line: string;
-}
-
-/** Makes a token and writes it into a new file. @throws RaftctlError as `writeNewFile` */
-export function makeToken(name: string, role: ClientRole, file: string): TokenData {
+/** Writes a token to a new file. The result has the line for the nodes, and never the token itself. */
+export function makeToken(name: string, role: ClientRole, file: string) {
+  parseClientName(name);
   const token = newToken();
   writeNewFile(file, `${token}\n`, 0o600);
   return { name, role, file, line: tokenLine(role, name, token) };
 }
 
-/** @throws RaftctlError E_USAGE for what can be no name of a client */
-export function parseClientName(text: string): string {
+function parseClientName(text: string): string {
   if (isClientName(text)) return text;
-  throw new RaftctlError('E_USAGE', `"${text}" is no name: it must be 1 to 64 letters, digits and . _ @ -`);
-}
-
-/** @throws RaftctlError E_USAGE for a role that there is not */
-export function parseClientRole(text: string): ClientRole {
-  if (isClientRole(text)) return text;
-  throw new RaftctlError('E_USAGE', `there is no role "${text}"`, { facts: [`roles: ${clientRoles.join(', ')}`] });
+  throw usageError(`"${text}" is not a valid name: it must be 1 to 64 letters, digits and . _ @ -`);
 }

@@ -8,7 +8,6 @@ import {
   documentText,
   guessOutputFlags,
   isDocument,
-  type Outcome,
   type OutputFlags,
   outputFormatOf,
   refuseUnknownFormat,
@@ -19,55 +18,60 @@ import {
 import { errorText, toRaftctlError, withRecoveryHint } from './errors.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
 
-/** Values of a command's own flags, and of those of its base that it does not define anew. */
-export type FlagsOf<C extends typeof Command> = Interfaces.InferredFlags<
-  Omit<C['baseFlags'], keyof C['flags']> & C['flags']
->;
-/** Values of a command's arguments. */
-export type ArgsOf<C extends typeof Command> = Interfaces.InferredArgs<C['args']>;
+/** The result of a command, in every output format. */
+export interface Output {
+  /** `data` of the JSON or YAML document. */
+  readonly data: unknown;
+  /** Text for people, without the final newline. A function is called only if the text is printed. */
+  readonly text: string | (() => string | Promise<string>);
+  /** Lines of `-o name`, such as `member/3`. `-q` prints the part after the slash. */
+  readonly names?: readonly string[];
+}
 
 /**
- * What all commands have in common. A command parses nothing and prints nothing: `run()` returns the value that the documents carry as `data`,
- * and `text()` says how people see it. Exit codes are the same in every form of output, and in the forms for programs there is exactly one
- * document on stdout, on success and on failure.
+ * Base class of all commands. It parses the arguments, calls `execute()` and prints the output or the error.
+ * The exit code is the same in every format. JSON and YAML output is exactly one document, also on failure.
  */
 export abstract class BaseCommand<C extends typeof Command> extends Command {
   static override baseFlags = outputFlags;
   static override flags = {};
   /** Name of the type of `data`. */
   static kind = 'Object';
-  /** Whether the command may change the cluster: its errors then say what was changed. */
+  /** Whether the command may change the cluster. If so, its errors say what was changed. */
   static mutating = false;
 
-  protected flags!: FlagsOf<C>;
-  protected args!: ArgsOf<C>;
-  /** The same flags as `flags`, for the base classes, which do not know the command's own. */
-  protected values: Readonly<Record<string, unknown>> = {};
-  /** The arguments as they were given, each with what it was taken for. */
+  protected flags!: Interfaces.InferredFlags<Omit<C['baseFlags'], keyof C['flags']> & C['flags']>;
+  protected args!: Interfaces.InferredArgs<C['args']>;
+  /** `flags` without their types, for the base classes. */
+  protected values: Readonly<Values> = {};
+  /** The tokens of the command line, as typed. */
   protected raw: Interfaces.ParserOutput['raw'] = [];
   /** Colours for stdout. */
   protected style: Style = plainStyle;
   protected format: OutputFormat = 'table';
-  /** Name of the type of `data`, where a flag makes it another one than the command's. */
-  protected kind: string | undefined;
-  /** Where the result is written to: stderr where stdout carries the bytes that were asked for. */
+  protected kind = (this.ctor as typeof BaseCommand).kind;
+  protected readonly mutating = (this.ctor as typeof BaseCommand).mutating;
+  /** A command that streams a file to stdout sets this to stderr. */
   protected resultStream: NodeJS.WritableStream = process.stdout;
   protected source: Source | undefined;
   protected cluster: ClusterIdentity | undefined;
-  /** Whether people were shown commands that they may type next. */
+  /** Whether the output suggested commands to type next. */
   protected hasShownCommands = false;
   #errorStyle: Style = plainStyle;
   #failure: RaftctlError | undefined;
-  /** Whether the result itself tells people of the failure. */
-  #told = false;
+  #isFailureInOutput = false;
   readonly #warnings: Warning[] = [];
 
-  /** The result for people, without the last line end; an empty text prints nothing. */
-  protected abstract text(data: unknown): string | Promise<string>;
+  /** Does the work. A command that streams its output returns nothing. */
+  protected execute?(): Promise<Output | undefined> | Promise<void>;
 
-  /** What `-o name` and `-q` print, as `member/3`, one a line. */
-  protected names(_data: unknown): readonly string[] {
-    return [];
+  // Until all commands implement execute().
+  protected text?(data: unknown): string | Promise<string>;
+  protected names?(data: unknown): readonly string[];
+  protected override async _run<R>(): Promise<R> {
+    const data = await super._run<R>();
+    if (data) await this.#print({ data, text: () => this.text?.(data) ?? '', names: this.names?.(data) ?? [] });
+    return data;
   }
 
   override async init(): Promise<void> {
@@ -75,73 +79,61 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     await this.#printAs(guessOutputFlags(this.argv));
     const { flags, args, raw } = await this.parse(commandLineOf(this.ctor));
     this.raw = raw;
-    this.flags = flags as FlagsOf<C>;
+    this.flags = flags as typeof this.flags;
     this.values = flags;
-    this.args = args as ArgsOf<C>;
+    this.args = args as typeof this.args;
     await this.#printAs(flags);
     if (this.format === 'table' && flags['output'] === undefined) refuseUnknownFormat(process.env);
   }
 
-  /** Ends the command with this error's exit code although there is a result to print. */
-  protected fail(error: RaftctlError): void {
-    this.#failure ??= withRecoveryHint(error);
+  async run(): Promise<unknown> {
+    const output = await this.execute?.();
+    if (output !== undefined) await this.#print(output);
+    return undefined;
   }
 
-  /** Ends the command with this error's exit code; the result says why in its own words, so that nothing of it stands on stderr. */
-  protected answer(error: RaftctlError): void {
-    if (this.#failure !== undefined) return;
-    this.#failure = withRecoveryHint(error);
-    this.#told = true;
+  /** If there is an error, prints it after the output and exits with its code. The first error wins. */
+  protected fail(error: RaftctlError | undefined): void {
+    this.#failure ??= error && withRecoveryHint(error);
   }
 
-  /** Puts something that is no error into the documents; the command's text shows it in its own way. */
+  /** Like `fail`, but prints nothing on stderr: the output already gives the reason. */
+  protected answer(error: RaftctlError | undefined): void {
+    if (this.#failure === undefined) this.#isFailureInOutput = error !== undefined;
+    this.fail(error);
+  }
+
+  /** Adds a warning to the document only. */
   protected note(warning: Warning): void {
     this.#warnings.push(warning);
   }
 
-  /** What was noted so far. */
   protected get notes(): readonly Warning[] {
     return this.#warnings;
   }
 
-  /** Says something that is no error: on stderr, and in the documents. */
+  /** Adds a warning to the document, and prints it on stderr. */
   protected caution(warning: Warning): void {
     this.note(warning);
-    if (!this.quiet) process.stderr.write(`${this.#errorStyle.yellow('warning:')} ${escapeControl(warning.message)}\n`);
+    this.progress(`${this.#errorStyle.yellow('warning:')} ${escapeControl(warning.message)}`);
   }
 
-  /** Says what goes on, on stderr; not with `-q`. */
-  protected progress(line: string): void {
+  /** Prints a line on stderr, unless `-q` is given. */
+  protected readonly progress = (line: string): void => {
     if (!this.quiet) process.stderr.write(`${line}\n`);
-  }
+  };
 
-  /** Writes one document of several, in the form `ndjson`. */
-  protected async emit(document: unknown): Promise<void> {
+  /** Prints an intermediate document, if the format is `ndjson`. */
+  protected readonly emit = async (document: unknown): Promise<void> => {
     if (this.format === 'ndjson') process.stdout.write(await documentText(document, 'ndjson'));
-  }
-
-  override warn(input: string | Error): string | Error {
-    this.caution({ code: 'W_USAGE', message: typeof input === 'string' ? input : input.message });
-    return input;
-  }
-
-  protected override async _run<R>(): Promise<R> {
-    const result = await super._run<R>();
-    if (result !== undefined) await this.#print(result);
-    await this.explainCommands();
-    return result;
-  }
-
-  /** Says what people have to know who type the commands that they were shown. */
-  protected async explainCommands(): Promise<void> {}
+  };
 
   override async catch(thrown: Error & { exitCode?: number; oclif?: { exit?: number } }): Promise<void> {
     if (thrown.oclif?.exit === 0) return;
-    const error = withRecoveryHint(toRaftctlError(thrown, this.ctor, { argv: this.argv, env: process.env }));
+    const error = withRecoveryHint(toRaftctlError(thrown, this.ctor, this.argv));
     process.exitCode = error.exitCode;
-    if (isDocument(this.format)) await this.#writeDocument(null, error);
+    await this.#writeDocument(null, error);
     this.#explain(error);
-    await this.explainCommands();
     if (this.verbose) {
       const cause = error.cause instanceof Error ? error.cause : error;
       const lines = (cause.stack ?? cause.message).split('\n').map(escapeControl);
@@ -149,26 +141,24 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     }
   }
 
-  /** Whether to say on stderr what goes on inside; known before the flags are parsed. */
+  /** Read from `argv`, so that it also works if parsing fails. */
   protected get verbose(): boolean {
     return this.argv.includes('-v') || this.argv.includes('--verbose');
   }
 
-  /** Whether to say nothing but the result and the errors. */
   protected get quiet(): boolean {
     return this.argv.includes('-q') || this.argv.includes('--quiet');
   }
 
-  /** How a table is shown on this run's stdout. */
+  protected get wide(): boolean {
+    return this.format === 'wide';
+  }
+
   protected get tableOptions(): TableOptions {
     return {
       headers: this.values['no-headers'] !== true,
       width: process.stdout.isTTY ? process.stdout.columns : undefined,
     };
-  }
-
-  get #self(): typeof BaseCommand {
-    return this.ctor as typeof BaseCommand;
   }
 
   async #printAs(flags: OutputFlags): Promise<void> {
@@ -178,59 +168,49 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     this.#errorStyle = await loadStyle(wantsColor(choice, process.stderr.isTTY === true, process.env));
   }
 
-  async #print(data: unknown): Promise<void> {
+  async #print(output: Output): Promise<void> {
     const failure = this.#failure;
     if (failure !== undefined) process.exitCode = failure.exitCode;
     if (isDocument(this.format)) {
-      await this.#writeDocument(data, failure);
+      await this.#writeDocument(output.data, failure);
     } else {
-      const named = this.format === 'name' || this.format === 'quiet';
-      const text = named ? this.#namesText(data) : await this.text(data);
+      const text = await this.#textOf(output);
       if (text !== '') this.resultStream.write(`${text}\n`);
       this.hasShownCommands ||= commandPattern.test(text);
     }
-    if (failure !== undefined && !this.#told) this.#explain(failure);
+    if (failure !== undefined && !this.#isFailureInOutput) this.#explain(failure);
   }
 
-  #namesText(data: unknown): string {
-    const names = this.names(data).map(escapeControl);
-    if (this.format === 'name') return names.join('\n');
-    return names.map((name) => name.slice(name.indexOf('/') + 1)).join('\n');
+  async #textOf({ text, names = [] }: Output): Promise<string> {
+    if (this.format === 'name') return names.map(escapeControl).join('\n');
+    if (this.format === 'quiet') return names.map((name) => escapeControl(name.replace(/^[^/]*\//, ''))).join('\n');
+    return typeof text === 'string' ? text : text();
   }
 
   async #writeDocument(data: unknown, error: RaftctlError | undefined): Promise<void> {
     if (!isDocument(this.format)) return;
-    const { source, cluster } = this;
-    const outcome: Outcome = {
-      kind: this.kind ?? this.#self.kind,
-      data,
-      error,
-      source,
-      cluster,
-      warnings: this.#warnings,
-    };
-    this.resultStream.write(await documentText(toEnvelope(outcome, new Date()), this.format));
+    const { kind, source, cluster } = this;
+    const envelope = toEnvelope({ kind, data, error, source, cluster, warnings: this.#warnings }, new Date());
+    this.resultStream.write(await documentText(envelope, this.format));
   }
 
-  /** For people the whole of the error; beside a document the sentence alone, because the document has the rest. */
+  /** Prints an error on stderr. If a document has the details, the first line is enough. */
   #explain(error: RaftctlError): void {
-    const whole = errorText(error, this.#errorStyle, this.#self.mutating);
+    const whole = errorText(error, this.#errorStyle, this.mutating);
     this.hasShownCommands ||= commandPattern.test(whole) && !isDocument(this.format);
     process.stderr.write(`${isDocument(this.format) ? (whole.split('\n')[0] ?? '') : whole}\n`);
   }
 }
 
-/** A command of this program within a text. */
 const commandPattern = /\braftctl [a-z]/;
 
 type Values = Record<string, unknown>;
-type ParserInput = Interfaces.Input<Values, Values, Values>;
 
-/** Variables that the parser leaves alone: whether they count depends on several flags. */
+/** The parser must ignore these variables: whether they apply depends on several flags. */
 const readLater: ReadonlySet<unknown> = new Set([outputVariable, ...Object.values(clusterVariables)]);
 
-/** Input of the parser, which without `ignoreStdin` takes standard input for an argument that is missing. */
-function commandLineOf({ args, flags, baseFlags, strict }: typeof Command): ParserInput {
+/** Input for the parser. Without `ignoreStdin` it would read a missing argument from stdin. */
+function commandLineOf({ args, flags, baseFlags, strict }: typeof Command): Interfaces.Input<Values, Values, Values> {
   const typedOnly = (all: Interfaces.FlagInput): Interfaces.FlagInput =>
     Object.fromEntries(
       Object.entries(all).map(([name, flag]) => [name, readLater.has(flag.env) ? { ...flag, env: '' } : flag]),

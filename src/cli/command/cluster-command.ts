@@ -1,7 +1,7 @@
 import type { Command } from '@oclif/core';
-import { RaftctlError } from '../../base/errors.js';
-import type { BootstrapPlan, BootstrapResult, Client, ClusterView, NodeStatus } from '../../client/index.js';
-import { speakWhenInterrupted } from '../terminal/interrupted.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
+import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { BaseCommand } from './base-command.js';
@@ -10,17 +10,9 @@ import type { Context } from './contexts.js';
 import { identityOf, sourceOf } from './documents.js';
 import { clusterVariables, connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 
-/** What a command wants of its client beyond what the flags say. */
-export interface ConnectOptions {
-  /** Name of the session, so that this run repeats what an earlier one proposed. */
-  readonly clientId?: string;
-  /** Instead of `--timeout`. */
-  readonly timeoutMs?: number;
-}
-
-/** What the commands have in common that talk to a cluster: the connection flags, the context, and one client for one run. */
+/** Base class of commands that talk to a cluster. It chooses the cluster, and opens and closes the clients. */
 export abstract class ClusterCommand<C extends typeof Command> extends BaseCommand<C> {
-  // A command that asks all nodes has `wholeClusterFlags` instead.
+  // Commands that ask all nodes override this with `wholeClusterFlags`.
   static override baseFlags: typeof wholeClusterFlags & Partial<Pick<typeof connectionFlags, 'node'>> = {
     ...outputFlags,
     ...connectionFlags,
@@ -28,64 +20,70 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   #cluster: ChosenCluster | undefined;
   #client: Client | undefined;
-  #others: readonly Client[] = [];
-  #endSpeaking = () => {};
-  /** Addresses of other clusters that were named already. */
+  readonly #cleanUps: (() => void)[] = [];
+  /** Addresses of other clusters that already got a warning. */
   readonly #named = new Set<string>();
 
-  /** The context of the configuration file that is in use, if one is. */
+  /** The context in use, if any. */
   protected get context(): Context | undefined {
     return this.#cluster?.context;
   }
 
-  /** The cluster that this run is about. */
   protected async chosenCluster(): Promise<ChosenCluster> {
     this.#cluster ??= await chooseCluster(this.#connectionFlags);
     return this.#cluster;
   }
 
-  /** For changes of the members. @throws RaftctlError E_USAGE if the context is protected and there is no reason */
+  /** @throws RaftctlError E_USAGE if the context is protected and the reason is empty */
   protected requireReason(reason: string): void {
     if (this.context?.protected !== true || reason !== '') return;
-    throw new RaftctlError('E_USAGE', `context ${this.context.name} is protected: a change needs --reason TEXT`);
+    throw usageError(`context ${this.context.name} is protected: a change needs --reason TEXT`);
   }
 
-  /** The client of this run, loaded when it is first asked for. */
-  protected async connect(options: ConnectOptions = {}): Promise<Client> {
+  /** The client of this run, created on the first call. */
+  protected async connect(options: Partial<ClientOptions> = {}): Promise<Client> {
     if (this.#client !== undefined) return this.#client;
     const cluster = await this.chosenCluster();
     if (this.verbose) this.#explain(cluster);
-    const createClient = await loadClient();
     const onRetry = ({ message }: Error) => {
       if (this.verbose) this.progress(`again: ${message}`);
     };
-    const client = createClient({ ...(await toClientOptions(this.#connectionFlags, cluster)), ...options, onRetry });
+    const client = await openClient({
+      ...(await toClientOptions(this.#connectionFlags, cluster)),
+      ...options,
+      onRetry,
+    });
     this.#client = client;
-    if ((this.ctor as typeof BaseCommand).mutating) {
-      this.#endSpeaking = speakWhenInterrupted(() => tellUnanswered(client));
-    }
+    if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(client)));
+    this.#cleanUps.push(() => client.close());
     return client;
   }
 
-  /** So many clients with a connection and a session each, as if they were programs of their own. */
+  /** Like `connect`, with `--request-id` as the session id, so that a second run counts as a retry. */
+  protected session(): Promise<Client> {
+    const clientId = this.values['request-id'];
+    return this.connect(typeof clientId === 'string' ? { clientId } : {});
+  }
+
+  /** Independent clients, each with its own connections and session. */
   protected async connectMany(count: number): Promise<readonly Client[]> {
-    const createClient = await loadClient();
     const cluster = await this.chosenCluster();
     const options = { ...(await toClientOptions(this.#connectionFlags, cluster)), shareConnections: false };
-    this.#others = Array.from({ length: count }, () => createClient(options));
-    return this.#others;
+    const clients = await Promise.all(Array.from({ length: count }, () => openClient(options)));
+    for (const client of clients) this.#cleanUps.push(() => client.close());
+    return clients;
   }
 
   get #connectionFlags(): ConnectionFlags {
     return this.values as Readonly<Record<string, unknown>> & ConnectionFlags;
   }
 
-  /** Says which cluster was chosen, and what of the given does not count. */
+  /** For `-v`: prints the chosen cluster, and the settings that are ignored. */
   #explain({ endpoints, context, unused }: ChosenCluster): void {
     const of = context === undefined ? '' : ` of context ${context.name}`;
     this.progress(escapeControl(`endpoints${of}: ${endpoints.join(', ')}`));
     if (unused.length > 0) this.progress(unusedText(unused));
-    // People paste addresses of the web; what is spoken here is neither, so the start of such an address says nothing.
+    // People paste URLs. Their scheme has no effect, and in particular does not turn TLS on.
     const typed = this.raw.flatMap((token) => (token.type === 'flag' && token.flag === 'endpoints' ? token.input : []));
     const exported = context === undefined ? (process.env[clusterVariables.endpoints] ?? '') : '';
     for (const address of (typed.length > 0 ? typed.join(',') : exported).split(',')) {
@@ -97,8 +95,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }
   }
 
-  /** Commands that were shown would go to another cluster, if this one was typed and another one is exported or configured. */
-  protected override async explainCommands(): Promise<void> {
+  /** Warns if the suggested commands would reach another cluster, because the default is not the one that was typed. */
+  async #warnOfDefaultCluster(): Promise<void> {
     if (!this.hasShownCommands || this.#cluster === undefined) return;
     const { endpoints, context } = this.#cluster;
     const untyped = await chooseCluster({}).catch(() => undefined);
@@ -108,7 +106,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     this.progress(escapeControl(`add ${typed} to the commands above: without it they go to ${other}`));
   }
 
-  /** The view of the whole cluster; the documents then say whose it is. */
+  /** Asks all nodes, and records the source and the cluster for the document. */
   protected async view(): Promise<ClusterView> {
     const view = await (await this.connect()).view();
     this.#nameOthers(view);
@@ -117,7 +115,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return view;
   }
 
-  /** Endpoints of two clusters are a slip: the first one that answers decides which is meant, and the others are not passed over in silence. */
+  /** If the endpoints belong to several clusters, the first to answer is used. The others get a warning. */
   #nameOthers({ clusterId, strangers }: ClusterView): void {
     for (const { address, id, clusterId: other } of strangers) {
       if (other === '' || other === clusterId || this.#named.has(address)) continue;
@@ -127,13 +125,13 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }
   }
 
-  /** Status of one node, as it says it itself; the documents name it as their source. @param node its id, or its address */
+  /** Asks one node, by id or address, for its own status. */
   protected async ownView(node: number | string): Promise<NodeStatus> {
     const client = await this.connect();
     const status = await (typeof node === 'number' ? client.nodeStatus(node) : client.identify(node));
     const { clusterId: wanted = status.clusterId, name } = this.context ?? {};
     if (status.clusterId !== '' && status.clusterId !== wanted) {
-      throw new RaftctlError('E_WRONG_CLUSTER', `node ${status.id} is of another cluster than context ${name}`, {
+      throw new RaftctlError('E_WRONG_CLUSTER', `node ${status.id} does not belong to the cluster of context ${name}`, {
         facts: [`wanted ${wanted}`, `found  ${status.clusterId}`],
       });
     }
@@ -148,60 +146,40 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   protected override async finally(error: Error | undefined): Promise<void> {
-    this.#endSpeaking();
-    for (const client of [this.#client, ...this.#others]) client?.close();
+    for (const cleanUp of this.#cleanUps) cleanUp();
+    await this.#warnOfDefaultCluster();
     await super.finally(error);
   }
 }
 
-/** What a command that is interrupted leaves open. */
-function tellUnanswered({ unanswered }: Client): void {
+function reportUnanswered({ unanswered }: Client): void {
   for (const { hint } of unanswered) {
     process.stderr.write('interrupted: sent the change, and has no answer yet — it may or may not be applied\n');
     if (hint !== undefined) process.stderr.write(`hint: ${escapeControl(hint)}\n`);
   }
 }
 
-async function loadClient() {
+/** Creates a client. gRPC is loaded here, so that commands without a connection start faster. */
+export async function openClient(options: ClientOptions): Promise<Client> {
   const { createClient } = await import('../../client/index.js');
-  // Node warns of TLS to an address without a host name; the user of a command can do nothing about it.
+  // Node warns about TLS to an IP address. The user can do nothing about that.
   process.noDeprecation = true;
-  return createClient;
+  return createClient(options);
 }
 
-/** Errors that credentials may mend. */
+/** Errors that missing credentials can cause. */
 const credentialErrors: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_TLS', 'E_TLS_REQUIRED']);
 
 function unusedText(variables: readonly string[]): string {
   return `not used, because another cluster was exported with it: ${variables.join(', ')}`;
 }
 
-/**
- * Bootstraps the nodes of a plan over a client of its own: the endpoints are the plan's, whatever cluster the flags would mean.
- * @throws RaftctlError E_USAGE for an id or address that stands there twice
- */
-export async function bootstrapCluster(
-  plan: BootstrapPlan,
-  flags: Omit<ConnectionFlags, 'node'>,
-): Promise<BootstrapResult> {
-  const nodes = [...plan.voters, ...plan.learners];
-  const ids = nodes.map(({ id }) => id);
-  const addresses = nodes.map(({ address }) => address);
-  refuseTwice(ids, (id) => `node ${id} is named twice`);
-  refuseTwice(addresses, (address) => `two nodes have the address ${address}`);
-  const cluster = await chooseCluster({ ...flags, endpoints: addresses, isOneCluster: true });
-  const { createClient } = await import('../../client/index.js');
-  // As for the other commands: nobody can do anything about Node's warning of TLS to an address without a host name.
-  process.noDeprecation = true;
-  const client = createClient(await toClientOptions(flags, cluster));
-  try {
-    return await client.bootstrap(plan);
-  } finally {
-    client.close();
-  }
-}
+const notUpYet: ReadonlySet<string> = new Set(['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED']);
 
-function refuseTwice<Value>(values: readonly Value[], say: (value: Value) => string): void {
-  const twice = values.find((value, place) => values.indexOf(value) !== place);
-  if (twice !== undefined) throw new RaftctlError('E_USAGE', say(twice));
+/** The status of the node at an address; undefined if nothing is running there. */
+export function statusIfUp(client: Client, address: string): Promise<NodeStatus | undefined> {
+  return client.identify(address).catch((thrown: unknown) => {
+    if (thrown instanceof RaftctlError && notUpYet.has(thrown.code)) return undefined;
+    throw thrown;
+  });
 }

@@ -1,6 +1,6 @@
 import type { Stats } from 'node:fs';
 import { resolve } from 'node:path';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { refuseOpenFile } from '../../base/file-access.js';
 import type { ClientOptions, TlsOptions } from '../../client/index.js';
 import { checkAuthorities, checkCertifiedKey } from '../../credentials/index.js';
@@ -9,20 +9,16 @@ import { type ConfigFiles, type Context, configFiles, findContext } from './cont
 import { parseAddressList } from './flag-values.js';
 import { clusterVariables } from './flags.js';
 
-/** Files that secure a connection and say who the caller is. */
-interface Credentials {
-  readonly cacert?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly 'tls-server-name'?: string | undefined;
-  readonly 'token-file'?: string | undefined;
-}
+const tlsFlags = ['cacert', 'cert', 'key', 'tls-server-name'] as const;
+const credentialFlags = [...tlsFlags, 'token-file'] as const;
 
-/** Which cluster is meant. */
+/** Settings that secure a connection and identify the caller. */
+type Credentials = { readonly [Name in (typeof credentialFlags)[number]]?: string | undefined };
+
 interface ClusterName {
   readonly context?: string | undefined;
   readonly endpoints?: readonly string[] | undefined;
-  /** Whether the endpoints are certainly of one cluster: credentials for one of them are then for all. */
+  /** The endpoints are known to be one cluster, so credentials for one of them apply to all. */
   readonly isOneCluster?: boolean;
 }
 
@@ -35,21 +31,21 @@ export interface ConnectionFlags extends ClusterName, Credentials {
   readonly insecure: boolean;
 }
 
-/** The cluster that a command talks to. Endpoints and credentials belong together: no token reaches another cluster. */
+/** The cluster of a command. Endpoints and credentials are chosen together, so no token reaches another cluster. */
 export interface ChosenCluster {
   readonly endpoints: readonly string[];
-  /** Undefined if the endpoints were named without one. */
   readonly context: Context | undefined;
   readonly credentials: Credentials;
-  /** Whether a flag or a variable asks for TLS; it then goes before `tls: off` of the context. */
+  /** Whether a flag or a variable asks for TLS. That overrides `tls: off` in the context. */
   readonly asksForTls: boolean;
-  /** Variables with credentials that are for another cluster, and are not used. */
+  /** Credential variables that are ignored because they belong to another cluster. */
   readonly unused: readonly string[];
 }
 
 /**
- * Chooses the cluster: what is typed goes before what is exported, and that before the configuration file. `raftctl help environment` has the table.
- * @throws RaftctlError E_USAGE if nothing says which cluster is meant, or endpoints and context name two
+ * Chooses the cluster. Flags override variables, and variables override the configuration file. See `raftctl help
+ * environment`.
+ * @throws RaftctlError E_USAGE if no cluster is named, or the endpoints do not belong to the context
  */
 export async function chooseCluster(
   typed: ClusterName & Credentials,
@@ -63,7 +59,7 @@ export async function chooseCluster(
   const context = isContextMeant ? await findContext(named.context, files, source) : undefined;
   const endpoints = named.endpoints ?? context?.endpoints ?? [];
   if (endpoints.length === 0) {
-    throw new RaftctlError('E_USAGE', 'no endpoints: which cluster is meant?', {
+    throw new RaftctlError('E_USAGE', 'no endpoints are given', {
       hint: 'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or name a context in the configuration file',
     });
   }
@@ -72,7 +68,7 @@ export async function chooseCluster(
   const variables = credentialFlags.filter((name) => exported[name]).map((name) => clusterVariables[name]);
   const isForAnother = isTyped && variables.length > 0 && !isExportedFor({ ...typed, endpoints }, context, env);
   const usable = isForAnother ? {} : exported;
-  // A context that is typed goes before what is exported, as everything that is typed.
+  // `--context` overrides variables, like every flag.
   const before = typed.context === undefined ? [typed, usable] : [typed];
   return {
     endpoints,
@@ -85,7 +81,7 @@ export async function chooseCluster(
 
 /** Variables that make another command talk to the same cluster. */
 export function variablesOf({ endpoints, context, credentials }: ChosenCluster): NodeJS.ProcessEnv {
-  // The command may change the folder.
+  // The other command may change its working directory.
   const files = Object.entries(credentials).map(([name, file]) => [
     name,
     file === undefined || name === 'tls-server-name' ? file : resolve(file),
@@ -95,13 +91,10 @@ export function variablesOf({ endpoints, context, credentials }: ChosenCluster):
   return Object.fromEntries(flags.map((flag) => [clusterVariables[flag], values[flag]]));
 }
 
-/** Whether a flag or a variable says which cluster is meant; the configuration file does not count. */
+/** Whether a flag or a variable names a cluster. The configuration file does not count. */
 export function isClusterNamed({ context, endpoints }: ClusterName, env: NodeJS.ProcessEnv = process.env): boolean {
   return Boolean(context ?? endpoints ?? (env[clusterVariables.context] || env[clusterVariables.endpoints]));
 }
-
-const tlsFlags = ['cacert', 'cert', 'key', 'tls-server-name'] as const;
-const credentialFlags = [...tlsFlags, 'token-file'] as const;
 
 function exportedCluster(env: NodeJS.ProcessEnv): ClusterName {
   const { context, endpoints } = clusterVariables;
@@ -114,7 +107,7 @@ function exportedEndpoints(env: NodeJS.ProcessEnv): readonly string[] {
   try {
     return parseAddressList(env[endpoints] ?? '');
   } catch (thrown) {
-    throw new RaftctlError('E_USAGE', `${endpoints}: ${messageOf(thrown)}`);
+    throw usageError(`${endpoints}: ${messageOf(thrown)}`);
   }
 }
 
@@ -122,7 +115,7 @@ function exportedCredentials(env: NodeJS.ProcessEnv): Credentials {
   return Object.fromEntries(credentialFlags.map((name) => [name, env[clusterVariables[name]] || undefined]));
 }
 
-/** Whether exported credentials are for the cluster that was typed: no variable names another one. */
+/** Exported credentials apply to the typed cluster unless a variable names another cluster. */
 function isExportedFor(
   { endpoints = [], isOneCluster = false }: ClusterName,
   context: Context | undefined,
@@ -142,7 +135,7 @@ function credentialsOf(context: Context | undefined): Credentials {
   return { cacert: ca, cert, key, 'tls-server-name': serverName, 'token-file': context.tokenFile };
 }
 
-/** Takes each value from the first source that has it. Who the caller is, by certificate or token, comes from one source as a whole. */
+/** Takes each value from the first source that has it. Certificate, key and token all come from the same source. */
 function firstOf(sources: readonly Credentials[]): Credentials {
   const caller = sources.find((source) => source.cert ?? source.key ?? source['token-file']);
   const first = (name: 'cacert' | 'tls-server-name') => sources.find((source) => source[name] !== undefined)?.[name];
@@ -155,24 +148,24 @@ function firstOf(sources: readonly Credentials[]): Credentials {
   };
 }
 
-/** The credentials of a context are for its own endpoints. @throws RaftctlError E_USAGE */
+/** The credentials of a context go only to its own endpoints. @throws RaftctlError E_USAGE */
 function refuseOtherEndpoints({ name, endpoints }: Context, asked: readonly string[], isTyped: boolean): void {
   const other = asked.find((endpoint) => !endpoints.includes(endpoint));
   if (other === undefined || endpoints.length === 0) return;
   const { context, endpoints: variable } = clusterVariables;
   throw new RaftctlError(
     'E_USAGE',
-    `${other} is not an endpoint of context ${name}, whose credentials are for it alone`,
+    `${other} is not an endpoint of context ${name}, and must not get its credentials`,
     {
       facts: [`endpoints of ${name}: ${endpoints.join(', ')}`],
       hint: isTyped
         ? 'leave out --context, and give --cacert, --cert and --key or --token-file if they are needed there'
-        : `unset ${context} or ${variable}, or say which cluster is meant with --context or --endpoints`,
+        : `unset ${context} or ${variable}, or choose the cluster with --context or --endpoints`,
     },
   );
 }
 
-/** Undefined if the folder was removed meanwhile. */
+/** Undefined if the working directory has been deleted. */
 function currentFolder(): string | undefined {
   try {
     return process.cwd();
@@ -182,33 +175,23 @@ function currentFolder(): string | undefined {
 }
 
 /**
- * How to reach the chosen cluster.
- * @throws RaftctlError E_USAGE for a file that cannot be used, and for --insecure beside a flag that asks for TLS; E_TLS naming a certificate or a
- *   key that cannot be used; E_TLS_REQUIRED if plain text is asked for and the context forbids it
+ * Reads the credentials, and returns the options for a client of the chosen cluster.
+ * @throws RaftctlError E_USAGE for an unusable file, or for --insecure with a TLS flag; E_TLS for an unusable
+ * certificate or key; E_TLS_REQUIRED if the context forbids plain text
  */
 export async function toClientOptions(flags: ConnectionFlags, cluster: ChosenCluster): Promise<ClientOptions> {
   const { endpoints, context, credentials, asksForTls } = cluster;
   const contradiction = flags.insecure ? tlsFlags.find((name) => flags[name] !== undefined) : undefined;
-  if (contradiction !== undefined) {
-    throw new RaftctlError('E_USAGE', `--insecure says plain text, and --${contradiction} says TLS`);
-  }
+  if (contradiction !== undefined) throw usageError(`--insecure says plain text, and --${contradiction} says TLS`);
   if (flags.insecure && context?.tls.mode === 'required') {
-    throw new RaftctlError(
-      'E_TLS_REQUIRED',
-      `context ${context.name} says tls: required, and --insecure says plain text`,
-    );
+    throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids --insecure`);
   }
   const insecure = flags.insecure || (context?.tls.mode === 'off' && !asksForTls);
   const tls = insecure ? undefined : await readTls(credentials, context?.tls.mode === 'required');
   const tokenFile = credentials['token-file'];
   if (tokenFile !== undefined && insecure && !flags.insecure) {
-    throw new RaftctlError(
-      'E_TLS_REQUIRED',
-      `context ${context?.name} says tls: off, and no token is sent in plain text`,
-      {
-        hint: 'for a node on this machine: --insecure',
-      },
-    );
+    const message = `context ${context?.name} says tls: off, and no token is sent in plain text`;
+    throw new RaftctlError('E_TLS_REQUIRED', message, { hint: 'for a node on this machine: --insecure' });
   }
   return {
     endpoints,
@@ -225,31 +208,27 @@ export async function toClientOptions(flags: ConnectionFlags, cluster: ChosenClu
 
 const bytesMax = credentialBytesMax;
 
-/** What may stand in a header, and what `auth token` makes. */
+/** A token must be a valid header value. */
 const tokenPattern = /^[\x21-\x7e]{1,1024}$/;
 
 async function readToken(file: string): Promise<string> {
-  const token = (await readInputFile(file, { bytesMax, check: (stats) => refuseOpenSecret(file, stats) }))
-    .toString('latin1')
-    .trim();
+  const token = (await readSecret(file)).toString('latin1').trim();
   if (tokenPattern.test(token)) return token;
-  throw new RaftctlError('E_USAGE', `${file} holds no token`, { hint: 'raftctl auth token makes one' });
+  throw usageError(`${file} holds no token`, 'raftctl auth token makes one');
 }
 
-/** For a key or a token. @throws RaftctlError E_USAGE if other users can read it */
-function refuseOpenSecret(file: string, stats: Stats): void {
-  refuseOpenFile(file, stats, process, { code: 'E_USAGE', isSecret: true });
+/** @throws RaftctlError E_USAGE if other users can read the file */
+function readSecret(file: string): Promise<Buffer> {
+  const check = (stats: Stats) => refuseOpenFile(file, stats, process, { code: 'E_USAGE', isSecret: true });
+  return readInputFile(file, { bytesMax, check });
 }
 
-/** Undefined where nothing asks for TLS by name: the client then secures what leaves this machine. */
+/** Undefined without TLS settings. The client then uses TLS for all addresses outside this machine. */
 async function readTls(credentials: Credentials, isRequired: boolean): Promise<TlsOptions | undefined> {
   const { cacert: ca, cert, key, 'tls-server-name': serverName } = credentials;
   if (!isRequired && tlsFlags.every((name) => credentials[name] === undefined)) return undefined;
   if ((cert === undefined) !== (key === undefined)) {
-    throw new RaftctlError(
-      'E_USAGE',
-      'a client certificate needs both: --cert FILE and --key FILE, or their variables',
-    );
+    throw usageError('a client certificate needs both: --cert FILE and --key FILE, or their variables');
   }
   return {
     ...(ca === undefined ? {} : { ca: await readAuthorities(ca) }),
@@ -266,7 +245,7 @@ async function readAuthorities(file: string): Promise<Buffer> {
 
 async function readCertifiedKey(certFile: string, keyFile: string): Promise<Pick<TlsOptions, 'cert' | 'key'>> {
   const cert = await readInputFile(certFile, { bytesMax });
-  const key = await readInputFile(keyFile, { bytesMax, check: (stats) => refuseOpenSecret(keyFile, stats) });
+  const key = await readSecret(keyFile);
   checkCertifiedKey({ name: certFile, bytes: cert }, { name: keyFile, bytes: key }, Date.now());
   return { cert, key };
 }

@@ -1,25 +1,22 @@
 import { constants, existsSync, type Stats } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import { messageOf, RaftctlError } from '../../base/errors.js';
-import { normalizeAddress } from '../../client/address.js';
-import { fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { addressAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 
-/** A named cluster of the configuration file. */
+/** A named cluster in the configuration file. */
 export interface Context {
   readonly name: string;
   readonly endpoints: readonly string[];
   /** The only cluster that this context may talk to. */
   readonly clusterId: string | undefined;
   readonly tls: ContextTls;
-  /** File of the token that says who the user is; undefined where there is none. */
   readonly tokenFile: string | undefined;
-  /** Changes need a reason, and more of them a confirmation. */
+  /** Membership changes need a reason. */
   readonly protected: boolean;
 }
 
-/** Files and rules of a context's connections. */
-export interface ContextTls {
+interface ContextTls {
   readonly mode: 'auto' | 'required' | 'off';
   readonly ca?: string;
   readonly cert?: string;
@@ -27,15 +24,15 @@ export interface ContextTls {
   readonly serverName?: string;
 }
 
-/** Where contexts are looked for. */
+/** The files that are searched for contexts. */
 export interface ConfigFiles {
-  /** The user's own and the system's, the user's first. */
+  /** The user's file, then the system's. */
   readonly own: readonly string[];
-  /** That of the current folder. It may only choose one of the user's contexts: the folder may be somebody else's work, as a cloned repository is. */
+  /** The file in the working directory. It may only choose a context, because a cloned repository can contain it. */
   readonly folder?: string;
 }
 
-/** The configuration files; RAFTCTL_CONFIG names the only one. @param cwd undefined if the folder was removed */
+/** The configuration files. RAFTCTL_CONFIG replaces all of them. */
 export function configFiles(env: NodeJS.ProcessEnv, cwd: string | undefined): ConfigFiles {
   if (env['RAFTCTL_CONFIG']) return { own: [env['RAFTCTL_CONFIG']] };
   const home = env['XDG_CONFIG_HOME'] || join(homedir(), '.config');
@@ -44,17 +41,16 @@ export function configFiles(env: NodeJS.ProcessEnv, cwd: string | undefined): Co
 }
 
 /**
- * The context that is asked for by name, or else the one that the closest file with a `currentContext` names; undefined if no file has one.
- * The context itself may be in another file.
- * @param source variable that gave the name, for the error
- * @throws RaftctlError E_USAGE for a name that no file knows, or a file that cannot be understood or is not to be believed
+ * Finds a context by name. The default name is the first `currentContext` in the files, if there is one.
+ * @param source the variable that gave the name, for the error
+ * @throws RaftctlError E_USAGE for an unknown name, or an invalid or untrusted file
  */
 export async function findContext(
   name: string | undefined,
   { own, folder }: ConfigFiles,
   source?: string,
 ): Promise<Context | undefined> {
-  const read: ConfigFile[] = [];
+  const known: Context[] = [];
   let wanted = name;
   let namedBy = source;
   if (wanted === undefined && folder !== undefined && existsSync(folder)) {
@@ -63,24 +59,21 @@ export async function findContext(
   for (const file of own) {
     if (!existsSync(file)) continue;
     const config = await readConfig(file);
-    read.push(config);
+    known.push(...config.contexts);
     if (wanted === undefined && config.currentContext) [wanted, namedBy] = [config.currentContext, file];
-    if (wanted === undefined) continue;
-    for (const { contexts } of read) {
-      const context = contexts.get(wanted);
-      if (context !== undefined) return context;
-    }
+    const context = known.find((one) => one.name === wanted);
+    if (context !== undefined) return context;
   }
   if (wanted === undefined) return undefined;
-  const known = read.flatMap(({ contexts }) => [...contexts.keys()]);
+  const names = known.map((context) => context.name).join(', ');
   throw new RaftctlError('E_USAGE', `${namedBy === undefined ? '' : `${namedBy}: `}there is no context "${wanted}"`, {
-    facts: known.length === 0 ? own.map((file) => `looked in ${file}`) : [`known: ${known.join(', ')}`],
+    facts: known.length === 0 ? own.map((file) => `looked in ${file}`) : [`known: ${names}`],
   });
 }
 
-/** Name of the context that the file of a folder chooses. */
+/** Reads `currentContext` from the file in the working directory. */
 async function readChoice(path: string): Promise<string | undefined> {
-  const hint = 'contexts belong into ~/.config/raftctl/config.yaml; RAFTCTL_CONFIG=FILE takes all of a file';
+  const hint = 'define contexts in ~/.config/raftctl/config.yaml; RAFTCTL_CONFIG=FILE trusts a whole file';
   const { value, refuse } = await readYaml(path, hint, (stats) => refuseOthersFile(path, stats));
   const top = fieldsOf(value ?? {}, ['apiVersion', 'kind', 'currentContext', 'contexts'], [], refuse);
   if (top['contexts'] !== undefined) refuse(['contexts'], 'the file of a folder may only choose one of your contexts');
@@ -88,9 +81,8 @@ async function readChoice(path: string): Promise<string | undefined> {
 }
 
 /**
- * Whoever can write the file decides which cluster a command goes to, and whether it is secured; and the closest file is that of whatever
- * folder one happens to be in.
- * @param uid of who runs the command; undefined where the system knows no such thing
+ * Refuses a file that another user can write. That user could redirect commands or turn TLS off.
+ * @param uid the current user; undefined on Windows
  * @throws RaftctlError E_USAGE
  */
 export function refuseOthersFile(
@@ -99,23 +91,16 @@ export function refuseOthersFile(
   uid: number | undefined = process.getuid?.(),
 ): void {
   if (uid !== undefined && stats.uid !== uid && stats.uid !== 0) {
-    throw new RaftctlError('E_USAGE', `${path} belongs to another user, and is not believed`, {
-      hint: 'where it is right, take it over: chown; where it is not, name the cluster with --endpoints',
+    throw new RaftctlError('E_USAGE', `${path} belongs to another user, and is not trusted`, {
+      hint: 'if you trust it, chown it; otherwise name the cluster with --endpoints',
     });
   }
-  // Everybody can write to /dev/null, and it stays empty.
+  // /dev/null is world-writable, but always empty.
   if ((stats.mode & constants.S_IFMT) === constants.S_IFCHR) return;
-  if ((stats.mode & 0o002) !== 0) {
-    throw new RaftctlError('E_USAGE', `${path} can be written by everybody`, { hint: `chmod o-w ${path}` });
-  }
+  if ((stats.mode & 0o002) !== 0) throw usageError(`${path} can be written by everybody`, `chmod o-w ${path}`);
 }
 
-interface ConfigFile {
-  readonly currentContext: string | undefined;
-  readonly contexts: ReadonlyMap<string, Context>;
-}
-
-async function readConfig(path: string): Promise<ConfigFile> {
+async function readConfig(path: string) {
   const { value, refuse } = await readYaml(path, undefined, (stats) => refuseOthersFile(path, stats));
   const top = fieldsOf(value ?? {}, ['apiVersion', 'kind', 'currentContext', 'contexts'], [], refuse);
   const version = textOf(top['apiVersion'], ['apiVersion'], refuse);
@@ -124,10 +109,8 @@ async function readConfig(path: string): Promise<ConfigFile> {
   }
   const named = top['contexts'] ?? {};
   if (!isMapping(named)) return refuse(['contexts'], 'contexts must be a mapping of names');
-  const contexts = Object.entries(named).map(
-    ([name, context]) => [name, toContext(name, context, path, refuse)] as const,
-  );
-  return { currentContext: textOf(top['currentContext'], ['currentContext'], refuse), contexts: new Map(contexts) };
+  const contexts = Object.entries(named).map(([name, context]) => toContext(name, context, path, refuse));
+  return { currentContext: textOf(top['currentContext'], ['currentContext'], refuse), contexts };
 }
 
 function toContext(name: string, value: unknown, file: string, refuse: Refuse): Context {
@@ -150,12 +133,8 @@ function toContext(name: string, value: unknown, file: string, refuse: Refuse): 
 function endpointsOf(value: unknown, place: Place, refuse: Refuse): readonly string[] {
   if (!Array.isArray(value)) return refuse(place, 'endpoints must be a list of addresses');
   return value.map((endpoint, at) => {
-    if (typeof endpoint !== 'string') return refuse([...place, at], 'an endpoint must be a text: HOST:PORT');
-    try {
-      return normalizeAddress(endpoint);
-    } catch (thrown) {
-      return refuse([...place, at], messageOf(thrown));
-    }
+    if (typeof endpoint !== 'string') return refuse([...place, at], 'an endpoint must be a string: HOST:PORT');
+    return addressAt(endpoint, [...place, at], refuse);
   });
 }
 
@@ -173,12 +152,8 @@ function toTls(value: unknown, file: string, place: Place, refuse: Refuse): Cont
   return { mode, ...path('ca'), ...path('cert'), ...path('key'), ...(serverName === undefined ? {} : { serverName }) };
 }
 
-/** `~/` is the home directory; other relative paths are from the file that names them. */
+/** Expands `~/`. Other relative paths start at the folder of the configuration file. */
 function expandHome(path: string, file: string): string {
   if (path.startsWith('~/')) return join(homedir(), path.slice(2));
   return isAbsolute(path) ? path : join(file, '..', path);
-}
-
-function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

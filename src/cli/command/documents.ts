@@ -1,4 +1,4 @@
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import { type ColorChoice, colorChoices } from '../terminal/style.js';
 import { type OutputFormat, outputFormats, outputVariable } from './flags.js';
@@ -17,52 +17,28 @@ export interface ClusterIdentity {
   readonly incarnation: number;
 }
 
-/** Something that is not an error and should be known. */
+/** A problem that does not fail the command. */
 export interface Warning {
   readonly code: string;
   readonly message: string;
   readonly nodes?: readonly number[];
 }
 
-/** The document that every command writes for programs, on success and on failure. Within `raftctl/v1` fields are only added. */
-export interface Envelope {
-  readonly apiVersion: 'raftctl/v1';
-  readonly kind: string;
-  readonly ok: boolean;
-  readonly exitCode: number;
-  /** RFC 3339, UTC. */
-  readonly observedAt: string;
-  readonly source: Source | null;
-  readonly cluster: ClusterIdentity | null;
-  readonly data: unknown;
-  readonly warnings: readonly Warning[];
-  readonly errors: readonly ErrorDocument[];
-}
+/** The JSON or YAML document of every command. Within `raftctl/v1`, fields are only ever added. */
+export type Envelope = ReturnType<typeof toEnvelope>;
 
-/** An error as programs read it. */
-export interface ErrorDocument {
-  readonly code: string;
-  readonly message: string;
-  readonly facts: readonly string[];
-  readonly changed: 'no' | 'yes' | 'unknown';
-  readonly retryable: boolean;
-  readonly leaderHint: { readonly id: number; readonly address: string; readonly term: number } | null;
-  readonly hint: string | null;
-}
-
-/** What is known at the end of a command. */
-export interface Outcome {
+interface Outcome {
   readonly kind: string;
-  /** Null where the command failed before there was any. */
+  /** Null if the command failed before it had a result. */
   readonly data: unknown;
   readonly error: RaftctlError | undefined;
-  readonly source: Source | undefined;
-  readonly cluster: ClusterIdentity | undefined;
+  readonly source?: Source | undefined;
+  readonly cluster?: ClusterIdentity | undefined;
   readonly warnings: readonly Warning[];
 }
 
-/** The envelope around an outcome. */
-export function toEnvelope(outcome: Outcome, observedAt: Date): Envelope {
+/** Wraps the outcome of a command in its document. */
+export function toEnvelope(outcome: Outcome, observedAt: Date) {
   const exitCode = outcome.error?.exitCode ?? 0;
   return {
     apiVersion: 'raftctl/v1',
@@ -72,37 +48,28 @@ export function toEnvelope(outcome: Outcome, observedAt: Date): Envelope {
     observedAt: observedAt.toISOString(),
     source: outcome.source ?? null,
     cluster: outcome.cluster ?? null,
-    data: outcome.data ?? null,
+    data: (outcome.data ?? null) as unknown,
     warnings: outcome.warnings,
     errors: outcome.error === undefined ? [] : [toErrorDocument(outcome.error)],
   };
 }
 
-/** An error as it stands in the envelope. */
-export function toErrorDocument(error: RaftctlError): ErrorDocument {
-  return {
-    code: error.code,
-    message: error.message,
-    facts: error.facts,
-    changed: error.changed,
-    retryable: error.retryable,
-    leaderHint: error.leaderHint ?? null,
-    hint: error.hint ?? null,
-  };
+function toErrorDocument({ code, message, facts, changed, retryable, leaderHint, hint }: RaftctlError) {
+  return { code, message, facts, changed, retryable, leaderHint: leaderHint ?? null, hint: hint ?? null };
 }
 
-/** Who answered for a view. */
+/** The node that a view is based on. */
 export function sourceOf(view: ClusterView): Source | undefined {
   const status = view.leader ?? view.nodes.find((node) => node.status !== undefined)?.status;
   return status && { node: status.id, consistency: 'local', term: status.hardState?.term ?? null };
 }
 
-/** Which cluster a view is of. */
+/** The cluster that a view shows. */
 export function identityOf({ clusterId, name, incarnation }: ClusterView): ClusterIdentity {
   return { id: clusterId, name, incarnation };
 }
 
-/** Flags that were typed and say how to print. */
+/** Values of the output flags. */
 export interface OutputFlags {
   readonly json?: boolean | undefined;
   readonly quiet?: boolean | undefined;
@@ -111,28 +78,25 @@ export interface OutputFlags {
   readonly 'no-color'?: boolean | undefined;
 }
 
-/** Form of the result: what is typed goes before the variable. */
+/** The output format. Flags override the variable. */
 export function outputFormatOf({ json, quiet, output }: OutputFlags, env: NodeJS.ProcessEnv): OutputFormat {
   if (json) return 'json';
   if (quiet && (output ?? 'table') === 'table') return 'quiet';
   return output ?? outputFormats.find((name) => name === env[outputVariable]) ?? 'table';
 }
 
-/** For a command whose form comes from the variable. @throws RaftctlError E_USAGE if it names none */
+/** @throws RaftctlError E_USAGE if RAFTCTL_OUTPUT names an unknown format */
 export function refuseUnknownFormat({ [outputVariable]: exported }: NodeJS.ProcessEnv): void {
   if (!exported || outputFormats.some((name) => name === exported)) return;
-  throw new RaftctlError('E_USAGE', `${outputVariable}: "${exported}" is not one of ${outputFormats.join(', ')}`);
+  throw usageError(`${outputVariable}: "${exported}" is not one of ${outputFormats.join(', ')}`);
 }
 
-/** When to use colour, as it was typed. */
+/** Combines `--color` and `--no-color`. */
 export function colorChoiceOf({ color, 'no-color': none }: OutputFlags): ColorChoice {
   return none ? 'never' : (color ?? 'auto');
 }
 
-/**
- * The output flags as far as raw arguments show them: for when the arguments cannot be parsed, because the failure must be written in that form
- * too.
- */
+/** Finds the output flags without the parser, so that a parse error is printed in the requested format too. */
 export function guessOutputFlags(argv: readonly string[]): OutputFlags {
   const end = argv.indexOf('--');
   const args = end === -1 ? argv : argv.slice(0, end);
@@ -152,12 +116,12 @@ export function guessOutputFlags(argv: readonly string[]): OutputFlags {
   };
 }
 
-/** Whether the form is one for programs: then the envelope is written, whatever happens. */
+/** Whether the format is meant for programs. */
 export function isDocument(format: OutputFormat): format is 'json' | 'yaml' | 'ndjson' {
   return format === 'json' || format === 'yaml' || format === 'ndjson';
 }
 
-/** Writes a document in its form, with a line end. */
+/** Serializes a document, with a final newline. */
 export async function documentText(document: unknown, format: 'json' | 'yaml' | 'ndjson'): Promise<string> {
   if (format !== 'yaml') {
     const indent = format === 'json' ? 2 : undefined;
@@ -168,18 +132,15 @@ export async function documentText(document: unknown, format: 'json' | 'yaml' | 
   return stringifyWithRaw(document, (whole, replacer) => stringify(whole, replacer, { aliasDuplicateObjects: false }));
 }
 
-// What JSON.stringify leaves alone and a terminal obeys: control characters, and those that turn the direction of writing.
+// Control and text-direction characters that JSON.stringify does not escape, and that a terminal obeys.
 const unsafePattern = /[\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 
-/** The same JSON, safe to show on a terminal. Such characters can only stand in its strings. */
+/** Escapes JSON so that it is safe to show on a terminal. */
 export function safeJson(text: string): string {
   return text.replace(unsafePattern, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/**
- * A JSON text that goes into documents as it is. A stored value must not be read on the way: JSON's numbers have any number of digits, the
- * runtime's have sixteen.
- */
+/** JSON text that is copied into documents unparsed. Parsing would round numbers with more than 16 digits. */
 export class RawJson {
   readonly text: string;
 
@@ -187,18 +148,17 @@ export class RawJson {
     this.text = safeJson(text);
   }
 
-  /** The same value in one line: within a JSON text, line ends stand only where they mean nothing. */
+  /** The value on one line. In JSON, a newline is always insignificant whitespace. */
   get line(): string {
     return this.text.replace(/\s*[\r\n]\s*/g, ' ').trim();
   }
 }
 
-/** Makes a text of a document, with what each key and value is replaced by on the way. */
-export type Stringify = (document: unknown, replacer: (key: string, value: unknown) => unknown) => string;
+type Stringify = (document: unknown, replacer: (key: string, value: unknown) => unknown) => string;
 
 /**
- * The text of a document in which the raw values stand unread. Each is first written as a mark that nothing else in the document can hold,
- * because JSON.stringify of Node 20 takes no raw text.
+ * Serializes a document that contains `RawJson`. Node 20 has no `JSON.rawJSON`, so each raw value is first written as a
+ * unique placeholder.
  */
 export function stringifyWithRaw(document: unknown, stringify: Stringify): string {
   let mark = '';
@@ -213,7 +173,7 @@ export function stringifyWithRaw(document: unknown, stringify: Stringify): strin
   return text.replace(new RegExp(`"?${mark}(\\d+)"?`, 'g'), (_mark, place: string) => lines[Number(place)] ?? '');
 }
 
-/** What stands in the document as it is: raw values, and texts that would not be safe to show otherwise. */
+/** The literal text for a raw value, or for a string that needs extra escaping. */
 function rawLineOf(value: unknown): string | undefined {
   if (value instanceof RawJson) return value.line;
   return typeof value === 'string' && value.search(unsafePattern) >= 0 ? safeJson(JSON.stringify(value)) : undefined;

@@ -1,32 +1,22 @@
+import { stripVTControlCharacters } from 'node:util';
 import type { Command, Config } from '@oclif/core';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
 import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf, toEnvelope } from './documents.js';
 import { renamedCommandError } from './renamed-commands.js';
 
-/** What the parser of the command line adds to an error that a flag's own parser threw. */
+/** oclif wraps the error of a flag's parser in this text. */
 const parsingPattern = /^Parsing (--\S+) \n\t([\s\S]*)\nSee more help with --help$/;
 const moreHelp = /\n*See more help with --help\s*$/;
 
-/** What a command was called with. */
-export interface Environment {
-  readonly argv: readonly string[];
-  readonly env: NodeJS.ProcessEnv;
-}
+type CommandInfo = Pick<typeof Command, 'id' | 'flags' | 'baseFlags'>;
 
-/**
- * Whatever a command threw, as the one kind of error that is shown. An error of the command line's parser becomes E_USAGE in one sentence;
- * anything unforeseen becomes E_INTERNAL.
- */
-export function toRaftctlError(
-  thrown: unknown,
-  command: Pick<typeof Command, 'id' | 'flags' | 'baseFlags'>,
-  environment: Environment = { argv: [], env: {} },
-): RaftctlError {
+/** Converts anything that a command threw. Parse errors become E_USAGE, unexpected errors E_INTERNAL. */
+export function toRaftctlError(thrown: unknown, command: CommandInfo, argv: readonly string[] = []): RaftctlError {
   const flagsOf = { ...command.baseFlags, ...command.flags };
-  const named = (text: string) => withSource(text, flagsOf, environment);
+  const named = (text: string) => withSource(text, flagsOf, argv);
   if (thrown instanceof RaftctlError) return withFlagName(withOwnerHint(thrown), named);
-  const systemError = ofSystem(thrown);
+  const systemError = diskError(thrown);
   if (systemError !== undefined) return systemError;
   if (!isParserError(thrown)) {
     return new RaftctlError('E_INTERNAL', `unexpected: ${messageOf(thrown)}`, {
@@ -46,16 +36,15 @@ export function toRaftctlError(
   });
 }
 
-/** What a disk may refuse at any time, as the system names it. */
 const diskReasons: Readonly<Record<string, string>> = {
   ENOSPC: 'no space is left on the disk',
-  EDQUOT: 'no more may be written there: the quota is reached',
+  EDQUOT: 'the disk quota is exceeded',
   EROFS: 'the file system is read-only',
   EIO: 'the disk cannot be read or written',
   EACCES: 'this user may not read or write it',
 };
 
-function ofSystem(thrown: unknown): RaftctlError | undefined {
+function diskError(thrown: unknown): RaftctlError | undefined {
   const { code = '', path } = (thrown instanceof Error ? thrown : {}) as NodeJS.ErrnoException;
   const reason = diskReasons[code];
   if (reason === undefined) return undefined;
@@ -63,31 +52,27 @@ function ofSystem(thrown: unknown): RaftctlError | undefined {
   return withOwnerHint(new RaftctlError('E_DISK', message, { changed: 'unknown', cause: thrown }));
 }
 
-/** A node that ran as another user, or a command that did, has left files that this one cannot open. */
+/** The usual cause of EACCES is a node or a command that once ran as another user. */
 function withOwnerHint(error: RaftctlError): RaftctlError {
   const { code } = (error.cause instanceof Error ? error.cause : {}) as NodeJS.ErrnoException;
   if (error.code !== 'E_DISK' || code !== 'EACCES' || error.hint !== undefined) return error;
   return error.with({
-    hint: 'the file belongs to another user: give all of the folder to the one that the node runs as, with chown -R',
+    hint: 'the file belongs to another user: chown -R the folder to the user that runs the node',
   });
 }
 
-/** Puts the name of the flag in front of what its parser said, instead of what the library wrapped around it. */
+/** Replaces oclif's wrapper text with the name of the flag. */
 function withFlagName(error: RaftctlError, named: (text: string) => string): RaftctlError {
   const [, flag, message] = parsingPattern.exec(error.message) ?? [];
   if (flag === undefined || message === undefined) return error;
-  return new RaftctlError(
-    error.code,
-    `${named(flag)}: ${message}`,
-    error.hint === undefined ? {} : { hint: error.hint },
-  );
+  return usageError(`${named(flag)}: ${message}`, error.hint);
 }
 
-/** Names the variable instead of the flag where the value came from it. */
-function withSource(text: string, flags: (typeof Command)['flags'], { argv, env }: Environment): string {
+/** Names the variable instead of the flag, if the value came from the variable. */
+function withSource(text: string, flags: (typeof Command)['flags'], argv: readonly string[]): string {
   const name = /--([a-z-]+)/.exec(text)?.[1] ?? '';
   const { env: variable, char } = flags[name] ?? {};
-  if (variable === undefined || !env[variable]) return text;
+  if (variable === undefined || !process.env[variable]) return text;
   const given = argv.some((word) => word.split('=')[0] === `--${name}` || (char && word.startsWith(`-${char}`)));
   return given ? text : text.replace(`--${name}`, variable);
 }
@@ -96,12 +81,8 @@ function isParserError(thrown: unknown): thrown is Error {
   return thrown instanceof Error && ('oclif' in thrown || 'parse' in thrown);
 }
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the colour that the library puts around its list
-const ansiPattern = /\u001b\[[0-9;]*m/g;
-
 function sentence(message: string): string {
-  const [first = '', ...rest] = message
-    .replace(ansiPattern, '')
+  const [first = '', ...rest] = stripVTControlCharacters(message)
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/^(?:Note: --|Alternatively, you can use)/.test(line));
@@ -109,23 +90,14 @@ function sentence(message: string): string {
   return body.charAt(0).toLowerCase() + body.slice(1);
 }
 
-/** Codes after which it goes without saying that nothing was changed, because nothing was sent. */
-const speaksForItself: ReadonlySet<string> = new Set([
-  'E_USAGE',
-  'E_NOT_FOUND',
-  'E_UNHEALTHY',
-  'E_PENDING',
-  'E_INTERNAL',
-]);
+/** These errors need no line about what was changed. */
+const selfExplanatory = new Set<string>(['E_USAGE', 'E_NOT_FOUND', 'E_UNHEALTHY', 'E_PENDING', 'E_INTERNAL']);
 
-/**
- * An error for people: the sentence, the facts, what was changed, a hint, the code.
- * @param mutating whether the command could have changed something
- */
+/** An error as text: message, facts, what a mutating command changed, hint and code. */
 export function errorText(error: RaftctlError, style: Style, mutating: boolean): string {
   const lines = [`${style.red('error:')} ${escapeControl(error.message)}`];
   for (const fact of error.facts) lines.push(`  ${escapeControl(fact)}`);
-  if (mutating && !speaksForItself.has(error.code)) lines.push(`  ${changedText[error.changed]}`);
+  if (mutating && !selfExplanatory.has(error.code)) lines.push(`  ${changedText[error.changed]}`);
   if (error.hint !== undefined && error.hint !== '') lines.push(`hint: ${escapeControl(error.hint)}`);
   lines.push(`code: ${error.code} (exit ${error.exitCode})`);
   return lines.join('\n');
@@ -139,13 +111,13 @@ const changedText = {
 
 const recovery = 'quorum lost? raftctl recover --help';
 
-/** The error, with a hint at its end if too few voters run: the majority may be lost for good. With a majority there is nothing to recover. */
+/** Adds the hint about `recover` to E_NO_QUORUM, since the majority may be lost permanently. */
 export function withRecoveryHint(error: RaftctlError): RaftctlError {
   if (error.code !== 'E_NO_QUORUM' || error.hint?.endsWith(recovery)) return error;
   return error.with({ hint: error.hint ? `${error.hint}; ${recovery}` : recovery });
 }
 
-/** The one of the names that differs least from the word, if it is near enough to have been meant. */
+/** The most similar name, if the word could be a typo of it. */
 export function closest(word: string, names: readonly string[]): string | undefined {
   let best: string | undefined;
   let bestDistance = Math.max(2, Math.floor(word.length / 3)) + 1;
@@ -156,7 +128,7 @@ export function closest(word: string, names: readonly string[]): string | undefi
   return best;
 }
 
-/** Letters to add, drop or exchange to make one word of the other (Levenshtein). */
+/** Levenshtein distance. */
 function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let i = 1; i <= from.length; i++) {
@@ -187,12 +159,12 @@ export function unknownCommand(
   });
 }
 
-/** Writes an error that ended the program before there was a command to write it: in the forms for programs, with the envelope. */
+/** Prints an error that occurred before a command was found, in the requested format. */
 export async function writeRefusal(error: RaftctlError, argv: readonly string[]): Promise<void> {
   const flags = guessOutputFlags(argv);
   const format = outputFormatOf(flags, process.env);
   if (isDocument(format)) {
-    const outcome = { kind: 'Error', data: null, error, source: undefined, cluster: undefined, warnings: [] };
+    const outcome = { kind: 'Error', data: null, error, warnings: [] };
     process.stdout.write(await documentText(toEnvelope(outcome, new Date()), format));
   }
   const style = await loadStyle(wantsColor(colorChoiceOf(flags), process.stderr.isTTY === true, process.env));

@@ -1,9 +1,9 @@
-import { Args, Flags } from '@oclif/core';
+import { Args, Flags, type Interfaces } from '@oclif/core';
 import { normalizeAddress } from '../../client/address.js';
 import { colorChoices } from '../terminal/style.js';
 import {
   type AmountRange,
-  type JoinerAddress,
+  durationUnits,
   type MemberAddress,
   type NumberRange,
   parseAddressList,
@@ -17,36 +17,56 @@ import {
   parseSize,
   parseWholeNumber,
   parseWithin,
+  sizeUnits,
 } from './flag-values.js';
 
-/** One node id. */
-export const idFlag = Flags.custom<number>({ helpValue: 'ID', parse: async (text) => parseId(text) });
+/** Defines a type of flag by its placeholder in the help and its parser. */
+export function flagType<Value>(helpValue: string, parse: (text: string) => Value) {
+  // The cast is needed because TypeScript cannot resolve oclif's conditional result type for a type parameter.
+  return Flags.custom<Value>({ helpValue, parse: async (text) => parse(text) as never });
+}
 
-/** One node id as an argument. */
+/** A type of flag with units and an optional range. The help shows the default in the largest unit that fits. */
+function amountType(helpValue: string, parse: (text: string) => number, units: typeof sizeUnits) {
+  return Flags.custom<number, { range?: AmountRange }>({
+    helpValue,
+    parse: async (text, _context, { range }) => (range === undefined ? parse(text) : parseWithin(text, parse, range)),
+    defaultHelp: async ({ options: { default: amount } }) => {
+      const [unit, factor] = Object.entries(units).findLast(([, size]) => Number(amount) % size === 0) ?? [];
+      return factor === undefined ? undefined : `${Number(amount) / factor}${unit}`;
+    },
+  });
+}
+
+/** Puts flags under one heading in the help. */
+export function inGroup<All extends Interfaces.FlagInput>(helpGroup: string, flags: All): All {
+  return Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, helpGroup }])) as All;
+}
+
 export const idArg = Args.custom<number>({ parse: async (text) => parseId(text) });
+export const idsArg = idArg;
+export const idFlag = flagType('ID', parseId);
+export const idSetFlag = flagType('ID,…|none', parseIdSet);
+export const addressFlag = flagType('HOST:PORT', normalizeAddress);
+export const addressListFlag = flagType('HOST:PORT,…', parseAddressList);
+export const joinerFlag = flagType('[ID=]HOST:PORT', parseJoinerAddress);
+export const requestIdFlag = flagType('ID', parseRequestId);
+export const shareFlag = flagType('PERCENT', parseShare);
+export const fileFlag = flagType('FILE', String);
+export const dirFlag = flagType('DIR', String);
+export const nameFlag = flagType('NAME', String);
+/** The value is in milliseconds. */
+export const durationFlag = amountType('DURATION', parseDuration, durationUnits);
+/** The value is in bytes. */
+export const sizeFlag = amountType('SIZE', parseSize, sizeUnits);
 
-/** One or more node ids as arguments. */
-export const idsArg = Args.custom<number>({ parse: async (text) => parseId(text), multiple: true });
-
-/** A whole set of node ids: `1,3` or `none`; ascending. */
-export const idSetFlag = Flags.custom<readonly number[]>({
-  helpValue: 'ID,…|none',
-  parse: async (text) => parseIdSet(text),
+/** An integer. `min` defaults to 0. */
+export const numberFlag = Flags.custom<number, Partial<NumberRange>>({
+  helpValue: 'N',
+  parse: async (text, _context, { min = 0, max }) => parseWholeNumber(text, { min, max }),
 });
 
-/** One address, in the form that is dialled. */
-export const addressFlag = Flags.custom<string>({
-  helpValue: 'HOST:PORT',
-  parse: async (text) => normalizeAddress(text),
-});
-
-/** Addresses parted by commas. */
-export const addressListFlag = Flags.custom<readonly string[]>({
-  helpValue: 'HOST:PORT,…',
-  parse: async (text) => parseAddressList(text),
-});
-
-/** `ID=HOST:PORT`, as often as wanted. */
+/** `ID=HOST:PORT`; may be repeated. */
 export const memberAddressFlag = Flags.custom<MemberAddress>({
   helpValue: 'ID=HOST:PORT',
   multiple: true,
@@ -54,84 +74,33 @@ export const memberAddressFlag = Flags.custom<MemberAddress>({
   parse: async (text) => parseMemberAddress(text),
 });
 
-/** A node that is to join: `HOST:PORT`, or with its id `ID=HOST:PORT`. */
-export const joinerFlag = Flags.custom<JoinerAddress>({
-  helpValue: '[ID=]HOST:PORT',
-  parse: async (text) => parseJoinerAddress(text),
-});
+/** Comma-separated ids of risks; may be repeated. */
+export const riskFlag = Flags.custom({ helpValue: 'RISK', multiple: true, multipleNonGreedy: true, delimiter: ',' });
 
-/** A duration with its unit; the value is in milliseconds. */
-export const durationFlag = Flags.custom<number, { range?: AmountRange }>({
-  helpValue: 'DURATION',
-  parse: async (text, _context, { range }) =>
-    range === undefined ? parseDuration(text) : parseWithin(text, parseDuration, range),
-});
-
-/** Id of a request, by which a retry is known. */
-export const requestIdFlag = Flags.custom<string>({ helpValue: 'ID', parse: async (text) => parseRequestId(text) });
-
-/** The same for what is proposed: the id and the command together say what is a retry. */
-export const proposalIdFlag = requestIdFlag({
-  description:
-    'id of this change, 1 to 64 bytes: the same command with it again is not applied twice; another command is a change of its own',
-});
-
-/** A size with its unit; the value is in bytes. */
-export const sizeFlag = Flags.custom<number, { range?: AmountRange }>({
-  helpValue: 'SIZE',
-  parse: async (text, _context, { range }) =>
-    range === undefined ? parseSize(text) : parseWithin(text, parseSize, range),
-});
-
-/** A part of a whole; the value is from 0 to 1. */
-export const shareFlag = Flags.custom<number>({ helpValue: 'PERCENT', parse: async (text) => parseShare(text) });
-
-/** A whole number, 0 or more unless `min` says otherwise. */
-export const numberFlag = Flags.custom<number, Partial<NumberRange>>({
-  parse: async (text, _context, { min = 0, max }) => parseWholeNumber(text, { min, max }),
-});
-
-/** The same as an argument. */
-export const numberArg = Args.custom<number, Partial<NumberRange>>({
-  parse: async (text, _context, { min = 0, max }) => parseWholeNumber(text, { min, max }),
-});
-
-/** Forms in which a result can be written. */
 export const outputFormats = ['table', 'wide', 'json', 'yaml', 'ndjson', 'name', 'quiet'] as const;
 
-/** Form in which a result is written. */
+/** A value of `--output`. */
 export type OutputFormat = (typeof outputFormats)[number];
 
-/** Stands for --output. It is read in `output-mode.ts`, because --json and -q go before it. */
+/** Default for `--output`. `documents.ts` reads it, because `--json` and `-q` override it. */
 export const outputVariable = 'RAFTCTL_OUTPUT';
 
-/** What every command understands. */
-export const outputFlags = {
+/** Flags of every command. */
+export const outputFlags = inGroup('OUTPUT', {
   output: Flags.option({ options: outputFormats })({
     char: 'o',
-    description: 'form of the result; json, yaml and ndjson are for programs and stable',
+    description: 'output format; json, yaml and ndjson are stable',
     env: outputVariable,
-    helpGroup: 'OUTPUT',
   }),
-  json: Flags.boolean({ description: 'the same as -o json', helpGroup: 'OUTPUT' }),
-  quiet: Flags.boolean({ char: 'q', description: 'print ids alone, and no hints', helpGroup: 'OUTPUT' }),
-  verbose: Flags.boolean({ char: 'v', description: 'say on stderr what is tried, and again', helpGroup: 'OUTPUT' }),
-  'no-headers': Flags.boolean({ description: 'leave out the heads of the columns', helpGroup: 'OUTPUT' }),
-  color: Flags.option({ options: colorChoices })({
-    description: 'when to use colour',
-    default: 'auto',
-    helpGroup: 'OUTPUT',
-  }),
-  'no-color': Flags.boolean({ description: 'the same as --color never', helpGroup: 'OUTPUT' }),
-};
+  json: Flags.boolean({ description: 'the same as -o json' }),
+  quiet: Flags.boolean({ char: 'q', description: 'print only ids, and no hints' }),
+  verbose: Flags.boolean({ char: 'v', description: 'log endpoints and retries on stderr' }),
+  'no-headers': Flags.boolean({ description: 'omit the column headers' }),
+  color: Flags.option({ options: colorChoices })({ description: 'when to use colour', default: 'auto' }),
+  'no-color': Flags.boolean({ description: 'the same as --color never' }),
+});
 
-/** How fresh a read must be: confirmed by a quorum, by the leader's lease, or whatever the asked node has. */
-export const consistencyFlag = Flags.option({ options: ['quorum', 'leader', 'local'] as const });
-
-/**
- * Variables of the endpoints and credentials, by their flags. `connection-options.ts` reads them and not the parser, because all of them must be
- * for one cluster.
- */
+/** Variables by flag. `connection.ts` reads them together, because they must all belong to one cluster. */
 export const clusterVariables = {
   endpoints: 'RAFTCTL_ENDPOINTS',
   context: 'RAFTCTL_CONTEXT',
@@ -142,85 +111,43 @@ export const clusterVariables = {
   'token-file': 'RAFTCTL_TOKEN_FILE',
 } as const;
 
-/** What every command understands that talks to a cluster. */
-export const connectionFlags = {
+/** Flags of every command that talks to a cluster. */
+export const connectionFlags = inGroup('CONNECTION', {
   endpoints: addressListFlag({
     char: 'e',
-    description: 'addresses to find the cluster by; any one live node is enough',
+    description: 'addresses of the cluster; one live node is enough',
     env: clusterVariables.endpoints,
-    helpGroup: 'CONNECTION',
   }),
-  context: Flags.string({
-    description: 'named cluster of the configuration file',
-    env: clusterVariables.context,
-    helpValue: 'NAME',
-    helpGroup: 'CONNECTION',
-  }),
-  node: idFlag({ description: 'ask just this node, and do not go on to the leader', helpGroup: 'CONNECTION' }),
-  timeout: durationFlag({
-    description: 'longest time for the whole command',
-    default: 10_000,
-    defaultHelp: async () => '10s',
-    env: 'RAFTCTL_TIMEOUT',
-    helpGroup: 'CONNECTION',
-  }),
-  'dial-timeout': durationFlag({
-    description: 'longest time for one address',
-    default: 2000,
-    defaultHelp: async () => '2s',
-    env: 'RAFTCTL_DIAL_TIMEOUT',
-    helpGroup: 'CONNECTION',
-  }),
-  'no-discover': Flags.boolean({ description: 'talk to the given endpoints alone', helpGroup: 'CONNECTION' }),
-  cacert: Flags.string({
-    description: 'certificate authority that signed the nodes’ certificates',
-    env: clusterVariables.cacert,
-    helpValue: 'FILE',
-    helpGroup: 'CONNECTION',
-  }),
-  cert: Flags.string({
-    description: 'certificate to show to the nodes',
-    env: clusterVariables.cert,
-    helpValue: 'FILE',
-    helpGroup: 'CONNECTION',
-    dependsOn: ['key'],
-  }),
-  key: Flags.string({
-    description: 'private key of --cert',
-    env: clusterVariables.key,
-    helpValue: 'FILE',
-    helpGroup: 'CONNECTION',
-    dependsOn: ['cert'],
-  }),
-  'tls-server-name': Flags.string({
-    description: 'name to expect in the nodes’ certificates',
-    env: clusterVariables['tls-server-name'],
-    helpValue: 'NAME',
-    helpGroup: 'CONNECTION',
-  }),
-  'token-file': Flags.string({
-    description: 'file with the token that says who you are, instead of --cert',
-    env: clusterVariables['token-file'],
-    helpValue: 'FILE',
-    helpGroup: 'CONNECTION',
-  }),
-  insecure: Flags.boolean({
-    description: 'talk in plain text to addresses beyond this machine',
-    helpGroup: 'CONNECTION',
-  }),
-};
+  context: nameFlag({ description: 'cluster from the configuration file', env: clusterVariables.context }),
+  node: idFlag({ description: 'ask only this node, even if it is not the leader' }),
+  timeout: durationFlag({ description: 'timeout for the whole command', default: 10_000, env: 'RAFTCTL_TIMEOUT' }),
+  'dial-timeout': durationFlag({ description: 'timeout for one address', default: 2000, env: 'RAFTCTL_DIAL_TIMEOUT' }),
+  'no-discover': Flags.boolean({ description: 'use only the given endpoints' }),
+  cacert: fileFlag({ description: 'CA that signed the node certificates', env: clusterVariables.cacert }),
+  cert: fileFlag({ description: 'client certificate', env: clusterVariables.cert, dependsOn: ['key'] }),
+  key: fileFlag({ description: 'private key of --cert', env: clusterVariables.key, dependsOn: ['cert'] }),
+  'tls-server-name': nameFlag({ description: 'name in node certificates', env: clusterVariables['tls-server-name'] }),
+  'token-file': fileFlag({ description: 'client token, instead of --cert', env: clusterVariables['token-file'] }),
+  insecure: Flags.boolean({ description: 'use plain text, also outside this machine' }),
+});
 
 const { node: _, ...otherConnectionFlags } = connectionFlags;
 
-/** The same for a command that asks all nodes, or those that it is given: there is no one node to ask instead. */
+/** The common flags without `--node`, for commands that choose the nodes themselves. */
 export const wholeClusterFlags = { ...outputFlags, ...otherConnectionFlags };
 
-/** Order of a list of nodes. */
-export const sortFlag = Flags.string({
-  description: 'order: a field of the document, or leader-last, lag, zone',
-  helpValue: 'FIELD',
-  helpGroup: 'OUTPUT',
+export const sortFlag = Flags.string({ description: 'a JSON field, or leader-last, lag, zone', helpValue: 'FIELD' });
+export const dataDirFlag = dirFlag({ description: 'data directory of the node', required: true });
+export const backupDirFlag = dirFlag({ description: 'folder for the backup [default: the parent of --data-dir]' });
+export const confirmFlag = nameFlag({ description: 'name of the cluster, to skip the prompt' });
+export const overwriteFlag = Flags.boolean({ description: 'replace an existing file', default: false });
+export const reasonFlag = Flags.string({ description: 'reason, for the audit log', helpValue: 'TEXT', default: '' });
+
+export const proposalIdFlag = requestIdFlag({
+  description: 'idempotency key, 1 to 64 bytes: the same command with the same id is not applied twice',
 });
 
-/** The folder of a node's data, for commands that work on it themselves. */
-export const dataDirFlag = Flags.string({ description: 'folder of the node’s data', helpValue: 'DIR', required: true });
+export const consistencyFlag = Flags.option({ options: ['quorum', 'leader', 'local'] as const })({
+  description: 'confirm the read with a quorum, trust the leader’s lease, or accept stale data',
+  default: 'quorum',
+});

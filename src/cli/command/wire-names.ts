@@ -10,10 +10,9 @@ import type {
   StateHashPhase,
 } from '../../client/index.js';
 
-// The enums of the wire as the words that people and documents use. Written as numbers so that nothing of the generated code, and
-// with it gRPC, is loaded for them; the types hold the lists complete.
+// Names for the enums of the protocol. The keys are plain numbers, because importing the enums would load gRPC. The
+// types keep the lists complete.
 
-/** Words for a node's role. */
 export const roleNames: Record<Role, string> = {
   0: 'unknown',
   1: 'follower',
@@ -24,7 +23,6 @@ export const roleNames: Record<Role, string> = {
   6: 'removed',
 };
 
-/** Words for the state of the leader's tracker of a node. */
 export const progressNames: Record<PeerProgress['state'], 'unknown' | 'probe' | 'replicate' | 'snapshot'> = {
   0: 'unknown',
   1: 'probe',
@@ -32,7 +30,6 @@ export const progressNames: Record<PeerProgress['state'], 'unknown' | 'probe' | 
   3: 'snapshot',
 };
 
-/** Words for whether a disk has room. */
 export const spaceNames: Record<SpaceLevel, 'unknown' | 'ample' | 'low' | 'full'> = {
   0: 'unknown',
   1: 'ample',
@@ -40,7 +37,6 @@ export const spaceNames: Record<SpaceLevel, 'unknown' | 'ample' | 'low' | 'full'
   3: 'full',
 };
 
-/** Words for how far a node has come with the hash of its state. */
 export const hashPhaseNames: Record<StateHashPhase, 'unknown' | 'waiting' | 'running' | 'done' | 'missed'> = {
   0: 'unknown',
   1: 'waiting',
@@ -49,7 +45,6 @@ export const hashPhaseNames: Record<StateHashPhase, 'unknown' | 'waiting' | 'run
   4: 'missed',
 };
 
-/** Words for the phases of a change of the members. */
 export const phaseNames: Record<ChangePhase, string> = {
   0: 'unknown',
   1: 'planned',
@@ -70,7 +65,6 @@ export const phaseNames: Record<ChangePhase, string> = {
   16: 'ready',
 };
 
-/** Words for when new voters are promoted. */
 export const promoteWhenNames: Record<PromoteWhen, 'unknown' | 'ready' | 'manual' | 'voter-down'> = {
   0: 'unknown',
   1: 'ready',
@@ -78,7 +72,6 @@ export const promoteWhenNames: Record<PromoteWhen, 'unknown' | 'ready' | 'manual
   3: 'voter-down',
 };
 
-/** Words for what became of a change of the members. */
 export const resultNames: Record<ChangeResult, 'unknown' | 'running' | 'done' | 'aborted' | 'failed'> = {
   0: 'unknown',
   1: 'running',
@@ -87,7 +80,6 @@ export const resultNames: Record<ChangeResult, 'unknown' | 'running' | 'done' | 
   4: 'failed',
 };
 
-/** Words for how a check came out. */
 export const checkNames: Record<CheckStatus, 'unknown' | 'ok' | 'warn' | 'fail'> = {
   0: 'unknown',
   1: 'ok',
@@ -95,10 +87,8 @@ export const checkNames: Record<CheckStatus, 'unknown' | 'ok' | 'warn' | 'fail'>
   3: 'fail',
 };
 
-/** Words for the kind of a log entry. */
 export const entryTypeNames = { 0: 'normal', 1: 'conf-change', 2: 'conf-change-v2' } as const;
 
-/** Words for the types of what happened, in the order of the wire. */
 export const eventTypeNames: Record<EventType, string> = {
   0: 'unknown',
   1: 'leader',

@@ -3,22 +3,22 @@ import { Socket } from 'node:net';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../terminal/units.js';
 
-/** Most bytes of a configuration, a plan, or another document that is read whole. */
+/** Size limit of a plan or a similar document. */
 export const documentBytesMax = 16 * 1024 * 1024;
-/** Most bytes of a certificate, a key or a token. */
+/** Size limit of a certificate, a key or a token. */
 export const credentialBytesMax = 1024 * 1024;
 
-/** What is asked of a file before it is believed. */
+/** Limits on an input file. */
 export interface InputFileRules {
   readonly bytesMax: number;
-  /** Judges whose file it is and who may write it, before it is read. @throws RaftctlError */
-  readonly check?: (stats: Stats) => void;
+  /** Checks owner and mode before the file is read. @throws RaftctlError */
+  readonly check?: ((stats: Stats) => void) | undefined;
 }
 
 /**
- * Reads a file whole. Pipes are read, too, as `<(command)` makes them; one that nobody writes to is empty, and a device that never ends is
- * too large: no file makes a command wait for ever, or take all memory.
- * @throws RaftctlError E_USAGE naming the file
+ * Reads a whole file, or a pipe such as `<(command)`. A pipe without a writer is empty. An endless device exceeds the
+ * limit.
+ * @throws RaftctlError E_USAGE or E_TOO_LARGE, naming the file
  */
 export async function readInputFile(path: string, { bytesMax, check }: InputFileRules): Promise<Buffer> {
   try {
@@ -29,9 +29,9 @@ export async function readInputFile(path: string, { bytesMax, check }: InputFile
   }
 }
 
-/** What is in a file, bit by bit; the file is closed when that ends. */
+/** The chunks of a file. The file is closed after the last one. */
 function openInput(path: string, check: InputFileRules['check']): AsyncIterable<unknown> {
-  // Opened without waiting: to open a pipe waits for somebody to write, and no timeout ends that.
+  // Without O_NONBLOCK, opening a pipe blocks until it has a writer, and no timeout can interrupt that.
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const stats = fstatSync(fd);
@@ -44,7 +44,7 @@ function openInput(path: string, check: InputFileRules['check']): AsyncIterable<
   }
 }
 
-/** The first bytes of a pipe: none where nobody has it open to write, undefined where they are still to come. */
+/** The first bytes of a pipe: empty if it has no writer, undefined if nothing is written yet. */
 function firstOf(fd: number): Buffer | undefined {
   const first = Buffer.alloc(64 * 1024);
   try {
@@ -60,23 +60,23 @@ async function* pipeParts(fd: number, first: Buffer | undefined): AsyncGenerator
     closeSync(fd);
     return;
   }
-  // The rest is waited for by the loop of events, and the socket closes what it was given.
+  // A socket reads without blocking, and closes the descriptor.
   const rest = new Socket({ fd, readable: true, writable: false });
   if (first !== undefined) yield first;
   yield* rest;
 }
 
-/** The same as text; what is no UTF-8 is refused, since it would be read as something else. A byte order mark is passed over. */
+/** Reads a UTF-8 file. @throws RaftctlError as `readInputFile` and `decodeText` */
 export async function readInputText(path: string, rules: InputFileRules = { bytesMax: documentBytesMax }) {
   return decodeText(await readInputFile(path, rules), path);
 }
 
-/** Bytes as text, without a byte order mark. @param name of where they are from @throws RaftctlError E_USAGE where they are no UTF-8 */
+/** Decodes UTF-8, and drops a byte order mark. @throws RaftctlError E_USAGE if the bytes are invalid */
 export function decodeText(bytes: Uint8Array, name: string): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch (cause) {
-    throw new RaftctlError('E_USAGE', `${name} is no text in UTF-8`, { cause });
+    throw new RaftctlError('E_USAGE', `${name} is not valid UTF-8`, { cause });
   }
 }
 
@@ -87,26 +87,22 @@ export async function readWhole(input: AsyncIterable<unknown>, name: string, byt
   for await (const chunk of input) {
     if (!(chunk instanceof Buffer)) continue;
     bytes += chunk.length;
-    if (bytes > bytesMax) throw tooLarge(name, bytesMax);
+    if (bytes > bytesMax) throw new RaftctlError('E_TOO_LARGE', `${name} has more than ${formatBytes(bytesMax)}`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
-function tooLarge(name: string, bytesMax: number): RaftctlError {
-  return new RaftctlError('E_TOO_LARGE', `${name} has more than ${formatBytes(bytesMax)}, the most that is read of it`);
-}
-
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such file',
-  EACCES: 'it may not be read by you',
-  EPERM: 'it may not be read by you',
+  EACCES: 'permission denied',
+  EPERM: 'permission denied',
   EISDIR: 'it is a directory',
-  EPIPE: 'nobody reads it any more',
-  ENOTDIR: 'a part of the path is no directory',
+  EPIPE: 'the pipe is closed',
+  ENOTDIR: 'a part of the path is not a directory',
 };
 
-/** Why a file cannot be read, in words instead of the system's. */
+/** A file system error in plain words. */
 export function reasonOf(thrown: unknown): string {
   const code = thrown instanceof Error && 'code' in thrown ? String(thrown.code) : '';
   return reasons[code] ?? messageOf(thrown);

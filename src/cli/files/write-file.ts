@@ -2,44 +2,38 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, fchmodSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { RaftctlError } from '../../base/errors.js';
-import { endings } from '../terminal/interrupted.js';
-import { readInputText, reasonOf } from './read-file.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { endings, onFatalSignal } from '../terminal/interrupted.js';
+import { reasonOf } from './read-file.js';
 
-/** What stands for standard output where a file is to be named. */
+/** The file name that means stdout. */
 export const standardOutput = '-';
 
-/** @throws RaftctlError E_USAGE for no name, and for `-`: whoever types that does not want a file that is called so */
+/** @throws RaftctlError E_USAGE for an empty name, and for `-`, which is never meant as a file */
 export function checkFileName(path: string): void {
-  if (path === '') throw new RaftctlError('E_USAGE', 'the name of the file to write is empty');
+  if (path === '') throw usageError('the name of the file to write is empty');
   if (path !== standardOutput) return;
   throw new RaftctlError('E_USAGE', 'this is written to a file, and not to standard output', {
-    hint: 'name a file; one that is called - is ./-',
+    hint: 'name a file; for a file called -, write ./-',
   });
 }
 
-/** @throws RaftctlError E_CONFLICT with this hint where there is such a file, E_USAGE as `checkFileName` */
+/** @throws RaftctlError E_CONFLICT if the file exists, E_USAGE for a bad name */
 export async function refuseExisting(path: string, hint: string): Promise<void> {
   checkFileName(path);
-  const isThere = await lstat(path).then(
-    () => true,
-    () => false,
-  );
-  if (isThere) throw new RaftctlError('E_CONFLICT', `${path} is there already`, { hint });
+  if (await lstat(path).catch(() => false)) throw new RaftctlError('E_CONFLICT', `${path} already exists`, { hint });
 }
 
-/** The same for a command with the flag `--overwrite`. @throws RaftctlError as `refuseExisting` */
+/** Like `refuseExisting`, for a command with `--overwrite`. */
 export async function refuseToOverwrite(path: string, overwrite: boolean): Promise<void> {
   if (overwrite) checkFileName(path);
   else await refuseExisting(path, 'add --overwrite');
 }
 
 /**
- * Writes a file, in the place of whatever was there: beside it first, and under its name only when all of it is there and flushed. Ended before
- * that, by an error, by Ctrl-C or by who has waited for long enough, it leaves nothing.
- *
- * @param fill writes the content; what it throws is thrown
- * @throws RaftctlError E_USAGE where there can be no such file
+ * Replaces a file atomically: `fill` writes a temporary file, which is flushed and renamed. An error or a signal
+ * removes the temporary file.
+ * @throws RaftctlError E_USAGE if the file cannot be created or replaced
  */
 export async function writeWholeFile<Result>(
   path: string,
@@ -47,52 +41,41 @@ export async function writeWholeFile<Result>(
   fill: (file: FileHandle, partialPath: string) => Promise<Result>,
 ): Promise<Result> {
   checkFileName(path);
-  // A name of its own: of two who write under one name, the second would write over what the first has finished.
+  // A unique name keeps concurrent writers from corrupting each other's file.
   const partial = `${path}.${randomBytes(6).toString('hex')}.partial`;
   const file = await open(partial, 'wx', mode).catch((cause: unknown) => {
     throw new RaftctlError('E_USAGE', `${path} cannot be written: ${reasonOf(cause)}`, { cause });
   });
-  const end = (signal: keyof typeof endings) => {
+  const removeHandler = onFatalSignal((signal) => {
     rmSync(partial, { force: true });
     process.exit(endings[signal]);
-  };
-  const signals = Object.keys(endings);
-  for (const signal of signals) process.once(signal, end);
+  });
   try {
     const result = await fill(file, partial);
     await file.sync();
     await rename(partial, path).catch((cause: unknown) => {
       throw new RaftctlError('E_USAGE', `${path} cannot be replaced: ${reasonOf(cause)}`, { cause });
     });
-    await syncFolder(dirname(path));
+    const folder = await open(dirname(path), 'r');
+    await folder.sync().finally(() => folder.close());
     return result;
   } finally {
-    for (const signal of signals) process.off(signal, end);
+    removeHandler();
     await file.close();
     await rm(partial, { force: true });
   }
 }
 
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
-}
-
 /**
- * Writes a file that is not there yet: a key that is in use is never written over.
- * @param mode 0o600 for what nobody else may read
- * @throws RaftctlError E_CONFLICT where it is there, E_USAGE where it cannot be written
+ * Writes a new file, and never overwrites one.
+ * @throws RaftctlError E_CONFLICT if it exists, E_USAGE if it cannot be written
  */
 export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): void {
   checkFileName(path);
   try {
     const file = openSync(path, 'wx', mode);
     try {
-      // What the process takes off the mode of new files is not asked: a key is its owner's, and its owner can read it.
+      // Ignore the umask: the owner must be able to read the key.
       fchmodSync(file, mode);
       writeFileSync(file, text);
     } finally {
@@ -100,46 +83,17 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
     }
   } catch (thrown) {
     if (thrown instanceof Error && 'code' in thrown && thrown.code === 'EEXIST') {
-      throw new RaftctlError('E_CONFLICT', `${path} is there already, and is not written over`);
+      throw new RaftctlError('E_CONFLICT', `${path} already exists, and is not overwritten`);
     }
     throw new RaftctlError('E_USAGE', `cannot write ${path}: ${reasonOf(thrown)}`, { cause: thrown });
   }
 }
 
-/** Where a plan is written to; undefined for a dry run. @throws RaftctlError E_USAGE where nothing says */
-export function outFile({
-  out,
-  'dry-run': dryRun,
-}: {
-  readonly out?: string | undefined;
-  readonly 'dry-run': boolean;
-}) {
-  if (dryRun) return undefined;
-  if (out !== undefined) return out;
-  throw new RaftctlError('E_USAGE', 'where is the plan to be written?', { hint: '--out FILE, or --dry-run' });
-}
-
-/** Most bytes of a file of a recovery: what was collected of a node names each entry that nobody knows to be committed. */
-const bytesMax = 256 * 1024 * 1024;
-
-/** @throws RaftctlError E_USAGE where it cannot be read */
-export function readDocumentFile(path: string): Promise<string> {
-  return readInputText(path, { bytesMax });
-}
-
-/** Writes a document under its name, whole or not at all, in the place of whatever was there. @throws RaftctlError E_USAGE */
+/** Replaces a JSON file atomically. @throws RaftctlError E_USAGE */
 export function writeDocumentFile(path: string, document: object, mode: 0o600 | 0o644 = 0o600): Promise<void> {
   return writeWholeFile(path, mode, async (file) => {
     await file.writeFile(`${JSON.stringify(document, null, 2)}\n`).catch((cause: unknown) => {
       throw new RaftctlError('E_USAGE', `${path} cannot be written: ${reasonOf(cause)}`, { cause });
     });
   });
-}
-
-/**
- * A plan that was written may have been carried out on a node already: it is never replaced by another one.
- * @throws RaftctlError E_CONFLICT
- */
-export function refuseExistingPlan(path: string): Promise<void> {
-  return refuseExisting(path, 'carry that one out everywhere, or, if it was carried out nowhere, remove it first');
 }

@@ -1,38 +1,35 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
+import { normalizeAddress } from '../../client/address.js';
 import { type InputFileRules, readInputText } from './read-file.js';
 
 /** Path to a part of a document. */
 export type Place = readonly (string | number)[];
-/** Refuses what stands at a place, for a reason. */
+/** Throws an error that names the line of a place. */
 export type Refuse = (place: Place, why: string) => never;
 
-/** What a YAML file holds, and how to refuse a part of it. */
+/** The content of a YAML file, and a function to reject a part of it. */
 export interface YamlFile {
   readonly value: unknown;
   readonly refuse: Refuse;
 }
 
 /**
- * Reads a YAML file: one document, no key twice in a mapping, and no aliases, with which a short file stands for a huge value.
- * @param hint what to do where it is refused
- * @param check judges whose file it is, before it is read
- * @throws RaftctlError E_USAGE naming the file and the line
+ * Reads one YAML document. It refuses duplicate keys, and aliases, which can expand to a huge value.
+ * @throws RaftctlError E_USAGE with file, line and `hint`
  */
 export async function readYaml(path: string, hint?: string, check?: InputFileRules['check']): Promise<YamlFile> {
-  const rules = { bytesMax: yamlBytesMax, ...(check === undefined ? {} : { check }) };
-  return parseYaml(path, await readInputText(path, rules), hint);
+  return parseYaml(path, await readInputText(path, { bytesMax: yamlBytesMax, check }), hint);
 }
 
-/** Most bytes of a file in YAML: its parser takes a second for each. */
+/** The parser needs about a second for this size. */
 const yamlBytesMax = 1024 * 1024;
 
-/** How deep brackets, and columns of indentation, may go. */
 const bracketsMax = 100;
 const tooManyColumns = /^(?: |[-?:] ){200}/m;
 
 /**
- * Whether a text may be nested too deep to be read. The parser calls itself for each level; where little of the stack is left, V8 ends the process rather than
- * throw an error if a regular expression has to be compiled.
+ * The parser is recursive. If V8 must compile a regular expression on a nearly full stack, it aborts the process
+ * instead of throwing. So the depth is checked first.
  */
 function isTooDeep(text: string): boolean {
   let open = 0;
@@ -43,9 +40,9 @@ function isTooDeep(text: string): boolean {
   return tooManyColumns.test(text);
 }
 
-/** The same of a text. */
+/** Like `readYaml`, for text that is already read. */
 export async function parseYaml(path: string, text: string, hint?: string): Promise<YamlFile> {
-  const { LineCounter, parseDocument } = await import('yaml');
+  const { isNode, LineCounter, parseDocument } = await import('yaml');
   const refusal = (line: number, why: string, cause?: unknown) =>
     new RaftctlError('E_USAGE', `${path}, line ${line}: ${why}`, { ...(hint === undefined ? {} : { hint }), cause });
   if (isTooDeep(text)) throw refusal(1, 'it is nested too deep');
@@ -57,11 +54,11 @@ export async function parseYaml(path: string, text: string, hint?: string): Prom
     if (problem !== undefined) {
       throw refusal(lineAt(problem.pos[0]), problem.message.replace(/ at line \d[\s\S]*$/, ''), problem);
     }
-    /** Ends with the line of the innermost part of the path that is there. */
+    /** Names the line of the innermost part of the path that exists. */
     const refuse: Refuse = (place, why) => {
       const around = place.map((_, at) => place.slice(0, place.length - at));
-      const ranges = around.map((part) => rangeOf(document.getIn(part, true)));
-      throw refusal(lineAt(ranges.find((range) => range !== undefined)?.[0] ?? 0), why);
+      const node = around.map((part) => document.getIn(part, true)).find(isNode);
+      throw refusal(lineAt(node?.range?.[0] ?? 0), why);
     };
     return { value: document.toJS({ maxAliasCount: 0 }), refuse };
   } catch (thrown) {
@@ -70,29 +67,32 @@ export async function parseYaml(path: string, text: string, hint?: string): Prom
   }
 }
 
-/** A mapping with no fields but the known ones. */
-export function fieldsOf(
-  value: unknown,
-  known: readonly string[],
-  place: Place,
-  refuse: Refuse,
-): Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+/** Whether a value is an object, and not an array. */
+export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Requires a mapping that has only known fields. */
+export function fieldsOf(value: unknown, known: readonly string[], place: Place, refuse: Refuse) {
+  if (!isMapping(value)) {
     return refuse(place, `${place.length === 0 ? 'it' : place.join('.')} must have the fields ${known.join(', ')}`);
   }
-  const stranger = Object.keys(value).find((name) => !known.includes(name));
-  if (stranger !== undefined)
-    refuse([...place, stranger], `there is no field "${stranger}"; there are ${known.join(', ')}`);
-  return { ...value };
+  const extra = Object.keys(value).find((name) => !known.includes(name));
+  if (extra !== undefined) refuse([...place, extra], `there is no field "${extra}"; there are ${known.join(', ')}`);
+  return value;
 }
 
-/** A text, or undefined where there is none. */
+/** Requires a string or nothing. */
 export function textOf(value: unknown, place: Place, refuse: Refuse): string | undefined {
   if (value === undefined || value === null) return undefined;
-  return typeof value === 'string' ? value : refuse(place, `${place.at(-1)} must be a text; put it in quotes`);
+  return typeof value === 'string' ? value : refuse(place, `${place.at(-1)} must be a string; put it in quotes`);
 }
 
-function rangeOf(node: unknown): readonly number[] | undefined {
-  const range = typeof node === 'object' && node !== null && 'range' in node ? node.range : undefined;
-  return Array.isArray(range) ? range : undefined;
+/** Requires a valid address, and normalizes it. */
+export function addressAt(address: string, place: Place, refuse: Refuse): string {
+  try {
+    return normalizeAddress(address);
+  } catch (thrown) {
+    return refuse(place, messageOf(thrown));
+  }
 }

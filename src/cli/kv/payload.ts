@@ -1,13 +1,13 @@
 import { createReadStream } from 'node:fs';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import type { BatchItem, CommandKind } from '../../client/index.js';
 import { decodeText, readInputFile, readWhole, reasonOf } from '../files/read-file.js';
 import { formatBytes } from '../terminal/units.js';
 
-/** Most bytes of one proposal that are read: the largest message that any node takes. */
+/** No node accepts a larger message. */
 const payloadBytesMax = 16 * 1024 * 1024;
 
-/** Bytes of an argument: the text itself, `@FILE`, or `-` for standard input. @throws RaftctlError E_USAGE, E_TOO_LARGE */
+/** Reads an argument: literal text, `@FILE`, or `-` for stdin. @throws RaftctlError E_USAGE, E_TOO_LARGE */
 export async function readPayload(argument: string): Promise<Uint8Array> {
   if (argument === '-') return readWhole(process.stdin, standardInput, payloadBytesMax);
   if (!argument.startsWith('@')) return Buffer.from(argument);
@@ -16,7 +16,7 @@ export async function readPayload(argument: string): Promise<Uint8Array> {
 
 const standardInput = 'standard input';
 
-/** The same as text, without a byte order mark. @throws RaftctlError E_USAGE where it is no UTF-8 */
+/** Like `readPayload`, as text. @throws RaftctlError E_USAGE for invalid UTF-8 */
 export async function readText(argument: string): Promise<string> {
   const name = argument === '-' ? standardInput : argument.slice(1);
   const bytes = await readPayload(argument);
@@ -24,8 +24,8 @@ export async function readText(argument: string): Promise<string> {
 }
 
 /**
- * The lines of a file, or of standard input, each of which must be JSON; empty ones are passed over.
- * @throws RaftctlError E_USAGE with the number of the line, E_TOO_LARGE for one that is larger than any proposal
+ * Reads JSON Lines from a file or stdin, and skips empty lines.
+ * @throws RaftctlError E_USAGE with the line number, or E_TOO_LARGE
  */
 export async function* readJsonLines(file: string): AsyncGenerator<string> {
   const name = file === '-' ? standardInput : file;
@@ -35,15 +35,15 @@ export async function* readJsonLines(file: string): AsyncGenerator<string> {
       number += 1;
       const text = decodeText(line, `line ${number} of ${name}`).trim();
       if (text === '') continue;
-      if (!isJson(text)) throw new RaftctlError('E_USAGE', `line ${number} of ${name} is not JSON`);
+      if (!isJson(text)) throw usageError(`line ${number} of ${name} is not JSON`);
       yield text;
     }
   } catch (thrown) {
-    throw thrown instanceof RaftctlError ? thrown : cannotRead(name, thrown);
+    throw thrown instanceof RaftctlError ? thrown : usageError(`cannot read ${name}: ${reasonOf(thrown)}`);
   }
 }
 
-/** A line is bounded: what has none at all, as a device, would otherwise fill the memory. */
+/** Unlike `readline`, this limits the length of a line, so that input without newlines cannot fill the memory. */
 async function* linesOf(input: AsyncIterable<unknown>, name: string): AsyncGenerator<Buffer> {
   let rest: Buffer[] = [];
   let bytes = 0;
@@ -72,7 +72,7 @@ function isJson(text: string): boolean {
   }
 }
 
-/** Bytes as documents carry them: text where they are UTF-8, otherwise base64. */
+/** Encodes bytes for a document: as text if they are valid UTF-8, otherwise as base64. */
 export function encodeBytes(bytes: Uint8Array): { readonly data: string; readonly dataEncoding: 'utf8' | 'base64' } {
   try {
     return { data: new TextDecoder('utf-8', { fatal: true }).decode(bytes), dataEncoding: 'utf8' };
@@ -81,39 +81,27 @@ export function encodeBytes(bytes: Uint8Array): { readonly data: string; readonl
   }
 }
 
-function cannotRead(file: string, thrown: unknown): RaftctlError {
-  return new RaftctlError('E_USAGE', `cannot read ${file}: ${reasonOf(thrown)}`, { cause: thrown });
-}
+/** One proposal, or many. */
+export type Proposals = BatchItem | BatchItem[] | AsyncIterable<BatchItem>;
 
-/** What `propose` is asked to propose. */
-export interface PayloadFlags {
-  readonly data: string | undefined;
-  readonly batch: string | undefined;
-  readonly noop: boolean;
-  readonly count: number;
-}
-
-/** One proposal, or many to be made over one stream. */
-export type Payloads =
-  | { readonly single: BatchItem }
-  | { readonly single: undefined; readonly many: Iterable<BatchItem> | AsyncIterable<BatchItem> };
-
-/** Reads what is to be proposed; a no-op is an entry without data. @throws RaftctlError E_USAGE unless exactly one of data, batch and no-op is given */
-export async function payloadsOf({ data, batch, noop, count }: PayloadFlags): Promise<Payloads> {
+/** Reads the input of `propose`. @throws RaftctlError E_USAGE unless exactly one source is given */
+export async function readProposals(
+  data: string | undefined,
+  { batch, noop, count }: { batch: string | undefined; noop: boolean; count: number },
+): Promise<Proposals> {
   if ([data !== undefined, batch !== undefined, noop].filter(Boolean).length !== 1) {
-    throw new RaftctlError('E_USAGE', 'give one of: DATA, --batch FILE, --noop', { hint: 'raftctl propose --help' });
+    throw usageError('give one of: DATA, --batch FILE, --noop', 'raftctl propose --help');
   }
-  if (batch !== undefined) return { single: undefined, many: batchItems(batch) };
+  if (batch !== undefined) return batchItems(batch);
   const payload = noop ? new Uint8Array() : await readPayload(data ?? '');
   if (payload.length === 0 && !noop) {
-    const hint = 'for an entry without data: raftctl propose --noop';
-    throw new RaftctlError('E_USAGE', 'there is nothing to propose: the data is empty', { hint });
+    throw usageError('there is nothing to propose: the data is empty', 'for an empty entry: raftctl propose --noop');
   }
   const item: BatchItem = { kind: rawKind, payload };
-  return count === 1 ? { single: item } : { single: undefined, many: Array.from({ length: count }, () => item) };
+  return count === 1 ? item : Array.from({ length: count }, () => item);
 }
 
-// Value of the wire's enum, written as a number so that gRPC is not loaded for it.
+// Importing the enum would load gRPC.
 const rawKind: CommandKind.RAW = 1;
 
 async function* batchItems(file: string): AsyncGenerator<BatchItem> {

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
-import type { AbortOutcome, ChangeRecord, Client, GetChangeResponse } from '../../client/index.js';
+import type { Client } from '../../client/index.js';
+import { localUser } from '../access/audit.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatDuration } from '../terminal/units.js';
@@ -8,81 +9,59 @@ import {
   type ChangeRecordData,
   type ChangeStatusData,
   endOf,
-  stillRunning,
   toChangeStatusData,
   toRecordData,
 } from './change-data.js';
 import { catchUpNumbers, quorumText, setsText } from './change-progress.js';
 
-/** One look at a change. */
-export interface ChangeLook {
-  readonly data: ChangeStatusData;
-  /** With what a command ends that asked how it stands; undefined where it was carried out. */
-  readonly end: RaftctlError | undefined;
-}
-
-/** Looks at a change; an empty id stands for the one that runs, or else the last one. @throws RaftctlError E_NOT_FOUND */
-export async function lookAtChange(client: Client, id: string): Promise<ChangeLook> {
+/**
+ * Fetches a change. An empty id means the running change, or else the last one.
+ * @returns the record, its status, and in `end` the error to exit with unless the change is done
+ * @throws RaftctlError E_NOT_FOUND
+ */
+export async function fetchChange(client: Client, id: string) {
   const answer = await client.changes.get(id);
-  const change = requireChange(answer, id);
-  return {
-    data: toChangeStatusData(change, answer),
-    end: answer.stuck ? stuckError(change, answer) : endOf(change),
-  };
+  const record = answer.change;
+  if (record === undefined) {
+    throw new RaftctlError('E_NOT_FOUND', id === '' ? 'there was no change yet' : `no node remembers a change ${id}`);
+  }
+  const data = toChangeStatusData(record, answer);
+  return { record, data, end: data.stuck ? stuckError(data) : endOf(record) };
 }
 
-/** A change as the cluster remembers it; an empty id stands for the one that runs, or else the last one. @throws RaftctlError E_NOT_FOUND */
-export async function rememberedChange(client: Client, id: string): Promise<ChangeRecord> {
-  return requireChange(await client.changes.get(id), id);
+function stuckError(data: ChangeStatusData): RaftctlError {
+  const missing = [...new Set(data.quorums.flatMap((set) => set.missing))].sort((a, b) => a - b);
+  const nodes = missing.map((id) => `n${id}`).join(', ') || 'unreachable nodes';
+  const facts = [...data.advice, ...abortObstacleFacts(data)];
+  return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} is stuck: it waits for ${nodes}`, { facts });
 }
 
-function requireChange({ change }: GetChangeResponse, id: string): ChangeRecord {
-  if (change !== undefined) return change;
-  throw new RaftctlError('E_NOT_FOUND', id === '' ? 'there was no change yet' : `no node remembers a change ${id}`);
+function abortObstacleFacts({ abortRequested, abortObstacle }: ChangeStatusData): string[] {
+  return abortRequested || abortObstacle === null ? [] : [`it cannot be aborted now: ${abortObstacle}`];
 }
 
-/** The change waits for nodes that are not there. */
-function stuckError(
-  { id, abortRequested }: ChangeRecord,
-  { quorums, abortObstacle, advice }: GetChangeResponse,
-): RaftctlError {
-  const missing = [...new Set(quorums.flatMap((set) => set.missing))].sort((a, b) => a - b);
-  const whom = missing.length === 0 ? 'nodes that are not there' : missing.map((missed) => `n${missed}`).join(', ');
-  return new RaftctlError('E_CHANGE_STUCK', `change ${id} is stuck: it waits for ${whom}`, {
-    facts: [
-      ...advice,
-      ...(abortRequested || abortObstacle === '' ? [] : [`it cannot be taken back now: ${abortObstacle}`]),
-    ],
-  });
-}
-
-/** A change for people: what it is, how far it is, who has acknowledged what, what helps. */
-export function changeStatusText(data: ChangeStatusData, now: Date, width: number | undefined): string {
+/** Shows a change: its target, its phase, the acknowledgements, and advice. */
+export function changeStatusOutput(data: ChangeStatusData, width: number | undefined) {
   const { id, text, abortRequested, fromLeader, advice, canAbort, abortObstacle, result } = data;
   const running = result === 'running';
   const lines = [
-    `change ${id === '' ? '-' : escapeControl(id)}   ${standing(data, now)}`,
+    `change ${id === '' ? '-' : escapeControl(id)}   ${stateText(data)}`,
     `  ${setsText(data.from, data.to)}   against config @${data.configIndexBefore}`,
-    `  ${asked(data)}`,
+    `  requested ${data.startedAt.replace(/\.\d+Z$/, 'Z')} by ${escapeControl(data.by ?? '?')}${because(data.reason)}`,
   ];
   if (text !== '') lines.push(`  ${escapeControl(text)}`);
-  if (abortRequested && running) lines.push(`  to be taken back${because(data.abortReason)}`);
+  if (abortRequested && running) lines.push(`  abort requested${because(data.abortReason)}`);
   lines.push(...data.quorums.map((set) => `  ${quorumText(set)}`));
   lines.push(...data.catchUp.map((node) => `  n${node.id}  ${node.state}  ${catchUpNumbers(node)}`));
-  if (running && !fromLeader) lines.push('  no leader answers: who has acknowledged what is not known');
+  if (running && !fromLeader) lines.push('  no leader answers: acknowledgements are unknown');
   lines.push(...advice.map((sentence) => `  do: ${escapeControl(sentence)}`));
   if (running && !canAbort && !abortRequested && abortObstacle !== null)
-    lines.push(`  cannot be taken back now: ${escapeControl(abortObstacle)}`);
-  return lines.map((line) => fitSentence(line, width, '      ')).join('\n');
+    lines.push(`  cannot be aborted now: ${escapeControl(abortObstacle)}`);
+  return { data, text: lines.map((line) => fitSentence(line, width, '      ')).join('\n'), names: [`change/${id}`] };
 }
 
 /** Changes as a table, newest first. */
-export function changeListText(
-  changes: readonly ChangeRecordData[],
-  now: Date,
-  wide: boolean,
-  options: TableOptions,
-): Promise<string> {
+export function changeListText(changes: readonly ChangeRecordData[], wide: boolean, options: TableOptions) {
   const heads = ['ID', 'STARTED', 'BY', 'FROM', 'TO', 'PHASE', 'AGE', 'RESULT'];
   const columns = [...heads, ...(wide ? ['REASON', 'CONFIG-INDEX'] : [])].map((head) =>
     head === 'BY' || head === 'PHASE' ? { head, optional: true as const } : { head },
@@ -94,7 +73,7 @@ export function changeListText(
     shortSets(change.from),
     shortSets(change.to),
     change.phase,
-    age(change.startedAt, now),
+    age(change.startedAt),
     change.result,
     ...(wide ? [change.reason ?? '-', change.configIndexAfter === null ? '-' : `@${change.configIndexAfter}`] : []),
   ]);
@@ -105,12 +84,9 @@ function shortSets({ voters, learners }: ChangeRecordData['from']): string {
   return `${voters.join(',')}${learners.length === 0 ? '' : ` +${learners.join(',')}`}`;
 }
 
-function standing(
-  { result, phase, stuck, stillMs, startedAt, endedAt, configIndexAfter }: ChangeStatusData,
-  now: Date,
-) {
+function stateText({ result, phase, stuck, stillMs, startedAt, endedAt, configIndexAfter }: ChangeStatusData): string {
   if (result === 'running') {
-    const since = `${phase} for ${age(startedAt, now)}`;
+    const since = `${phase} for ${age(startedAt)}`;
     return stuck ? `${since}: stuck, nothing moved for ${formatDuration(stillMs)}` : since;
   }
   const at = configIndexAfter === null ? '' : ` @${configIndexAfter}`;
@@ -118,124 +94,94 @@ function standing(
   return `${result}${at}${took}`;
 }
 
-function asked({ by, reason, startedAt }: ChangeRecordData): string {
-  return `asked for ${startedAt.replace(/\.\d+Z$/, 'Z')} by ${escapeControl(by ?? 'somebody')}${because(reason)}`;
-}
-
 function because(reason: string | null): string {
   return reason === null ? '' : `: ${escapeControl(reason)}`;
 }
 
-function age(startedAt: string, now: Date): string {
-  return formatDuration(Math.max(0, now.getTime() - Date.parse(startedAt)));
+function age(startedAt: string): string {
+  return formatDuration(Math.max(0, Date.now() - Date.parse(startedAt)));
 }
 
-/** How long a look may be old: no node tells of a change without a leader. */
-const lookAgainMs = 500;
+const pollIntervalMs = 500;
 
-/** Looks at a change again and again, until it has ended. Where no node answers for a moment it goes on looking. */
-export async function* looks(client: Client, id: string): AsyncGenerator<ChangeLook> {
+/** Polls a change until it ends, and skips retryable errors. Unlike the event stream, this works without a leader. */
+export async function* pollChange(client: Client, id: string) {
   for (;;) {
     try {
-      const look = await lookAtChange(client, id);
-      yield look;
-      if (look.data.endedAt !== null) return;
+      const change = await fetchChange(client, id);
+      yield change;
+      if (change.data.endedAt !== null) return;
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError) || !thrown.retryable) throw thrown;
     }
-    await sleep(lookAgainMs);
+    await sleep(pollIntervalMs);
   }
 }
 
-/** What somebody who takes a change back waits for. */
-export interface AbortWish {
-  readonly id: string;
+interface AbortFlags {
   readonly reason: string;
-  readonly by: string;
   readonly wait: boolean;
-  readonly waitTimeoutMs: number;
-  /** How long an election may take, in milliseconds, before nobody leading counts as being stuck. */
-  readonly timeoutMs: number;
-}
-
-/** What became of the wish. */
-export interface AbortResult {
-  readonly data: ChangeStatusData & { readonly notedBy: readonly number[] };
-  /** Undefined where the change was taken back. */
-  readonly error: RaftctlError | undefined;
+  readonly 'wait-timeout': number;
+  /** The change counts as stuck after this many milliseconds without a leader. */
+  readonly timeout: number;
 }
 
 /**
- * Takes a change back, and stays until it is, or cannot be now: a joint configuration is left, forwards or back, by both of its majorities.
- * @throws RaftctlError E_NOT_FOUND, E_CONFLICT where the change has ended
+ * Aborts a change, and waits until it is rolled back or stuck. Leaving a joint configuration needs both majorities.
+ * @returns the status, and an error unless the change was aborted
+ * @throws RaftctlError E_NOT_FOUND, or E_CONFLICT if the change has ended
  */
-export async function abortChange(client: Client, wish: AbortWish, say: (line: string) => void): Promise<AbortResult> {
-  const { data: before } = await lookAtChange(client, wish.id);
-  const outcome = await client.changes.abort({ id: before.id, reason: wish.reason, by: wish.by });
-  // A joint configuration that no change carries on is rolled back by now, and nothing is remembered of it.
-  if (before.id === '' && outcome.notedBy.length === 0) {
-    const record = toRecordData(requireRecord(outcome.change));
-    return { data: { ...before, ...record, quorums: [], advice: [], notedBy: [] }, error: undefined };
+export async function abortChange(client: Client, id: string, flags: AbortFlags, log: (line: string) => void) {
+  const { data: before } = await fetchChange(client, id);
+  const { change, notedBy } = await client.changes.abort({ id: before.id, reason: flags.reason, by: localUser() });
+  // A joint configuration without a change is already rolled back, and leaves no record.
+  if (before.id === '' && notedBy.length === 0) {
+    if (change !== undefined) return { data: { ...before, ...toRecordData(change), quorums: [], advice: [], notedBy } };
+    throw new RaftctlError('E_NOT_FOUND', 'no change of the members is running', { hint: 'raftctl status' });
   }
-  const look = outcome.notedBy.length > 0 ? undefined : await settled(client, before.id, wish, say);
-  const { data } = look ?? (await lookAtChange(client, before.id));
-  return { data: { ...data, notedBy: outcome.notedBy }, error: errorOf(data, outcome, look) };
+  const settled = notedBy.length > 0 ? undefined : await waitUntilSettled(client, before.id, flags, log);
+  const { data, end } = settled ?? (await fetchChange(client, before.id));
+  return {
+    data: { ...data, notedBy },
+    error: data.result === 'aborted' ? undefined : (abortError(data, notedBy) ?? end),
+  };
 }
 
-function requireRecord(change: ChangeRecord | undefined): ChangeRecord {
-  if (change !== undefined) return change;
-  throw new RaftctlError('E_NOT_FOUND', 'no change of the members is running', { hint: 'raftctl status' });
-}
-
-/** What a leader says to be stuck for less may be about to move. */
+/** A shorter stall may resolve by itself. */
 const stuckMs = 3000;
 
-/** Looks until the change has ended, is stuck, or the time is over. */
-async function settled(
-  client: Client,
-  id: string,
-  { wait, waitTimeoutMs, timeoutMs }: AbortWish,
-  say: (line: string) => void,
-): Promise<ChangeLook | undefined> {
-  const deadlineMs = performance.now() + (wait ? waitTimeoutMs : 0);
-  let told = '';
-  let ledMs = performance.now();
-  for await (const look of looks(client, id)) {
-    const { endedAt, stuck, stillMs, text, fromLeader } = look.data;
-    if (fromLeader) ledMs = performance.now();
-    const isStuck = stuck && (fromLeader ? stillMs >= stuckMs : performance.now() - ledMs >= timeoutMs);
-    if (endedAt !== null || isStuck || performance.now() >= deadlineMs) return look;
-    if (text !== told) say(`  ${look.data.phase}  ${text}`);
-    told = text;
+/** Polls until the change ends, is stuck, or the timeout expires. */
+async function waitUntilSettled(client: Client, id: string, flags: AbortFlags, log: (line: string) => void) {
+  const deadlineMs = performance.now() + (flags.wait ? flags['wait-timeout'] : 0);
+  let lastText = '';
+  let leaderSeenMs = performance.now();
+  for await (const change of pollChange(client, id)) {
+    const { endedAt, stuck, stillMs, phase, text, fromLeader } = change.data;
+    if (fromLeader) leaderSeenMs = performance.now();
+    const isStuck = stuck && (fromLeader ? stillMs >= stuckMs : performance.now() - leaderSeenMs >= flags.timeout);
+    if (endedAt !== null || isStuck || performance.now() >= deadlineMs) return change;
+    if (text !== lastText) log(`  ${phase}  ${text}`);
+    lastText = text;
   }
   return undefined;
 }
 
-function errorOf(data: ChangeStatusData, { notedBy }: AbortOutcome, look: ChangeLook | undefined) {
-  if (data.result === 'aborted') return undefined;
-  const facts = [
-    ...(data.abortRequested || data.abortObstacle === null
-      ? []
-      : [`it cannot be taken back now: ${data.abortObstacle}`]),
-    ...data.advice,
-  ];
+function abortError(data: ChangeStatusData, notedBy: readonly number[]): RaftctlError | undefined {
   if (notedBy.length > 0) {
-    const whom = notedBy.map((id) => `n${id}`).join(', ');
-    return new RaftctlError(
-      'E_PENDING',
-      `there is no leader: ${whom} will take change ${data.id} back once one of them leads`,
-      {
-        facts,
-        changed: 'unknown',
-        hint: 'raftctl member change status --watch',
-      },
-    );
+    const nodes = notedBy.map((id) => `n${id}`).join(', ');
+    const message = `there is no leader: ${nodes} will abort change ${data.id} once one of them leads`;
+    const facts = [...abortObstacleFacts(data), ...data.advice];
+    return new RaftctlError('E_PENDING', message, {
+      facts,
+      changed: 'unknown',
+      hint: 'raftctl member change status --watch',
+    });
   }
   if (data.result === 'done') {
-    return new RaftctlError('E_CONFLICT', `change ${data.id} was carried out before it could be taken back`, {
+    return new RaftctlError('E_CONFLICT', `change ${data.id} finished before it could be aborted`, {
       changed: 'yes',
       hint: `raftctl member change revert ${data.id}`,
     });
   }
-  return look?.end ?? stillRunning(data.id, data.phase);
+  return undefined;
 }

@@ -1,8 +1,9 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { Client, ListMembersResponse, Member, NodeStatus } from '../../client/index.js';
+import { statusIfUp } from '../command/cluster-command.js';
 
-/** What the command line says of a node that is to join. */
-export interface JoinerWish {
+/** A new node, as the command line describes it. */
+export interface Joiner {
   readonly address: string;
   readonly id?: number | undefined;
   readonly name?: string | undefined;
@@ -10,48 +11,38 @@ export interface JoinerWish {
 }
 
 /**
- * The node that is to join, as a member. Without an id the node at the address is asked for its own; if none answers there yet, it has the id of the member
- * at this address, or gets one that no member has or had.
+ * Completes a new member. A missing id comes from the node itself, or else from the member with this address. Otherwise
+ * the node gets an unused id.
  */
 export async function resolveJoiner(
   client: Client,
-  wish: JoinerWish,
+  given: Joiner,
   current: ListMembersResponse,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Member> {
-  const { address, zone } = wish;
-  const status = wish.id === undefined ? await answering(client, address) : undefined;
+  const { address, zone } = given;
+  const status = given.id === undefined ? await statusIfUp(client, address) : undefined;
   const known = current.members.find((member) => member.address === address);
-  const id = wish.id ?? status?.id ?? known?.id ?? freshId(current);
-  if (wish.id === undefined && status === undefined && known === undefined) {
+  const id = given.id ?? status?.id ?? known?.id ?? freshId(current);
+  if (given.id === undefined && status === undefined && known === undefined) {
     const seeds = current.members.map((member) => member.address).slice(0, 3);
-    say(`nobody answers at ${address} yet; the id is ${id}. Start it with:`);
-    say(`  raftctl node start --id ${id} --data-dir DIR --listen ${address} --join ${seeds.join(',')}`);
+    log(`no node answers at ${address} yet; the id is ${id}. Start it with:`);
+    log(`  raftctl node start --id ${id} --data-dir DIR --listen ${address} --join ${seeds.join(',')}`);
   }
-  const name = wish.name ?? status?.name ?? '';
+  const name = given.name ?? status?.name ?? '';
   return { id, name, address, addedIndex: 0, ...(zone === undefined ? {} : { zone }) };
 }
 
 /** An id above all that are in use, were in use, or were announced. */
-export function freshId({ members, announced, removed }: ListMembersResponse): number {
+function freshId({ members, announced, removed }: ListMembersResponse): number {
   const taken = [...members, ...announced, ...removed.flatMap(({ member }) => member ?? [])];
   return Math.max(0, ...taken.map(({ id }) => id)) + 1;
 }
 
-async function answering(client: Client, address: string): Promise<NodeStatus | undefined> {
-  try {
-    return await client.identify(address);
-  } catch (thrown) {
-    if (thrown instanceof RaftctlError && notUpYet.has(thrown.code)) return undefined;
-    throw thrown;
-  }
-}
-
 /**
- * Looks at the nodes that a change is to take in before it is asked for: once it is in the log, a member that will never answer can only be
- * taken out again. Where nobody answers yet the change may begin all the same, and waits.
- * @returns those where nobody answers yet
- * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE, naming the address
+ * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
+ * @returns the nodes that are not running yet; the change may start, and waits for them
+ * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE
  */
 export async function checkJoiners(client: Client, joiners: readonly Member[]): Promise<readonly Member[]> {
   if (joiners.length === 0) return [];
@@ -62,10 +53,7 @@ export async function checkJoiners(client: Client, joiners: readonly Member[]): 
 
 /** @returns whether it answers */
 async function checkJoiner(client: Client, { id, address }: Member, clusterId: string): Promise<boolean> {
-  const status = await client.identify(address).catch((thrown: unknown) => {
-    if (thrown instanceof RaftctlError && notUpYet.has(thrown.code)) return undefined;
-    throw thrown;
-  });
+  const status = await statusIfUp(client, address);
   if (status === undefined) return false;
   if (status.id !== id) {
     throw new RaftctlError('E_WRONG_NODE', `node ${status.id} answers at ${address}, not node ${id}`);
@@ -73,26 +61,19 @@ async function checkJoiner(client: Client, { id, address }: Member, clusterId: s
   if (status.clusterId !== '' && status.clusterId !== clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} belongs to another cluster`, {
       facts: [`its cluster is ${status.clusterId}`, `this one is ${clusterId}`],
-      hint: 'start it with a data directory of its own, and a new id',
+      hint: 'start it with an empty data directory and a new id',
     });
   }
   if (status.clusterId !== '') await checkIncarnation(client, status);
   return true;
 }
 
-/** A node that was given up in a recovery is fenced off: it would be a member that never answers. */
+/** A node that was left out of a recovery is fenced off, and would never answer. */
 async function checkIncarnation(client: Client, { id, address, incarnation }: NodeStatus): Promise<void> {
   const view = await client.view();
   if (view.incarnation === incarnation) return;
-  throw new RaftctlError(
-    'E_WRONG_CLUSTER',
-    `node ${id} at ${address} is of incarnation ${incarnation} of the cluster`,
-    {
-      facts: [`the cluster was recovered without it, and is of incarnation ${view.incarnation}`],
-      hint: 'stop it, empty its directory, and start it under a new id: raftctl node reset --help',
-    },
-  );
+  throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} has incarnation ${incarnation}`, {
+    facts: [`the cluster was recovered without it, and has incarnation ${view.incarnation}`],
+    hint: 'stop it, empty its directory, and start it under a new id: raftctl node reset --help',
+  });
 }
-
-/** Errors of an address where a node may still be started. */
-export const notUpYet: ReadonlySet<string> = new Set(['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED']);

@@ -1,29 +1,24 @@
-import { messageOf, RaftctlError } from '../../base/errors.js';
-import { normalizeAddress } from '../../client/address.js';
-import { writeWholeFile } from '../files/write-file.js';
-import { fieldsOf, type Place, parseYaml, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
+import { RaftctlError } from '../../base/errors.js';
+import {
+  addressAt,
+  fieldsOf,
+  type Place,
+  parseYaml,
+  type Refuse,
+  readYaml,
+  textOf,
+  type YamlFile,
+} from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import type { MemberData, MemberListData } from './members.js';
+import { asFlags } from './target.js';
 
-/** Who is to belong to a cluster, as a file says it. */
-export interface MemberSpec {
-  /** The cluster that is meant; undefined where the file does not say. */
-  readonly clusterId: string | undefined;
-  readonly voters: readonly SpecMember[];
-  readonly learners: readonly SpecMember[];
-}
+/** The content of a member file. Undefined fields are not compared. */
+type MemberSpec = ReturnType<typeof toSpec>;
+type SpecMember = ReturnType<typeof memberOf>;
 
-/** One member; what is undefined is not the file's business. */
-export interface SpecMember {
-  readonly id: number;
-  readonly name: string | undefined;
-  readonly address: string | undefined;
-  readonly zone: string | undefined;
-  readonly priority: number | undefined;
-}
-
-/** The members of a cluster as the file that describes them. */
+/** Describes the current members. */
 export function specOf({ members }: MemberListData, clusterId: string): MemberSpec {
   const inSets = (...sets: string[]) =>
     members
@@ -38,36 +33,28 @@ export function specOf({ members }: MemberListData, clusterId: string): MemberSp
   return { clusterId, voters: inSets('voter', 'voter(in)'), learners: inSets('learner', 'learner(next)') };
 }
 
-/** A description as YAML. */
+/** The text of a member file. */
 export async function specText({ clusterId, voters, learners }: MemberSpec): Promise<string> {
   const { stringify } = await import('yaml');
   return stringify({ apiVersion: 'raftctl/v1', kind: 'MemberSpec', clusterId, voters, learners });
 }
 
-/** Writes a description. @throws RaftctlError E_USAGE naming the file */
-export async function writeSpec(path: string, spec: MemberSpec): Promise<void> {
-  const text = await specText(spec);
-  await writeWholeFile(path, 0o644, (file) => file.writeFile(text));
-}
-
-/** Reads a description. @throws RaftctlError E_USAGE naming the file and the line */
+/** Reads a member file. @throws RaftctlError E_USAGE with file and line */
 export async function readSpec(path: string): Promise<MemberSpec> {
-  const { value, refuse } = await readYaml(path, hint);
-  return toSpec(value, refuse);
+  return toSpec(await readYaml(path, hint));
 }
 
-/** The description in a text. @throws RaftctlError E_USAGE naming the file and the line */
+/** Like `readSpec`, for text that is already read. */
 export async function parseSpec(path: string, text: string): Promise<MemberSpec> {
-  const { value, refuse } = await parseYaml(path, text, hint);
-  return toSpec(value, refuse);
+  return toSpec(await parseYaml(path, text, hint));
 }
 
-const hint = 'raftctl member export prints one that is right';
+const hint = 'raftctl member export prints a valid file';
 
 const topFields = ['apiVersion', 'kind', 'clusterId', 'voters', 'learners'];
 const memberFields = ['id', 'name', 'address', 'zone', 'priority'];
 
-function toSpec(value: unknown, refuse: Refuse): MemberSpec {
+function toSpec({ value, refuse }: YamlFile) {
   const top = fieldsOf(value, topFields, [], refuse);
   if (top['kind'] !== 'MemberSpec') refuse(['kind'], 'it must say "kind: MemberSpec"');
   if (top['apiVersion'] !== 'raftctl/v1') refuse(['apiVersion'], 'it must say "apiVersion: raftctl/v1"');
@@ -87,12 +74,12 @@ function membersOf(value: unknown, set: string, refuse: Refuse): SpecMember[] {
   const members = value.map((item, place) => memberOf(item, [set, place], refuse));
   for (const [place, { id }] of members.entries()) {
     const first = members.findIndex((member) => member.id === id);
-    if (first !== place) refuse([set, place], `node ${id} stands there twice`);
+    if (first !== place) refuse([set, place], `node ${id} is listed twice`);
   }
   return members;
 }
 
-function memberOf(value: unknown, place: Place, refuse: Refuse): SpecMember {
+function memberOf(value: unknown, place: Place, refuse: Refuse) {
   const fields = fieldsOf(value, memberFields, place, refuse);
   const { id, priority } = fields;
   if (!isWhole(id) || id < 1) return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
@@ -102,18 +89,10 @@ function memberOf(value: unknown, place: Place, refuse: Refuse): SpecMember {
   return {
     id,
     name: textOf(fields['name'], [...place, 'name'], refuse),
-    address: address === undefined ? undefined : dialled(address, [...place, 'address'], refuse),
+    address: address === undefined ? undefined : addressAt(address, [...place, 'address'], refuse),
     zone: textOf(fields['zone'], [...place, 'zone'], refuse),
     priority,
   };
-}
-
-function dialled(address: string, place: Place, refuse: Refuse): string {
-  try {
-    return normalizeAddress(address);
-  } catch (thrown) {
-    return refuse(place, messageOf(thrown));
-  }
 }
 
 function isWhole(value: unknown): value is number {
@@ -121,23 +100,21 @@ function isWhole(value: unknown): value is number {
 }
 
 /** `data` of `member diff`. */
-export interface MemberDiffData {
+interface MemberDiffData {
   readonly same: boolean;
   readonly differences: readonly MemberDifference[];
-  /** Commands that make the cluster what the file describes, in order. */
+  /** Commands that make the cluster match the file, in order. */
   readonly commands: readonly string[];
 }
 
-/** One member that is not as it is described; `set` is null where it is none. */
-export interface MemberDifference {
+interface MemberDifference {
   readonly id: number;
   readonly kind: 'add' | 'remove' | 'change';
   readonly now: DescribedMember | null;
   readonly wanted: DescribedMember | null;
 }
 
-/** What is compared of a member. */
-export interface DescribedMember {
+interface DescribedMember {
   readonly set: 'voter' | 'learner';
   readonly name: string | null;
   readonly address: string | null;
@@ -145,7 +122,7 @@ export interface DescribedMember {
   readonly priority: number | null;
 }
 
-/** Compares what is there with what a file describes; what the file does not say of a member is not compared. */
+/** Compares the members with a file. @throws RaftctlError E_WRONG_CLUSTER */
 export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: string): MemberDiffData {
   if (spec.clusterId !== undefined && spec.clusterId !== clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
@@ -153,28 +130,26 @@ export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: s
     });
   }
   const now = new Map(list.members.map((member) => [member.id, describedNow(member)]));
-  const wanted = new Map([
-    ...spec.voters.map((member) => [member.id, describedIn('voter', member, now)] as const),
-    ...spec.learners.map((member) => [member.id, describedIn('learner', member, now)] as const),
-  ]);
+  const wanted = new Map<number, DescribedMember>();
+  for (const member of spec.voters) wanted.set(member.id, describedIn('voter', member, now.get(member.id)));
+  for (const member of spec.learners) wanted.set(member.id, describedIn('learner', member, now.get(member.id)));
   const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort((a, b) => a - b);
   const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
   return { same: differences.length === 0, differences, commands: commandsFor(differences, wanted) };
 }
 
-/** The differences for people, one line a member, and what would make them go. */
+/** One line for each member that differs, then the commands. */
 export function memberDiffText({ same, differences, commands }: MemberDiffData, style: Style): string {
   if (same) return 'the cluster is as the file describes it';
   const lines = differences.map(({ id, kind, now, wanted }) => {
     const sign = { add: '+', remove: '-', change: '~' }[kind];
-    return style.bold(
-      `${sign} ${id}  ${escapeControl(kind === 'change' ? changed(now, wanted) : wordsOf(wanted ?? now))}`,
-    );
+    const details = now && wanted ? changed(now, wanted) : wordsOf(wanted ?? now);
+    return style.bold(`${sign} ${id}  ${escapeControl(details)}`);
   });
-  return [...lines, '', 'would be made so by:', ...commands.map((command) => `  ${command}`)].join('\n');
+  return [...lines, '', 'to apply the differences:', ...commands.map((command) => `  ${command}`)].join('\n');
 }
 
-/** With what a command ends that was asked for an exit code. */
+/** The error for `--detailed-exitcode`. */
 export function differenceError({ differences }: MemberDiffData, file: string): RaftctlError {
   const ids = differences.map(({ id }) => id).join(', ');
   return new RaftctlError('E_DIFFERS', `the cluster is not what ${file} describes: members ${ids} differ`);
@@ -185,13 +160,8 @@ function describedNow({ set, name, address, zone, priority }: MemberData): Descr
   return { set: votes ? 'voter' : 'learner', name, address, zone, priority };
 }
 
-/** What the file leaves open is as it is. */
-function describedIn(
-  set: DescribedMember['set'],
-  member: SpecMember,
-  now: ReadonlyMap<number, DescribedMember>,
-): DescribedMember {
-  const known = now.get(member.id);
+/** Fields that the file omits keep their current value. */
+function describedIn(set: DescribedMember['set'], member: SpecMember, known?: DescribedMember): DescribedMember {
   return {
     set,
     name: member.name ?? known?.name ?? null,
@@ -213,8 +183,7 @@ function changedFields(now: DescribedMember, wanted: DescribedMember): (typeof f
   return fields.filter((field) => now[field] !== wanted[field]);
 }
 
-function changed(now: DescribedMember | null, wanted: DescribedMember | null): string {
-  if (now === null || wanted === null) return '';
+function changed(now: DescribedMember, wanted: DescribedMember): string {
   return changedFields(now, wanted)
     .map((field) => `${field === 'set' ? '' : `${field} `}${now[field] ?? '-'} -> ${wanted[field] ?? '-'}`)
     .join(', ');
@@ -226,26 +195,24 @@ function wordsOf(member: DescribedMember | null): string {
   return [set, name, address, zone === null ? null : `zone ${zone}`].filter((word) => word !== null).join('  ');
 }
 
-/** Members that stay are updated first; a new one brings what is known of it along. */
+/** Updates existing members, then changes the sets, then updates the new members. */
 function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyMap<number, DescribedMember>): string[] {
   const updates = differences.flatMap(({ id, now, wanted: next }) => (now && next ? updateCommand(id, now, next) : []));
   const moved = differences.some(({ now, wanted: next }) => now?.set !== next?.set);
   if (!moved) return updates;
-  const ids = (set: DescribedMember['set']) => [...wanted].filter(([, member]) => member.set === set).map(([id]) => id);
-  const list = (all: readonly number[]) => (all.length === 0 ? 'none' : [...all].sort((a, b) => a - b).join(','));
+  const ids = (set: string) => [...wanted.keys()].filter((id) => wanted.get(id)?.set === set).sort((a, b) => a - b);
   const peers = differences.flatMap(({ id, kind, wanted: next }) =>
     kind === 'add' && next?.address ? [`--peer ${id}=${next.address}`] : [],
   );
-  const sets = `--voters ${list(ids('voter'))} --learners ${list(ids('learner'))}`;
+  const sets = asFlags({ voters: ids('voter'), learners: ids('learner') });
   return [...updates, ['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
 }
 
-/** A change takes addresses along and nothing else of a new member. */
+/** `member change` sets only the address of a new member. */
 function newcomers(differences: readonly MemberDifference[]): string[] {
-  const bare: DescribedMember = { set: 'voter', name: null, address: null, zone: null, priority: null };
   return differences.flatMap(({ id, kind, wanted }) => {
     if (kind !== 'add' || wanted === null) return [];
-    return updateCommand(id, { ...bare, set: wanted.set, address: wanted.address }, wanted);
+    return updateCommand(id, { ...wanted, name: null, zone: null, priority: null }, wanted);
   });
 }
 

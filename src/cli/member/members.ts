@@ -8,50 +8,21 @@ import type {
   UpdateMemberRequest,
 } from '../../client/index.js';
 import { type ClusterStatusData, toStatusData } from '../cluster/cluster-data.js';
-import { type ConfigData, type SetName, setOf, toConfigData } from '../cluster/configuration.js';
+import { type ConfigData, setOf, toConfigData } from '../cluster/configuration.js';
+import type { Output } from '../command/base-command.js';
 import type { Warning } from '../command/documents.js';
 import { escapeControl, factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
+import { isoTime } from '../terminal/units.js';
 import { checkJoiners } from './joiner.js';
 
 /** `data` of `member list`. */
-export interface MemberListData {
-  readonly configIndex: number;
-  readonly phase: ConfigData['phase'];
-  readonly members: readonly MemberData[];
-  /** Nodes that announced themselves and are not members. */
-  readonly announced: readonly { readonly id: number; readonly name: string; readonly address: string }[];
-  /** Voters that left: their ids do not come back with another data directory. */
-  readonly removed: readonly RemovedData[];
-}
+export type MemberListData = ReturnType<typeof toMemberListData>;
+/** One member. Unknown values are null. */
+export type MemberData = ReturnType<typeof toMemberData>;
 
-/** One member; null is what nobody has said. */
-export interface MemberData {
-  readonly id: number;
-  readonly name: string;
-  readonly address: string;
-  readonly set: SetName;
-  readonly role: string;
-  readonly status: 'up' | 'unreachable';
-  readonly zone: string | null;
-  readonly priority: number | null;
-  readonly addedIndex: number;
-  /** Random id of its data directory. */
-  readonly instance: string | null;
-}
-
-/** A voter that left. */
-export interface RemovedData {
-  readonly id: number;
-  readonly name: string;
-  readonly address: string;
-  readonly zone: string | null;
-  readonly removedIndex: number;
-  readonly removedAt: string | null;
-}
-
-/** Members as data, by id, with what their nodes say of themselves. */
-export function toMemberListData(response: ListMembersResponse, view: ClusterView): MemberListData {
+/** Members, announced nodes and removed voters. Role and status come from the nodes themselves. */
+export function toMemberListData(response: ListMembersResponse, view: ClusterView) {
   const { confState, configIndex, members, announced, removed } = response;
   const config = toConfigData(configIndex, confState);
   const { nodes } = toStatusData(view, new Date());
@@ -64,7 +35,7 @@ export function toMemberListData(response: ListMembersResponse, view: ClusterVie
   };
 }
 
-function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusData['nodes']): MemberData {
+function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusData['nodes']) {
   const { id, address, zone, priority, addedIndex, instance } = member;
   const node = nodes.find((candidate) => candidate.id === id);
   return {
@@ -81,54 +52,40 @@ function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusDa
   };
 }
 
-function toRemovedData({ member, removedIndex, removedMs }: Tombstone): RemovedData[] {
+function toRemovedData({ member, removedIndex, removedMs }: Tombstone) {
   if (member === undefined) return [];
   const { id, address, zone } = member;
-  const removedAt = removedMs === 0 ? null : new Date(removedMs).toISOString();
-  return [{ id, name: nameOf(member), address, zone: zone || null, removedIndex, removedAt }];
+  return [{ id, name: nameOf(member), address, zone: zone || null, removedIndex, removedAt: isoTime(removedMs) }];
 }
 
 function nameOf({ id, name }: Pick<Member, 'id' | 'name'>): string {
   return name || `n${id}`;
 }
 
-/** What of the members is shown beside what is always shown. */
-export interface MemberTableOptions extends TableOptions {
-  readonly wide: boolean;
-  /** Whether voters that left are listed too. */
-  readonly removed: boolean;
-}
-
 /** Members as a table. */
-export async function memberListText(data: MemberListData, options: MemberTableOptions): Promise<string> {
-  const { wide, removed } = options;
+export function memberListText(data: MemberListData, wide: boolean, options: TableOptions): Promise<string> {
   const heads = ['ID', 'NAME', 'ROLE', 'SET', 'ADDRESS', 'ZONE', 'ADDED', 'STATUS'];
-  const columns = [...heads, ...(wide ? ['PRIORITY', 'INSTANCE'] : [])].map((head) => ({ head }));
   const rows = data.members.map((member) => {
     const { id, name, role, set, address, zone, addedIndex, status, priority, instance } = member;
     const more = [priority === null ? '-' : String(priority), instance ?? '-'];
-    return [String(id), name, role, set, address, zone ?? '-', `@${addedIndex}`, status, ...(wide ? more : [])];
+    return [String(id), name, role, set, address, zone ?? '-', `@${addedIndex}`, status, ...more];
   });
   for (const { id, name, address } of data.announced) {
     rows.push([String(id), name, '-', '-', address, '-', '-', 'announced']);
   }
-  for (const gone of removed ? data.removed : []) {
-    const { id, name, address, zone, removedIndex, removedAt } = gone;
+  for (const { id, name, address, zone, removedIndex, removedAt } of data.removed) {
     const when = removedAt === null ? '' : ` ${removedAt.slice(0, 16).replace('T', ' ')}`;
     rows.push([String(id), name, 'removed', '-', address, zone ?? '-', '-', `removed @${removedIndex}${when}`]);
   }
-  return renderTable(columns, rows, options);
+  return renderTable(wide ? [...heads, 'PRIORITY', 'INSTANCE'] : heads, rows, options);
 }
 
-/** `data` of `member show`: a member, or a voter that left. */
-export type MemberDetailData = (MemberData & { readonly removed: false }) | (RemovedData & { readonly removed: true });
-
-/** One member of a list. @throws RaftctlError E_NOT_FOUND */
-export function memberDetail({ members, removed, announced }: MemberListData, id: number): MemberDetailData {
-  const member = members.find((candidate) => candidate.id === id);
-  if (member !== undefined) return { ...member, removed: false };
-  const gone = removed.find((candidate) => candidate.id === id);
-  if (gone !== undefined) return { ...gone, removed: true };
+/** Output of `member show`, for a member or a removed voter. @throws RaftctlError E_NOT_FOUND */
+export function memberOutput({ members, removed, announced }: MemberListData, id: number): Output {
+  const found = [...members, ...removed].find((candidate) => candidate.id === id);
+  if (found !== undefined) {
+    return { data: { ...found, removed: 'removedIndex' in found }, text: memberText(found), names: [`member/${id}`] };
+  }
   const waiting = announced.find((candidate) => candidate.id === id);
   throw new RaftctlError('E_NOT_FOUND', `there is no member ${id}`, {
     facts:
@@ -139,14 +96,13 @@ export function memberDetail({ members, removed, announced }: MemberListData, id
   });
 }
 
-/** A member for people. */
-export function memberDetailText(data: MemberDetailData): string {
+function memberText(data: MemberData | MemberListData['removed'][number]): string {
   const head = [
     ['MEMBER', `${data.id}  ${data.name}`],
     ['ADDRESS', data.address],
     ['ZONE', data.zone ?? '-'],
   ] as const;
-  if (data.removed) {
+  if ('removedIndex' in data) {
     const when = data.removedAt === null ? '' : `  ${data.removedAt}`;
     return factsText([...head, ['REMOVED', `@${data.removedIndex}${when}`]]);
   }
@@ -161,27 +117,16 @@ export function memberDetailText(data: MemberDetailData): string {
   ]);
 }
 
-/** `data` of `member update`. */
-export interface MemberUpdateData {
-  readonly id: number;
-  readonly name: string;
-  readonly address: string;
-  readonly zone: string | null;
-  readonly priority: number | null;
-  /** False where it was so already. */
-  readonly changed: boolean;
-}
-
 /**
- * Gives a member what the request names. A new address is looked at first: another node that answers there is refused.
- * @param accept told if nobody answers at the new address; throws if that is not accepted
- * @throws RaftctlError E_USAGE where nothing is given, E_NOT_FOUND, E_WRONG_NODE
+ * Updates a member. A new address is checked first, and refused if another node answers there.
+ * @param accept called if the new address is unreachable; throws to cancel
+ * @throws RaftctlError E_USAGE, E_NOT_FOUND, E_WRONG_NODE
  */
 export async function updateMember(
   client: Client,
   request: UpdateMemberRequest,
   accept: (warning: Warning) => Promise<void>,
-): Promise<MemberUpdateData> {
+): Promise<Output> {
   const { id, address, name, zone, priority } = request;
   if ([address, name, zone, priority].every((value) => value === undefined)) {
     throw new RaftctlError('E_USAGE', 'nothing to change: give --address, --name, --zone or --priority', {
@@ -191,26 +136,22 @@ export async function updateMember(
   if (address !== undefined) {
     const silent = await checkJoiners(client, [{ id, address, name: '', addedIndex: 0 }]);
     if (silent.length > 0) {
-      await accept({ code: 'W_NOT_UP_YET', message: `nobody answers at ${address} yet`, nodes: [id] });
+      await accept({ code: 'W_NOT_UP_YET', message: `no node answers at ${address} yet`, nodes: [id] });
     }
   }
   const { member, changed } = await client.updateMember(request);
   if (member === undefined) throw new RaftctlError('E_NOT_FOUND', `there is no member ${id}`);
-  return {
+  const data = {
     id,
-    name: member.name || `n${id}`,
+    name: nameOf(member),
     address: member.address,
     zone: member.zone ?? null,
     priority: member.priority ?? null,
     changed,
   };
-}
-
-/** `member 3  n3  10.0.0.33:7400  zone eu-west-1c  priority 10`. */
-export function memberUpdateText({ id, name, address, zone, priority, changed }: MemberUpdateData): string {
-  const parts = [`member ${id}`, escapeControl(name), address];
-  if (zone) parts.push(`zone ${escapeControl(zone)}`);
-  if (priority !== null) parts.push(`priority ${priority}`);
-  if (!changed) parts.push('(it was so already)');
-  return parts.join('  ');
+  const parts = [`member ${id}`, data.name, data.address];
+  if (data.zone) parts.push(`zone ${data.zone}`);
+  if (data.priority !== null) parts.push(`priority ${data.priority}`);
+  if (!changed) parts.push('(unchanged)');
+  return { data, text: escapeControl(parts.join('  ')), names: [`member/${id}`] };
 }

@@ -1,37 +1,22 @@
 import { describeCuts } from '../../membership/words.js';
-import type { ClusterIdentity } from '../command/documents.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { type Column, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
+import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { counted, formatIds } from '../terminal/units.js';
-import type { ChangeData, SafetyData, SetsData } from './change-data.js';
+import type { ChangeData, SetsData } from './change-data.js';
 import { setsText } from './change-progress.js';
 
-/** What a plan is shown with. */
-export interface PlanTextOptions extends TableOptions {
-  readonly style: Style;
-  readonly cluster: ClusterIdentity | undefined;
-}
+const memberColumns = ['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'];
+const safetyColumns = ['SAFETY', 'QUORUM', 'LIVE', 'TOLERATES', 'STOPS WRITES IF LOST'];
 
-const memberColumns: readonly Column[] = ['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'].map((head) => ({ head }));
-const safetyColumns: readonly Column[] = ['SAFETY', 'QUORUM', 'LIVE', 'TOLERATES', 'STOPS WRITES IF LOST'].map(
-  (head) => ({
-    head,
-  }),
-);
-
-/** A whole plan for people: who comes and goes, the steps, what each phase can lose, and the checks that did not come out ok. */
-export async function planText(data: ChangeData, options: PlanTextOptions): Promise<string> {
+/** A plan as text: members, steps, the safety of each phase, and the checks that warn or fail. */
+export async function planText(data: ChangeData, options: TableOptions & { readonly style: Style }): Promise<string> {
   const table = { ...options, indent: '  ', width: undefined };
-  const { style, cluster, width } = options;
+  const { style, width } = options;
+  const steps = data.steps.map(({ text }, index) => fitted(`  ${index + 1}  ${escapeControl(text)}`, 5, width));
   const blocks = [
-    ['PLAN', escapeControl(data.id), cluster?.name || cluster?.id, `against config @${data.configIndexBefore}`]
-      .filter(Boolean)
-      .join('   '),
+    `PLAN   ${escapeControl(data.id)}   against config @${data.configIndexBefore}`,
     await renderTable(memberColumns, memberRows(data), table),
-    [
-      '  STEPS',
-      ...data.steps.map(({ text }, place) => fitted(`  ${place + 1}  ${escapeControl(text)}`, 5, width)),
-    ].join('\n'),
+    ['  STEPS', ...steps].join('\n'),
     ...(data.checks.length === 0
       ? ['  This change has begun already: the command would follow it.']
       : [await renderTable(safetyColumns, data.safety.map(safetyRow), table), checksText(data, style, width)]),
@@ -40,7 +25,6 @@ export async function planText(data: ChangeData, options: PlanTextOptions): Prom
   return blocks.join('\n\n');
 }
 
-/** A line that goes on below its text where it is too long. */
 function fitted(line: string, indent: number, width: number | undefined): string {
   return fitSentence(line, width, ' '.repeat(indent));
 }
@@ -72,7 +56,7 @@ function changeName(now: string, after: string): string {
   return after === 'voter' ? 'promote' : 'demote';
 }
 
-function safetyRow({ phase, sets, tolerates, minimalCuts }: SafetyData): string[] {
+function safetyRow({ phase, sets, tolerates, minimalCuts }: ChangeData['safety'][number]): string[] {
   return [
     phase,
     sets.map(({ needed, voters }) => `${needed}/${voters.length}`).join(' and '),

@@ -1,47 +1,45 @@
-import { Flags } from '@oclif/core';
-import { RaftctlError } from '../../base/errors.js';
+import { Flags, type Interfaces } from '@oclif/core';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
-import type { JoinerAddress, MemberAddress } from '../command/flag-values.js';
+import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, memberAddressFlag } from '../command/flags.js';
 import { phaseNames, resultNames } from '../command/wire-names.js';
 import { type SetsData, toSets } from './change-data.js';
-import type { ChangeTarget } from './change-flags.js';
+import { type ChangeTarget, spareFlag } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';
 
-/** Sets as they are given on the command line; undefined keeps what is there. */
-export interface GivenSets {
-  readonly voters: readonly number[] | undefined;
-  readonly learners: readonly number[] | undefined;
-  readonly peers: readonly MemberAddress[];
-}
+/** Flags of `member change`. A list that is not given stays the same. */
+export const setFlags = {
+  voters: idSetFlag({ description: 'complete list of voters' }),
+  learners: idSetFlag({ description: 'complete list of learners' }),
+  peer: memberAddressFlag({ description: 'address of a node that the cluster does not know' }),
+  'explicit-leave': Flags.boolean({ description: 'stay in the joint configuration until raftctl member change leave' }),
+};
 
-/** The target that given sets mean. @throws RaftctlError E_USAGE where they cannot be meant */
-export function targetOf({ voters, learners, peers }: GivenSets): ChangeTarget {
+/** The target of `member change`. @throws RaftctlError E_USAGE */
+export function targetOf(flags: Interfaces.InferredFlags<typeof setFlags>): ChangeTarget {
+  const { voters, learners, peer: peers = [], 'explicit-leave': explicitLeave } = flags;
   if (voters === undefined && learners === undefined) {
-    throw new RaftctlError('E_USAGE', 'no target: give --voters, --learners or both', {
-      hint: 'raftctl member change --help',
-    });
+    throw usageError('no target: give --voters, --learners or both', 'raftctl member change --help');
   }
-  if (voters?.length === 0) throw new RaftctlError('E_USAGE', '--voters none: a cluster needs at least one voter');
+  if (voters?.length === 0) throw usageError('--voters none: a cluster needs at least one voter');
   const both = voters?.filter((id) => learners?.includes(id)) ?? [];
-  if (both.length > 0) {
-    throw new RaftctlError('E_USAGE', `node ${both.join(',')} stands in both --voters and --learners`);
-  }
-  const twice = peers.find(({ id }, place) => peers.findIndex((peer) => peer.id === id) !== place);
-  if (twice !== undefined) throw new RaftctlError('E_USAGE', `--peer names node ${twice.id} twice`);
+  if (both.length > 0) throw usageError(`node ${both.join(',')} is in both --voters and --learners`);
+  const twice = findDuplicate(peers.map(({ id }) => id));
+  if (twice !== undefined) throw usageError(`--peer names node ${twice} twice`);
   return {
     voters: voters && { ids: [...voters] },
     learners: learners && { ids: [...learners] },
     peers: peers.map(({ id, address }) => ({ id, name: '', address, addedIndex: 0 })),
+    explicitLeave,
   };
 }
 
 /**
- * The target of a command that names members one by one. If the newest change has this very target, the command was given before, here or elsewhere, and
- * means the members that the change began with: it follows the change while that runs, ends as it did, or takes up what it has left undone.
- * @param make the target from the members that are there
- * @throws RaftctlError as `make`
+ * Derives a target from the current members, in a way that is safe to repeat. If `make` gives the target of the newest
+ * change when applied to that change's old members, the command is a repeat. It then follows that change, reports its
+ * result, or finishes what it left undone.
  */
 export function targetFrom(
   current: ListMembersResponse,
@@ -67,42 +65,28 @@ export function targetFrom(
   return make(current);
 }
 
-/** The target that makes voters of learners. @throws RaftctlError E_NOT_FOUND for an id that is no member */
+/** Turns learners into voters. @throws RaftctlError E_NOT_FOUND */
 export function promotion(current: ListMembersResponse, ids: readonly number[]): ChangeTarget {
   requireMembers(current, ids);
   const voters = [...new Set([...votersOf(current), ...ids])];
   return { voters: { ids: voters }, learners: undefined, ifConfigIndex: current.configIndex };
 }
 
-/**
- * The target without some members.
- * @throws RaftctlError E_NOT_FOUND for an id that is no member, unless those are to be passed over; E_USAGE where no voter would be left
- */
+/** Removes members. @throws RaftctlError E_NOT_FOUND, or E_USAGE if no voter would be left */
 export function removal(current: ListMembersResponse, ids: readonly number[], ignoreMissing = false): ChangeTarget {
   if (!ignoreMissing) requireMembers(current, ids);
-  const without = (set: readonly number[]) => ({ ids: set.filter((id) => !ids.includes(id)) });
-  return {
-    voters: remaining(current, ids),
-    learners: without(learnersOf(current)),
-    ifConfigIndex: current.configIndex,
-  };
+  const learners = { ids: learnersOf(current).filter((id) => !ids.includes(id)) };
+  return { voters: remaining(current, ids), learners, ifConfigIndex: current.configIndex };
 }
 
-/** The target that makes learners of voters. @throws RaftctlError E_NOT_FOUND for an id that is no member; E_USAGE where no voter would be left */
+/** Turns voters into learners. @throws RaftctlError E_NOT_FOUND, or E_USAGE if no voter would be left */
 export function demotion(current: ListMembersResponse, ids: readonly number[]): ChangeTarget {
   requireMembers(current, ids);
-  return {
-    voters: remaining(current, ids),
-    learners: { ids: [...new Set([...learnersOf(current), ...ids])] },
-    ifConfigIndex: current.configIndex,
-  };
+  const learners = { ids: [...new Set([...learnersOf(current), ...ids])] };
+  return { voters: remaining(current, ids), learners, ifConfigIndex: current.configIndex };
 }
 
-/**
- * The target with one more member.
- * @throws RaftctlError E_CONFLICT where the id is a member under another address, or a voter that would be a learner from then on: whoever
- * adds a node does not mean to take a vote away
- */
+/** Adds a member. @throws RaftctlError E_CONFLICT if the id has another address, or if this would demote a voter */
 export function addition(current: ListMembersResponse, member: Member, asVoter: boolean): ChangeTarget {
   const known = current.members.find(({ id }) => id === member.id);
   if (known !== undefined && known.address !== member.address) {
@@ -113,7 +97,7 @@ export function addition(current: ListMembersResponse, member: Member, asVoter: 
   }
   if (!asVoter && votersOf(current).includes(member.id)) {
     throw new RaftctlError('E_CONFLICT', `node ${member.id} at ${member.address} is a voter already`, {
-      hint: `to make a learner of it: raftctl member demote ${member.id}`,
+      hint: `to make it a learner: raftctl member demote ${member.id}`,
     });
   }
   const more = (set: readonly number[]) => ({ ids: [...new Set([...set, member.id])] });
@@ -124,20 +108,15 @@ export function addition(current: ListMembersResponse, member: Member, asVoter: 
 }
 
 /**
- * The target in which a node that is no member has the place of one that is.
- * @param keepOld the old one stays, as a learner
- * @throws RaftctlError E_NOT_FOUND where the old one is no member, E_CONFLICT where the new one is one
+ * Replaces a member with a new node. With `keepOld`, the old member stays as a learner.
+ * @throws RaftctlError E_NOT_FOUND if the old node is not a member, E_CONFLICT if the new node is one
  */
 export function replacement(current: ListMembersResponse, old: number, member: Member, keepOld: boolean): ChangeTarget {
   requireMembers(current, [old]);
   if (member.id === old) {
-    throw new RaftctlError(
-      'E_CONFLICT',
-      `node ${old} is itself at ${member.address}: another one must take its place`,
-      {
-        hint: 'start a node under a new id, and name its address: raftctl node start --help',
-      },
-    );
+    throw new RaftctlError('E_CONFLICT', `node ${old} is itself at ${member.address}, and cannot replace itself`, {
+      hint: 'start a node under a new id, and name its address: raftctl node start --help',
+    });
   }
   if (current.members.some(({ id }) => id === member.id)) {
     const promote = votersOf(current).includes(member.id) ? '' : `raftctl member promote ${member.id} && `;
@@ -145,11 +124,10 @@ export function replacement(current: ListMembersResponse, old: number, member: M
       hint: `${promote}raftctl member remove ${old}`,
     });
   }
-  const isVoter = votersOf(current).includes(old);
   const swapped = (set: readonly number[]) => set.map((id) => (id === old ? member.id : id));
-  const learners = isVoter ? [...learnersOf(current)] : swapped(learnersOf(current));
+  const learners = swapped(learnersOf(current));
   return {
-    voters: { ids: isVoter ? swapped(votersOf(current)) : [...votersOf(current)] },
+    voters: { ids: swapped(votersOf(current)) },
     learners: { ids: keepOld ? [...learners, old] : learners },
     peers: [member],
     ifConfigIndex: current.configIndex,
@@ -185,83 +163,44 @@ function learnersOf({ confState }: ListMembersResponse): readonly number[] {
   return confState?.learners ?? [];
 }
 
-const helpGroup = 'CHANGE';
-
-/** What is to be planned: the flags of `member change`, or one of the other changes by its name. */
+/** Flags of `member plan`, which can plan each kind of change. */
 export const targetFlags = {
-  voters: idSetFlag({ description: 'all voters there are to be', helpGroup }),
-  learners: idSetFlag({ description: 'all learners there are to be', helpGroup }),
-  peer: memberAddressFlag({ description: 'address of a node that the cluster does not know', helpGroup }),
-  'explicit-leave': Flags.boolean({
-    description: 'stay in the joint configuration until raftctl member change leave',
-    helpGroup,
-  }),
-  add: joinerFlag({ description: 'a node that is to join, as member add does', helpGroup }),
-  voter: Flags.boolean({ description: 'add it as a voter', helpGroup, dependsOn: ['add'] }),
-  promote: idSetFlag({ description: 'learners that are to be voters, as member promote does', helpGroup }),
-  demote: idSetFlag({ description: 'voters that are to be learners, as member demote does', helpGroup }),
-  remove: idSetFlag({ description: 'members that are to go, as member remove does', helpGroup }),
-  replace: idFlag({ description: 'a member that is to go, as member replace does', helpGroup, dependsOn: ['with'] }),
-  with: joinerFlag({ description: 'the node that comes in its place', helpGroup, dependsOn: ['replace'] }),
+  ...setFlags,
+  add: joinerFlag({ description: 'add this node' }),
+  voter: Flags.boolean({ description: 'with --add: add it as a voter', dependsOn: ['add'] }),
+  promote: idSetFlag({ description: 'promote these learners' }),
+  demote: idSetFlag({ description: 'demote these voters' }),
+  remove: idSetFlag({ description: 'remove these members' }),
+  replace: idFlag({ description: 'replace this member', dependsOn: ['with'] }),
+  with: joinerFlag({ description: 'with --replace: the new node', dependsOn: ['replace'] }),
   'keep-old-as-learner': Flags.boolean({
-    description: 'keep the one that is replaced as a learner',
-    helpGroup,
+    description: 'keep the replaced member as a learner',
     dependsOn: ['replace'],
   }),
 };
 
-/** Values of these flags. */
-export interface TargetFlagValues {
-  readonly voters?: readonly number[] | undefined;
-  readonly learners?: readonly number[] | undefined;
-  readonly peer?: readonly MemberAddress[] | undefined;
-  readonly 'explicit-leave': boolean;
-  readonly add?: JoinerAddress | undefined;
-  readonly voter: boolean;
-  readonly 'keep-spare'?: boolean | undefined;
-  readonly promote?: readonly number[] | undefined;
-  readonly demote?: readonly number[] | undefined;
-  readonly remove?: readonly number[] | undefined;
-  readonly replace?: number | undefined;
-  readonly with?: JoinerAddress | undefined;
-  readonly 'keep-old-as-learner': boolean;
-}
+type TargetFlagValues = Interfaces.InferredFlags<typeof targetFlags & typeof spareFlag>;
 
-/** The target that the flags mean. @throws RaftctlError E_USAGE unless exactly one change is named */
-export async function plannedTarget(
-  client: Client,
-  flags: TargetFlagValues,
-  say: (line: string) => void,
-): Promise<ChangeTarget> {
-  const { voters, learners, peer, add, promote, demote, remove, replace, with: joiner } = flags;
-  const sets = voters !== undefined || learners !== undefined ? 'sets' : undefined;
-  const named = [sets, add, promote, demote, remove, replace].filter((part) => part !== undefined);
-  if (named.length !== 1) {
-    throw new RaftctlError(
-      'E_USAGE',
-      'name one change: --voters and --learners, --add, --promote, --demote, --remove, or --replace with --with',
-      { hint: 'raftctl member plan --help' },
-    );
+/** The target of `member plan`. @throws RaftctlError E_USAGE unless the flags name exactly one change */
+export async function plannedTarget(client: Client, flags: TargetFlagValues, log: (line: string) => void) {
+  const { voters, learners, add, promote, demote, remove, replace } = flags;
+  if ([voters ?? learners, add, promote, demote, remove, replace].filter(Boolean).length !== 1) {
+    const choices = '--voters and --learners, --add, --promote, --demote, --remove, or --replace with --with';
+    throw usageError(`name one change: ${choices}`, 'raftctl member plan --help');
   }
-  const explicitLeave = flags['explicit-leave'];
-  if (sets !== undefined) return { ...targetOf({ voters, learners, peers: peer ?? [] }), explicitLeave };
+  if (voters ?? learners) return targetOf(flags);
   const current = await client.listMembers();
-  const resolve = (wish: JoinerAddress) => resolveJoiner(client, wish, current, say);
-  if (add !== undefined) {
-    const asVoter = flags.voter && flags['keep-spare'] !== true;
-    return { ...addition(current, await resolve(add), asVoter), explicitLeave };
-  }
-  if (promote !== undefined) return { ...promotion(current, promote), explicitLeave };
-  if (demote !== undefined) return { ...demotion(current, demote), explicitLeave };
-  if (remove !== undefined) return { ...removal(current, remove), explicitLeave };
-  if (replace === undefined || joiner === undefined) throw new Error('one of the changes was named');
-  const member = await resolve(joiner);
-  return { ...replacement(current, replace, member, flags['keep-old-as-learner']), explicitLeave };
+  if (promote !== undefined) return promotion(current, promote);
+  if (demote !== undefined) return demotion(current, demote);
+  if (remove !== undefined) return removal(current, remove);
+  const joiner = await resolveJoiner(client, add ?? flags.with!, current, log);
+  if (replace !== undefined) return replacement(current, replace, joiner, flags['keep-old-as-learner']);
+  return addition(current, joiner, flags.voter && !flags['keep-spare']);
 }
 
 /**
- * The target that undoes a change that has ended: the sets from before it, with the addresses that were known then.
- * @throws RaftctlError E_CHANGE_RUNNING where it runs, E_CONFLICT where others have changed the members since
+ * Undoes a finished change: the target is its old members, at their old addresses.
+ * @throws RaftctlError E_CHANGE_RUNNING, or E_CONFLICT if the members have changed since
  */
 export function reversal(record: ChangeRecord, current: ListMembersResponse): ChangeTarget {
   const { id, members } = record;
@@ -273,20 +212,18 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   const before = toSets(record.from);
   const now = toSets(current.confState);
   const made = toSets(record.to);
-  if (!same(now, made) && !same(now, before) && resultNames[record.result] === 'done') {
+  if (!sameSets(now, made) && !sameSets(now, before) && resultNames[record.result] === 'done') {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
       facts: [`it made     ${setsWords(made)}`, `they are now ${setsWords(now)}`],
       hint: `if that is what you want: raftctl member change ${asFlags(before)}`,
     });
   }
   const ids = [...before.voters, ...before.learners];
-  const strangers = members.filter((member) => {
-    return ids.includes(member.id) && !current.members.some((known) => known.id === member.id);
-  });
+  const peers = members.filter(({ id }) => ids.includes(id) && !current.members.some((known) => known.id === id));
   return {
-    voters: { ids: [...before.voters] },
-    learners: { ids: [...before.learners] },
-    peers: strangers,
+    voters: { ids: before.voters },
+    learners: { ids: before.learners },
+    peers,
     ifConfigIndex: current.configIndex,
   };
 }
@@ -300,13 +237,9 @@ function setsWords({ voters, learners }: SetsData): string {
   return `voters ${voters.join(',')}${learners.length === 0 ? '' : `, learners ${learners.join(',')}`}`;
 }
 
-function same(left: SetsData, right: SetsData): boolean {
-  return left.voters.join() === right.voters.join() && left.learners.join() === right.learners.join();
-}
-
 /**
- * The change that runs and waits for these nodes to be promoted; undefined where none does.
- * @throws RaftctlError E_CONFLICT where it promotes others with them
+ * The running change that is waiting to promote these nodes, if there is one.
+ * @throws RaftctlError E_CONFLICT if it promotes a different set
  */
 export async function waitingChange(client: Client, ids: readonly number[]): Promise<ChangeRecord | undefined> {
   const [newest] = await client.changes.list(1);

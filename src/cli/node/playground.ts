@@ -15,24 +15,25 @@ import { homedir, tmpdir } from 'node:os';
 import { basename, join, relative, resolve } from 'node:path';
 import type { Config } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
+import { openClient } from '../command/cluster-command.js';
 import { clusterVariables, outputVariable } from '../command/flags.js';
 import { shellWord } from '../terminal/shell.js';
 
-/** Where the playground keeps its data: where it is told, or below the user's state directory. */
-export function playgroundDir(told: string | undefined, env: NodeJS.ProcessEnv): string {
-  if (told !== undefined) return resolve(told);
+/** The folder of the playground. The default is in the user's state directory. */
+export function playgroundDir(given: string | undefined, env: NodeJS.ProcessEnv): string {
+  if (given !== undefined) return resolve(given);
   const home = homedir();
   const state = env['XDG_STATE_HOME'] || (home === '' || home === '/' ? tmpdir() : join(home, '.local', 'state'));
   return join(state, 'raftctl', 'playground');
 }
 
-/** File in the folder of a playground: what is in a folder without it is not ours to remove. */
+/** Marks a folder as a playground. Nothing is ever deleted from a folder without it. */
 const markFile = 'playground';
 
 /**
- * Makes the folder of a playground, or takes the one of an earlier run. With `reset` it removes what nodes have left there, and nothing else.
- * @param refuseRunning throws if a node runs on a data directory
- * @throws RaftctlError E_REFUSED for a folder with other things in it, E_DATA_DIR_LOCKED while one of its nodes runs
+ * Creates or reuses the folder of a playground. `reset` deletes the data and logs of its nodes, and nothing else.
+ * @param refuseRunning throws if a node is using a data directory
+ * @throws RaftctlError E_REFUSED for a foreign folder, E_DATA_DIR_LOCKED if one of the nodes is running
  */
 export async function preparePlayground(
   dir: string,
@@ -56,74 +57,61 @@ export async function preparePlayground(
 /** Ids of the nodes to start: the first `count`, and those that an earlier run added. */
 export function nodeIds(dir: string, count: number): number[] {
   const ids = new Set(Array.from({ length: count }, (_, position) => position + 1));
-  for (const name of existsSync(dir) ? readdirSync(dir) : []) {
+  for (const name of readdirSync(dir)) {
     const id = /^n([1-9][0-9]{0,2})$/.exec(name)?.[1];
     if (id !== undefined) ids.add(Number(id));
   }
   return [...ids].sort((a, b) => a - b);
 }
 
-/** The commands to try next, exactly as they can be typed in another terminal. */
-export function nextCommands(program: string, cluster: LocalCluster, nodes: readonly LocalNode[]): string[] {
-  const [first] = nodes;
-  const join = first?.address ?? '';
+/** Commands to try next, ready to paste into another terminal. */
+export function nextSteps(cluster: LocalCluster, nodes: readonly LocalNode[]): string {
+  const script = process.argv[1] ?? '';
+  const program = basename(script) === 'raftctl' ? 'raftctl' : `node ${shellWord(relative(process.cwd(), script))}`;
+  const join = nodes[0]?.address;
   const last = nodes.at(-1)?.id ?? 0;
   const [left, right] = [cluster.describe(last + 1), cluster.describe(last + 2)];
   const start = (node: LocalNode) =>
     `${program} node start --id ${node.id} --data-dir ${shellWord(node.dataDir)} --listen ${node.address} --join ${join} >${shellWord(node.logFile)} 2>&1 &`;
   const kept = nodes.filter(({ id }) => id !== 2).map(({ id }) => id);
-  return [
+  const commands = [
     `export RAFTCTL_ENDPOINTS=${nodes.map(({ address }) => address).join(',')}`,
     `${program} kv put answer 42`,
     `${program} kv get answer`,
     `${program} leader transfer 3`,
     `${program} snapshot trigger --all`,
-    '# two more nodes, each a process; then one change of two phases puts them in as learners and takes node 2 out',
+    '# start two more nodes, then add them as learners and remove node 2 in one change',
     start(left),
     start(right),
     `${program} member change --voters ${kept.join(',')} --learners ${left.id},${right.id} --dry-run`,
     `${program} member change --voters ${kept.join(',')} --learners ${left.id},${right.id} --yes`,
     `${program} status`,
   ];
+  return `\nThe cluster is up. In another terminal, try:\n\n  ${commands.join('\n  ')}\n\nCtrl-C stops all nodes.`;
 }
 
-/** How this program is called from the folder the user is in. */
-export function programName(scriptPath: string, cwd: string): string {
-  return basename(scriptPath) === 'raftctl' ? 'raftctl' : `node ${shellWord(relative(cwd, scriptPath))}`;
-}
-
-/** One stop of the tour: a command as it is typed, and why one would. */
-interface TourStop {
-  readonly why: string;
-  readonly argv: readonly string[];
-}
-
-/** From an empty folder, or from that of an earlier run, to a cluster that stores what is proposed. */
-function tour(nodes: readonly LocalNode[]): TourStop[] {
+/** The commands of the tour. They work on new nodes, and on those of an earlier run. */
+function tour(nodes: readonly LocalNode[]) {
   const members = nodes.flatMap(({ id, address }) => ['--node', `${id}=${address}`]);
   return [
     {
-      why: 'make one cluster of the nodes (done before: nothing changes)',
+      why: 'form a cluster (safe to repeat)',
       argv: ['cluster', 'bootstrap', ...members, '--name', 'playground'],
     },
     { why: 'wait for the first election', argv: ['wait', 'leader', '--timeout', '20s'] },
     { why: 'store something', argv: ['kv', 'put', 'greeting', '"hello, raft"'] },
     { why: 'store something larger', argv: ['kv', 'put', 'ships/1', '{"name":"Kon-Tiki","crew":6}'] },
-    { why: 'any bytes can go through the log', argv: ['propose', 'of no form that the state machine knows'] },
+    { why: 'any bytes can go through the log', argv: ['propose', 'not a key-value command'] },
     { why: 'read it back, confirmed by a quorum', argv: ['kv', 'list', '--prefix', 'ships/'] },
     { why: 'the cluster on one screen', argv: ['status'] },
-    { why: 'how far each node has come, as the leader sees it', argv: ['progress'] },
-    { why: 'who is in it', argv: ['member', 'list'] },
+    { why: 'replication progress, as the leader sees it', argv: ['progress'] },
+    { why: 'the members', argv: ['member', 'list'] },
   ];
 }
 
-/** Runs each command of the tour in this process, shown as it is typed, with why one would. */
-export async function takeTour(
-  config: Config,
-  nodes: readonly LocalNode[],
-  endpoints: readonly string[],
-): Promise<void> {
-  // The tour is of these nodes: what is exported is for another cluster.
+/** Prints and runs each command of the tour, in this process. */
+export async function takeTour(config: Config, nodes: readonly LocalNode[], endpoints: readonly string[]) {
+  // Exported variables belong to another cluster.
   for (const variable of [outputVariable, ...Object.values(clusterVariables)]) delete process.env[variable];
   for (const { why, argv } of tour(nodes)) {
     process.stdout.write(`\n# ${why}\n$ raftctl ${argv.map(shellWord).join(' ')}\n`);
@@ -132,16 +120,15 @@ export async function takeTour(
     await config.runCommand(id, [...argv.slice(id.split(':').length), '--endpoints', endpoints.join(',')]);
     if (process.exitCode) {
       throw new RaftctlError('E_INTERNAL', `the tour ended early at: raftctl ${argv.map(shellWord).join(' ')}`, {
-        hint: 'the error above says why; --reset begins anew',
+        hint: 'the error above says why; --reset starts over',
       });
     }
   }
 }
 
-/** The tour's cluster, without the tour. */
+/** Bootstraps the cluster without the tour. */
 export async function makeCluster(nodes: readonly LocalNode[], endpoints: readonly string[]): Promise<void> {
-  const { createClient } = await import('../../client/index.js');
-  const client = createClient({ endpoints, timeoutMs: 20_000 });
+  const client = await openClient({ endpoints, timeoutMs: 20_000 });
   try {
     const voters = nodes.map(({ id, address }) => ({ id, address, name: `n${id}` }));
     await client.bootstrap({ name: 'playground', voters, learners: [] });
@@ -151,7 +138,7 @@ export async function makeCluster(nodes: readonly LocalNode[], endpoints: readon
   }
 }
 
-/** A node of a cluster on this machine: its process and where its things are. */
+/** The address and the files of a local node. */
 export interface LocalNode {
   readonly id: number;
   readonly address: string;
@@ -159,9 +146,8 @@ export interface LocalNode {
   readonly logFile: string;
 }
 
-/** What a local cluster is made of. */
-export interface LocalClusterOptions {
-  /** Program that is run as a node: `bin/raftctl.js`. */
+interface LocalClusterOptions {
+  /** Path of `bin/raftctl.js`. */
   readonly program: string;
   /** Folder of all data directories and logs. */
   readonly dir: string;
@@ -171,117 +157,76 @@ export interface LocalClusterOptions {
   readonly flags?: (id: number) => readonly string[];
 }
 
-/** A node that ends is heard of at once; one on a machine with much else to do may take long. */
+/** Generous, for busy machines. A node that exits is noticed at once. */
 const startTimeoutMs = 60_000;
 const stopTimeoutMs = 10_000;
 
-/**
- * Node processes on the loopback interface of this machine, as children of this one. They stop with their parent: cleanly when it asks,
- * and when its end of their channel closes.
- */
+/** Nodes that run as child processes on the loopback interface. They also stop if this process dies. */
 export class LocalCluster {
   private readonly running = new Map<number, ChildProcess>();
-  /** Nodes that are to end: nobody is told when they do. */
-  private readonly ending = new Set<ChildProcess>();
 
   constructor(private readonly options: LocalClusterOptions) {
     mkdirSync(options.dir, { recursive: true, mode: 0o700 });
   }
 
-  /** Where node `id` is, running or not. */
+  /** Works for stopped nodes too. */
   describe(id: number): LocalNode {
     const { dir, portBase } = this.options;
-    return {
-      id,
-      address: `127.0.0.1:${portBase + id}`,
-      dataDir: join(dir, `n${id}`),
-      logFile: join(dir, `n${id}.log`),
-    };
+    const dataDir = join(dir, `n${id}`);
+    return { id, address: `127.0.0.1:${portBase + id}`, dataDir, logFile: `${dataDir}.log` };
   }
 
   /**
-   * Starts a node; resolves when it serves.
-   * @param onExit called when it ends without having been asked to
-   * @throws RaftctlError with the node's own last words
+   * Starts a node, and resolves when it is serving.
+   * @param onExit called if the node exits unexpectedly
+   * @throws RaftctlError with the last lines of the node's log
    */
   async start(id: number, onExit: (id: number) => void): Promise<LocalNode> {
     const node = this.describe(id);
     const log = openSync(node.logFile, 'a', 0o600);
-    const child = spawn(
-      process.execPath,
-      [
-        resolve(this.options.program),
-        ...['node', 'start', '--id', String(id), '--name', `n${id}`],
-        ...['--data-dir', node.dataDir, '--listen', node.address],
-        ...(this.options.flags?.(id) ?? []),
-      ],
-      // A group of its own: Ctrl-C reaches the parent alone, which then stops the nodes in order.
-      { stdio: ['ignore', 'pipe', log, 'ipc'], detached: true },
-    );
+    const { program, flags } = this.options;
+    const identity = ['--id', String(id), '--name', `n${id}`, '--data-dir', node.dataDir, '--listen', node.address];
+    const args = [resolve(program), 'node', 'start', ...identity, ...(flags?.(id) ?? [])];
+    // In a separate process group, Ctrl-C reaches only the parent, which then stops the nodes cleanly.
+    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', log, 'ipc'], detached: true });
     closeSync(log);
     this.running.set(id, child);
     child.once('exit', () => {
       this.running.delete(id);
-      if (!this.ending.delete(child)) onExit(id);
+      if (!child.killed) onExit(id);
     });
     await this.untilServing(child, node);
     return node;
   }
 
-  /** Process of a node that runs. */
+  /** Undefined if the node is not running. */
   processId(id: number): number | undefined {
     return this.running.get(id)?.pid;
   }
 
-  /** Stops all nodes; those that do not end by themselves are killed. */
+  /** Stops all nodes, and kills those that take too long. */
   async stop(): Promise<void> {
-    await Promise.all([...this.running.values()].map((child) => this.end(child, endProcess)));
+    await Promise.all([...this.running.keys()].map((id) => this.kill(id, 'SIGTERM')));
   }
 
-  /** Ends a node as a power cut does: it gets no word in. */
-  async kill(id: number): Promise<void> {
+  /** Sends a signal to a node, and waits until it exits. */
+  async kill(id: number, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     const child = this.running.get(id);
-    if (child !== undefined) await this.end(child, killProcess);
-  }
-
-  private end(child: ChildProcess, how: (child: ChildProcess) => Promise<void>): Promise<void> {
-    this.ending.add(child);
-    return how(child);
+    if (child === undefined) return;
+    child.kill(signal);
+    const timer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs);
+    await once(child, 'exit').finally(() => clearTimeout(timer));
   }
 
   private async untilServing(child: ChildProcess, node: LocalNode): Promise<void> {
     const timer = setTimeout(() => child.kill('SIGKILL'), startTimeoutMs);
     const exited = once(child, 'exit').then(() => {
       throw new RaftctlError('E_INTERNAL', `node ${node.id} ended before it served ${node.address}`, {
-        facts: lastLines(node.logFile),
+        facts: readFileSync(node.logFile, 'utf8').trimEnd().split('\n').slice(-5),
         hint: `the whole log is in ${node.logFile}`,
       });
     });
-    try {
-      await Promise.race([once(child.stdout as NonNullable<typeof child.stdout>, 'data'), exited]);
-    } finally {
-      clearTimeout(timer);
-      exited.catch(() => {});
-    }
+    await Promise.race([once(child.stdout!, 'data'), exited]).finally(() => clearTimeout(timer));
     child.stdout?.resume();
   }
-}
-
-async function endProcess(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const exited = once(child, 'exit');
-  child.kill('SIGTERM');
-  const timer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs);
-  await exited;
-  clearTimeout(timer);
-}
-
-async function killProcess(child: ChildProcess): Promise<void> {
-  const exited = once(child, 'exit');
-  child.kill('SIGKILL');
-  await exited;
-}
-
-function lastLines(file: string): string[] {
-  return readFileSync(file, 'utf8').trimEnd().split('\n').slice(-5);
 }

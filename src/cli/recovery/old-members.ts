@@ -1,99 +1,68 @@
+import type { Interfaces } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
-import type { NodeStatus } from '../../client/index.js';
+import type { Client } from '../../client/index.js';
 import { newClusterId } from '../../credentials/index.js';
 import { type NewCluster, type RestorePlan, replacesCluster } from '../../recovery/index.js';
-import { type ConnectionFlags, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
+import { openClient, statusIfUp } from '../command/cluster-command.js';
+import { chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
 import type { Warning } from '../command/documents.js';
-import { connectionFlags, outputFlags } from '../command/flags.js';
-import { notUpYet } from '../member/joiner.js';
+import { wholeClusterFlags } from '../command/flags.js';
 
-/** The program that answers at an address. */
+/** A program that answers at an address. If it does not identify itself, only `address` and `reason` are set. */
 export interface Answering {
   readonly address: string;
-  /** The node there; null if it does not say which it is. */
   readonly node: number | null;
-  /** Null if it does not say, or belongs to none. */
   readonly clusterId: string | null;
-  /** 0 if it does not say. */
   readonly incarnation: number;
-  /** The leader that it follows, or itself; null if it knows none, or does not say. */
   readonly leader: number | null;
-  /** Why it does not say which node it is; null if it does. */
+  /** Why it did not identify itself. */
   readonly reason: string | null;
 }
 
-const {
-  context,
-  'dial-timeout': dialTimeout,
-  cacert,
-  cert,
-  key,
-  'tls-server-name': serverName,
-  insecure,
-} = connectionFlags;
+const { endpoints: _1, timeout: _2, 'no-discover': _3, 'token-file': _4, ...otherFlags } = wholeClusterFlags;
 
-/** Flags of a command that knows the addresses of the nodes that it asks. */
-export const memberLookFlags = {
-  ...outputFlags,
-  ...{ context, 'dial-timeout': dialTimeout, cacert, cert, key, 'tls-server-name': serverName, insecure },
-};
+/** Flags of a command that uses `probeAddresses`. */
+export const probeFlags = otherFlags;
 
-/** Their values. */
-type LookFlags = Omit<ConnectionFlags, 'endpoints' | 'timeout' | 'no-discover' | 'node' | 'token-file'>;
+type ProbeFlags = Interfaces.InferredFlags<typeof probeFlags>;
 
-/** The cluster that a copy becomes. */
+/** The identity of a restored copy. */
 export function newCluster(name: string | undefined): NewCluster {
   return { id: newClusterId(), name };
 }
 
 /**
- * Asks where these nodes are, all at once, which node runs there. Takes no longer than `--dial-timeout`. Sends no token: an old address may
- * belong to another cluster by now.
+ * Finds out what is running at these addresses, within `--dial-timeout`. It sends no token, because an old address may
+ * now belong to another cluster.
  */
-export async function lookAt(
-  nodes: readonly { readonly address: string }[],
-  flags: LookFlags,
-): Promise<readonly Answering[]> {
+export async function probeAddresses(nodes: readonly { address: string }[], flags: ProbeFlags): Promise<Answering[]> {
   const addresses = [...new Set(nodes.map(({ address }) => address))].filter((address) => address !== '');
   if (addresses.length === 0) return [];
   const connection = { ...flags, endpoints: addresses, timeout: flags['dial-timeout'], 'no-discover': true };
-  // Old addresses need not be among the endpoints of a context, but its certificates are for them.
+  // The certificates of a context apply, even if the old addresses are not among its endpoints.
   const cluster = { ...(await chooseCluster(isClusterNamed(flags) ? flags : connection)), endpoints: addresses };
-  const { createClient } = await import('../../client/index.js');
-  // Node warns of TLS to an address without a host name; the user of a command can do nothing about it.
-  process.noDeprecation = true;
   const { token: _, clusterId: __, ...options } = await toClientOptions(connection, cluster);
-  const client = createClient(options);
+  const client = await openClient(options);
+  const answers = await Promise.all(addresses.map((address) => probe(client, address))).finally(() => client.close());
+  return answers.flat();
+}
+
+/** Empty if nothing listens at the address. */
+async function probe(client: Client, address: string): Promise<Answering[]> {
   try {
-    const answers = await Promise.all(
-      addresses.map((address) =>
-        client.identify(address).then(
-          (status) => [answering(address, status)],
-          (thrown: unknown) => notAnswering(address, thrown),
-        ),
-      ),
-    );
-    return answers.flat();
-  } finally {
-    client.close();
+    const status = await statusIfUp(client, address);
+    if (status === undefined) return [];
+    const { id, clusterId, incarnation, leader } = status;
+    return [{ address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null }];
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError)) throw thrown;
+    return [{ address, node: null, clusterId: null, incarnation: 0, leader: null, reason: thrown.message }];
   }
 }
 
-function answering(address: string, { id, clusterId, incarnation, leader }: NodeStatus): Answering {
-  return { address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null };
-}
-
-/** Empty if nothing listens there. */
-function notAnswering(address: string, thrown: unknown): Answering[] {
-  if (!(thrown instanceof RaftctlError)) throw thrown;
-  if (notUpYet.has(thrown.code)) return [];
-  return [{ address, node: null, clusterId: null, incarnation: 0, leader: null, reason: thrown.message }];
-}
-
 /**
- * Refuses a plan that replaces a cluster while that cluster has a leader.
- * @returns what is to be known before the plan is carried out
- * @throws RaftctlError E_REFUSED
+ * Returns warnings about programs that are running at the old or the new addresses.
+ * @throws RaftctlError E_REFUSED if the plan would replace a cluster that has a leader
  */
 export function checkOldMembers(plan: RestorePlan, found: readonly Answering[]): readonly Warning[] {
   return replacesCluster(plan) ? checkReplaced(plan, found) : checkAddressesFree(plan, found);

@@ -1,23 +1,13 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
+import type { RecoveredNode } from '../../daemon/offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
-import { fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
+import { fitParts, fitSentence, type TableOptions } from '../terminal/table.js';
 import { counted, formatIds } from '../terminal/units.js';
 
-/** What is typed to confirm: the name of the cluster, or its id where it has none. */
-export function confirmedBy({ clusterName, clusterId }: Pick<RecoveryPlan, 'clusterName' | 'clusterId'>): string {
-  return clusterName || clusterId;
-}
-
-/** `data` of `recover collect`. */
-export interface CollectedData extends CollectedNode {
-  /** Null where nothing was written. */
-  readonly file: string;
-}
-
-/** What was found on a node, in a line. */
-export function collectedText({ file, nodeId, log, hardState, incarnation, configurations }: CollectedData): string {
+/** The summary of `recover collect`. */
+export function collectedText({ nodeId, log, hardState, incarnation, configurations }: CollectedNode, file: string) {
   const { term, commit } = hardState;
   const newest = configurations.at(-1);
   const voters = formatIds(newest?.confState.voters ?? []);
@@ -26,82 +16,64 @@ export function collectedText({ file, nodeId, log, hardState, incarnation, confi
   );
 }
 
-/** Column in which the facts of a plan begin. */
+/** The column at which the values of a plan start. */
 const factsIndent = 20;
 
-/** A plan as it is read before it is confirmed. */
-export async function recoveryPlanText(
-  plan: RecoveryPlan,
-  file: string | null,
-  style: Style,
-  options: TableOptions,
-): Promise<string> {
-  const { width } = options;
+/** A recovery plan as text, for the operator to confirm. */
+export function recoveryPlanText(plan: RecoveryPlan, file: string | null, style: Style, { width }: TableOptions) {
   const { clusterName, clusterId, incarnation } = plan;
   const parts = [
     `${style.bold('RECOVERY PLAN')} ${escapeControl(file ?? '')}`,
     escapeControl(`cluster ${clusterName} ${clusterId}`),
     `incarnation ${incarnation.before} -> ${incarnation.after}`,
   ];
-  const facts = await renderTable([{ head: '' }, { head: '' }], planFacts(plan), {
-    ...options,
-    headers: false,
-    width: undefined,
-    indent: '  ',
-  });
-  const fitted = facts.split('\n').map((line) => fitSentence(line, width, ' '.repeat(factsIndent)));
+  const facts = factsText(planFacts(plan)).split('\n');
+  const fitted = facts.map((line) => fitSentence(`  ${line}`, width, ' '.repeat(factsIndent)));
   const warnings = planWarnings(plan).map((warning) => style.red(fitSentence(`  ! ${warning}`, width, '    ')));
   return [fitParts(parts, width, '  ', '  '), ...fitted, ...warnings].join('\n');
 }
 
-function planFacts(plan: RecoveryPlan): string[][] {
+function planFacts(plan: RecoveryPlan): [string, string][] {
   const { lastConfiguration, survivors, lost, start, base } = plan;
   const { voters, votersOutgoing, learners } = lastConfiguration.confState;
   const outgoing = votersOutgoing.length === 0 ? '' : ` and ${votersOutgoing.join(',')} (joint)`;
   const learning = learners.length === 0 ? '' : `, learners ${learners.join(',')}`;
   const agreed = plan.agreed ? 'all collected files agree' : 'the collected files differ: this is the newest';
   const baseNode = survivors.find(({ id }) => id === base);
-  return [
+  const facts: [string, string][] = [
     ['last config seen', `voters ${voters.join(',')}${outgoing}${learning} @${lastConfiguration.index}   (${agreed})`],
     ['survivors', survivors.map(survivorText).join('   ')],
-    ['lost', `${lost.map(({ name }) => name).join(', ') || 'nobody'}   ${quorumText(plan)}`],
+    ['lost', `${lost.map(({ name }) => name).join(', ') || 'none'}   ${quorumText(plan)}`],
     ['base', `${baseNode?.name ?? base}: ${baseText(plan)}`],
     ['new voters', formatIds(start.confState.voters)],
-    ...(start.confState.learners.length > 0 ? [['learners', formatIds(start.confState.learners)]] : []),
-    ...survivors
-      .filter(({ isBase }) => !isBase)
-      .map(({ name }) => ['rebuilt', `${name} from ${baseNode?.name}'s snapshot`]),
-    ['at risk', `entries after ${baseNode?.name}'s last index that only lost nodes had: cannot be known`],
-    ...(plan.willCommit === null
-      ? []
-      : [['', `${entriesText(plan.willCommit)} never proven committed, and WILL become committed`]]),
-    ...survivors.flatMap(({ name, dropped }) =>
-      dropped === null
-        ? []
-        : [['', `${entriesText(dropped)} of ${name} that the base does not have, and will be dropped`]],
-    ),
-    ['log goes on', `behind index ${start.index}, term ${start.term}`],
-    [
-      'fence',
-      `nodes of incarnation ${plan.incarnation.before} are refused by every node of incarnation ${plan.incarnation.after}`,
-    ],
   ];
+  if (start.confState.learners.length > 0) facts.push(['learners', formatIds(start.confState.learners)]);
+  for (const { name, isBase } of survivors) {
+    if (!isBase) facts.push(['rebuilt', `${name} from ${baseNode?.name}'s snapshot`]);
+  }
+  facts.push(['at risk', 'writes that only the lost nodes had are gone; it is not known whether there were any']);
+  if (plan.willCommit)
+    facts.push(['', `${entriesText(plan.willCommit)} never proven committed, and WILL become committed`]);
+  for (const { name, dropped } of survivors) {
+    if (dropped) facts.push(['', `${entriesText(dropped)} on ${name} but not on the base, and will be dropped`]);
+  }
+  const { before, after } = plan.incarnation;
+  facts.push(['log resumes', `after index ${start.index}, term ${start.term}`]);
+  facts.push(['fence', `nodes of incarnation ${before} are refused by every node of incarnation ${after}`]);
+  return facts;
 }
 
 function planWarnings({ fromJoint, acceptedRisks, start }: RecoveryPlan): string[] {
   const { voters } = start.confState;
-  return [
-    ...(fromJoint === null
-      ? []
-      : [
-          `unsafe: the configuration was joint, and its ${fromJoint === 'survivors' ? 'surviving' : fromJoint} voters go on; what the others have committed alone may be undone`,
-        ]),
-    ...acceptedRisks.map((risk) => `accepted risk: ${risk}`),
-    ...(voters.length === 1 ? [`one voter alone: add others as soon as writes go on`] : []),
-    ...(voters.length === 2
-      ? ['two voters: the loss of either one stops writes; add a third as soon as writes go on']
-      : []),
-  ];
+  const warnings = acceptedRisks.map((risk) => `accepted risk: ${risk}`);
+  if (fromJoint !== null) {
+    const kept = `its ${fromJoint === 'survivors' ? 'surviving' : fromJoint} voters are kept`;
+    warnings.unshift(`unsafe: the configuration was joint, and ${kept}; commits of the other voters may be undone`);
+  }
+  if (voters.length === 1) warnings.push('only one voter: add more as soon as writes resume');
+  if (voters.length === 2)
+    warnings.push('two voters: losing either stops writes; add a third as soon as writes resume');
+  return warnings;
 }
 
 function survivorText({ name, last, lastTerm, commit }: PlannedSurvivor): string {
@@ -133,33 +105,21 @@ function entriesText({ first, last }: EntryRange): string {
 }
 
 /** `data` of `recover apply`. */
-export interface RecoveredData {
-  readonly id: number;
-  readonly role: 'voter' | 'learner';
-  readonly isBase: boolean;
-  /** Nothing was done: the plan was carried out here before. */
-  readonly already: boolean;
-  readonly incarnation: number;
-  readonly index: number;
-  readonly term: number;
-  readonly backup: string;
-  readonly snapshot: string;
-  /** Settings that kept the node from leading, and no longer do. */
-  readonly lifted: readonly ('drained' | 'electionsPaused')[];
-  /** Nodes, beside this one and the base, that are rebuilt from the snapshot. */
+export interface RecoveredData extends RecoveredNode {
+  /** The nodes of the plan, except this one and the base. */
   readonly others: readonly number[];
 }
 
-/** What is done, while it is done. */
+/** Progress lines of `recover apply`. */
 export const stepText = {
-  check: 'checking that everything is as it was collected',
+  check: 'checking that nothing has changed since recover collect',
   copy: 'copying the data directory',
-  begin: 'noting that a recovery has begun',
+  begin: 'recording the start of the recovery',
   apply: 'applying the whole log',
-  snapshot: 'writing the snapshot that the log begins anew with',
-  install: 'putting it in the place of log and state',
+  snapshot: 'writing the snapshot that the new log starts from',
+  install: 'replacing log and state with the snapshot',
   identity: 'writing the new incarnation',
-  end: 'noting that it is done',
+  end: 'recording the end of the recovery',
 } as const;
 
 const liftedText = {
@@ -167,75 +127,51 @@ const liftedText = {
   electionsPaused: 'its elections were paused: it may campaign again',
 } as const;
 
-/** What became of a node, and what comes next. */
+/** The result of `recover apply`, and the next steps. */
 export function recoveredText(data: RecoveredData, planFile: string): string {
   const { id, role, isBase, already, incarnation, index, term, backup, snapshot, lifted, others } = data;
   const what = already ? 'already applied' : isBase ? 'recovered, as the base' : 'recovered';
-  const facts: [string, string][] = [
-    ['copy', `${backup}   keep it until the cluster is well`],
-    ...lifted.map((setting): [string, string] => ['lifted', liftedText[setting]]),
-    ...(isBase ? ([['snapshot', snapshot]] as [string, string][]) : []),
-  ];
-  const next = [
-    ...(isBase && others.length > 0
-      ? [
-          `copy the snapshot to node ${others.join(', ')}, and there: raftctl recover apply ${planFile} --snapshot FILE --data-dir DIR`,
-        ]
-      : []),
-    `when all are done: start them as before, and raftctl recover verify ${planFile}`,
-  ];
+  const facts: [string, string][] = [['copy', `${backup}   keep it until the cluster is healthy`]];
+  for (const setting of lifted) facts.push(['lifted', liftedText[setting]]);
+  if (isBase) facts.push(['snapshot', snapshot]);
+  const apply = `raftctl recover apply ${planFile} --snapshot FILE --data-dir DIR`;
   return [
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation}, from index ${index}, term ${term}`,
     factsText(facts),
-    ...next.map((line) => `next: ${line}`),
+    ...(isBase && others.length > 0
+      ? [`next: copy the snapshot to node ${others.join(', ')}, and there: ${apply}`]
+      : []),
+    `next: when all are done: start them as before, and raftctl recover verify ${planFile}`,
   ].join('\n');
 }
 
-/** One thing that a plan has promised, and whether it is so. */
 interface RecoveryCheck {
   readonly id: 'nodes-up' | 'incarnation' | 'configuration' | 'leader' | 'lost-absent';
   readonly ok: boolean;
   readonly message: string;
 }
 
-/** `data` of `recover verify`. */
-export interface RecoveryVerifyData {
-  readonly ok: boolean;
-  readonly checks: readonly RecoveryCheck[];
-}
-
-/** Holds what the nodes say of themselves against a plan. Writes nothing. */
-export function checkRecovery(plan: RecoveryPlan, view: ClusterView): RecoveryVerifyData {
-  const checks = [
-    nodesUp(plan, view),
-    incarnations(plan, view),
-    configuration(plan, view),
-    leader(plan, view),
-    lost(plan, view),
-  ];
-  return { ok: checks.every(({ ok }) => ok), checks };
+/** Compares a running cluster with its recovery plan. */
+export function checkRecovery(plan: RecoveryPlan, view: ClusterView): RecoveryCheck[] {
+  return [nodesUp, incarnations, configuration, leader, lost].map((check) => check(plan, view));
 }
 
 function nodesUp({ survivors }: RecoveryPlan, { nodes }: ClusterView): RecoveryCheck {
-  const down = survivors.filter(({ id }) => nodes.find((node) => node.id === id)?.status === undefined);
-  const message =
-    down.length === 0
-      ? `nodes ${survivors.map(({ id }) => id).join(',')} answer`
-      : `no answer from ${formatIds(down.map(({ id }) => id))}`;
+  const ids = survivors.map(({ id }) => id);
+  const down = ids.filter((id) => nodes.find((node) => node.id === id)?.status === undefined);
+  const message = down.length === 0 ? `nodes ${formatIds(ids)} answer` : `no answer from ${formatIds(down)}`;
   return { id: 'nodes-up', ok: down.length === 0, message };
 }
 
-function incarnations(
-  { incarnation, survivors }: RecoveryPlan,
-  { incarnation: seen, strangers }: ClusterView,
-): RecoveryCheck {
+function incarnations({ incarnation, survivors }: RecoveryPlan, view: ClusterView): RecoveryCheck {
+  const { incarnation: seen, strangers } = view;
   const ids = survivors.map(({ id }) => id);
   const others = strangers
     .filter(({ id }) => ids.includes(id))
-    .map((node) => `node ${node.id} is of ${node.incarnation}`);
-  if (seen !== incarnation.after) others.push(`the cluster is of ${seen}`);
+    .map((node) => `node ${node.id} has ${node.incarnation}`);
+  if (seen !== incarnation.after) others.push(`the cluster has ${seen}`);
   const ok = others.length === 0;
-  const message = ok ? `all that answer are of ${seen}` : `${others.join(', ')}; planned was ${incarnation.after}`;
+  const message = ok ? `all reachable nodes have ${seen}` : `${others.join(', ')}; the plan has ${incarnation.after}`;
   return { id: 'incarnation', ok, message };
 }
 
@@ -246,12 +182,12 @@ function configuration({ start }: RecoveryPlan, { confState, configIndex }: Clus
     same(voters, confState.voters) && same(learners, confState.learners) && confState.votersOutgoing.length === 0;
   const is = `voters ${formatIds(confState.voters)}, learners ${formatIds(confState.learners)} @${configIndex}`;
   const planned = `voters ${formatIds(voters)}, learners ${formatIds(learners)} @${start.index}`;
-  return { id: 'configuration', ok, message: ok ? is : `${is}; planned were ${planned}` };
+  return { id: 'configuration', ok, message: ok ? is : `${is}; the plan has ${planned}` };
 }
 
 function leader({ incarnation }: RecoveryPlan, view: ClusterView): RecoveryCheck {
   const { leader: found, absence } = view;
-  if (found === undefined) return { id: 'leader', ok: false, message: absence?.message ?? 'nobody leads' };
+  if (found === undefined) return { id: 'leader', ok: false, message: absence?.message ?? 'there is no leader' };
   const ok = found.incarnation === incarnation.after;
   return { id: 'leader', ok, message: `node ${found.id} leads in term ${found.hardState?.term ?? 0}` };
 }
@@ -268,21 +204,9 @@ function lost(plan: RecoveryPlan, { confState, strangers }: ClusterView): Recove
   return { id: 'lost-absent', ok: true, message: `${gone} not among the members${running}` };
 }
 
-/** What a command ends with where something is not as planned. */
-export function recoveryError({ ok, checks }: RecoveryVerifyData): RaftctlError | undefined {
-  if (ok) return undefined;
-  const facts = checks.flatMap((check) => (check.ok ? [] : [`${check.id}: ${check.message}`]));
+/** E_UNHEALTHY if a check failed. */
+export function recoveryError(checks: readonly RecoveryCheck[]): RaftctlError | undefined {
+  const facts = checks.filter(({ ok }) => !ok).map(({ id, message }) => `${id}: ${message}`);
+  if (facts.length === 0) return undefined;
   return new RaftctlError('E_UNHEALTHY', 'the cluster is not as it was planned', { facts, hint: 'raftctl status' });
-}
-
-/** The checks below each other. */
-export async function recoveryCheckText(
-  data: RecoveryVerifyData,
-  style: Style,
-  options: TableOptions,
-): Promise<string> {
-  const rows = data.checks.map(({ id, ok, message }) => [id, ok ? 'ok' : 'FAIL', message]);
-  const table = await renderTable([{ head: 'CHECK' }, { head: 'STATUS' }, { head: 'MESSAGE' }], rows, options);
-  const verdict = data.ok ? 'recovered as planned' : style.red('not as planned');
-  return `${table}\n${verdict}`;
 }

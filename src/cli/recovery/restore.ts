@@ -11,33 +11,33 @@ export interface RestoredData extends RestoredNode {
   readonly others: readonly number[];
 }
 
-/** What is done, while it is done. */
+/** Progress lines of `snapshot restore apply`. */
 export const restoreStepText = {
   check: 'checking that plan, file and directory belong together',
-  build: 'making the new database',
+  build: 'building the new database',
   copy: 'copying the data directory',
-  begin: 'noting that a restore has begun',
-  install: 'putting the new database in the place of the old one',
-  end: 'noting that it is done',
+  begin: 'recording the start of the restore',
+  install: 'replacing the old database',
+  end: 'recording the end of the restore',
 } as const;
 
 /** `data` of `snapshot restore plan`. */
-export interface RestorePlanData extends RestorePlan {
+interface RestorePlanData extends RestorePlan {
   /** Null for a dry run. */
   readonly file: string | null;
-  /** The command that makes the certificates that the cluster needs with TLS; null if it goes on with those that it had. */
+  /** See `certificatesCommand`. */
   readonly certificates: string | null;
 }
 
-/** The text that confirms a restore: the name of the cluster or, without a name, the id of the cluster that was saved. */
+/** The text to type as confirmation: the name of the cluster, or else the id of the saved cluster. */
 export function restoreConfirmedBy({ clusterName, snapshot }: RestorePlan): string {
   return clusterName || snapshot.clusterId;
 }
 
 /**
- * The command that makes the certificates that a restored cluster needs, since they contain the id of their cluster and the host of their node.
- * @param before the members of the snapshot
- * @returns null if those of before stay good
+ * The command that creates certificates for a restored cluster. Certificates contain the cluster id and the host.
+ * @param before the members in the snapshot
+ * @returns null if the old certificates stay valid
  */
 export function certificatesCommand(plan: RestorePlan, before: SnapshotFacts['members']): string | null {
   const { clusterId, members } = plan;
@@ -52,64 +52,57 @@ export function certificatesCommand(plan: RestorePlan, before: SnapshotFacts['me
   return ['raftctl certs create', folder, ...named, ...clients].join(' ');
 }
 
-/** A plan as it is read before it is confirmed. */
+/** A restore plan as text, for the operator to confirm. */
 export async function restorePlanText(data: RestorePlanData, style: Style, options: TableOptions): Promise<string> {
   const { file, clusterName, clusterId, incarnation, snapshot, lastConfiguration, members, dropped, start } = data;
   const isReplaced = replacesCluster(data);
   const becomes = isReplaced
     ? `cluster ${clusterName} ${clusterId}  incarnation ${incarnation.before} -> ${incarnation.after}`
     : `new cluster ${clusterName} ${clusterId}`;
-  const title = `${style.bold('RESTORE PLAN')} ${file ?? ''}  ${becomes}`;
+  const title = `${style.bold('RESTORE PLAN')} ${escapeControl(`${file ?? ''}  ${becomes}`)}`;
   const { voters, learners } = lastConfiguration.confState;
+  const { index, term, createdAt, sha256 } = snapshot;
+  const oldCluster = isReplaced
+    ? `is replaced: nodes of incarnation ${incarnation.before} and before are refused by every node of incarnation ${incarnation.after}`
+    : 'is not touched: nodes of the two clusters refuse each other';
   const facts = factsText([
-    [
-      '  snapshot',
-      `index ${snapshot.index}, term ${snapshot.term}, taken ${snapshot.createdAt}, sha256 ${snapshot.sha256}`,
-    ],
+    ['  snapshot', `index ${index}, term ${term}, taken ${createdAt}, sha256 ${sha256}`],
     ['  config then', `voters ${formatIds(voters)}   learners ${formatIds(learners)} @${lastConfiguration.index}`],
     ['  config now', `voters ${formatIds(start.confState.voters)}   learners ${formatIds(start.confState.learners)}`],
     ...(dropped.length === 0
       ? []
-      : [['  dropped', dropped.map(({ id, name }) => name || `n${id}`).join(', ')] as [string, string]]),
-    ['  log goes on', `behind index ${start.index}, term ${start.term}`],
+      : [['  dropped', dropped.map(({ id, name }) => name || `n${id}`).join(', ')] as const]),
+    ['  log resumes', `after index ${start.index}, term ${start.term}`],
     ['  lost', 'all that was written after the snapshot was taken'],
-    [
-      '  old cluster',
-      isReplaced ? replacedText(incarnation) : 'is not touched: nodes of the two clusters refuse each other',
-    ],
+    ['  old cluster', oldCluster],
     ['  certs', certificatesText(data)],
   ]);
-  const heads = ['ID', 'NAME', 'ROLE', 'ADDRESS'].map((head) => ({ head }));
   const rows = members.map(({ id, name, role, address }) => [String(id), name, role, address]);
-  const table = await renderTable(heads, rows, { ...options, indent: '  ' });
+  const table = await renderTable(['ID', 'NAME', 'ROLE', 'ADDRESS'], rows, { ...options, indent: '  ' });
   const warnings = [
     ...(start.confState.voters.length === 1 ? ['one voter alone survives no failure'] : []),
     ...(isReplaced && snapshot.incarnation === null
-      ? ['the file does not say of which incarnation it is: name the latest one with --latest-incarnation']
+      ? ['the file does not record its incarnation: name the latest one with --latest-incarnation']
       : []),
   ].map((warning) => style.red(`  ! ${warning}`));
-  return [escapeControl(title), facts, '', table, ...warnings].join('\n');
-}
-
-function replacedText({ before, after }: RestorePlan['incarnation']): string {
-  return `is replaced: nodes of incarnation ${before} and before are refused by every node of incarnation ${after}`;
+  return [title, facts, '', table, ...warnings].join('\n');
 }
 
 function certificatesText({ certificates, ...plan }: RestorePlanData): string {
-  if (certificates === null) return 'those of before stay good';
+  if (certificates === null) return 'the old ones stay valid';
   const why = replacesCluster(plan)
     ? 'with TLS, nodes on other hosts need new ones, made where ca.pem and ca-key.pem are'
     : 'with TLS, the new cluster needs its own';
   return `${why}: ${certificates}`;
 }
 
-/** What became of a node, and what comes next. @param files as they were named here */
+/** The result of `snapshot restore apply`, and the next steps. */
 export function restoredText(data: RestoredData, files: { readonly plan: string; readonly snapshot: string }): string {
   const { id, role, address, already, incarnation, index, term, backup, others } = data;
   const what = already ? 'already restored' : 'restored';
-  const copy = backup === null ? 'there was nothing to copy' : `${backup}   keep it until the cluster is well`;
+  const copy = backup === null ? 'there was nothing to copy' : `${backup}   keep it until the cluster is healthy`;
   const command = `raftctl snapshot restore apply ${shellWord(files.plan)} --snapshot ${shellWord(files.snapshot)}`;
-  // With its id, an empty directory is taken, and that of another node is not. Where it is, only that node knows.
+  // With --id, the command accepts an empty directory and refuses that of another node.
   const next = others.map((other) => `next: on node ${other}: ${command} --id ${other} --data-dir DIR`);
   return [
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation}, from index ${index}, term ${term}`,

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { RaftctlError } from '../../base/errors.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
+import type { ArrivingSnapshot } from '../../daemon/offline/snapshot-files.js';
 import { reasonOf } from '../files/read-file.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
 import { formatBytes } from '../terminal/units.js';
@@ -14,19 +15,13 @@ export interface SnapshotFileData {
   readonly index: number;
   readonly term: number;
   readonly bytes: number;
-  /** Of the whole file, hex. */
   readonly sha256: string;
-  /** Every byte was read and every checksum compared. */
   readonly verified: boolean;
-  /** Whether newer writes may have been acknowledged before it was taken; null where that cannot be known of a file. */
+  /** Whether acknowledged writes may be missing. Null for `snapshot verify`, which cannot know. */
   readonly stale: boolean | null;
 }
 
-/**
- * Writes what a node sends to `path`, under its name only when all of it is there, verified and flushed.
- *
- * @param verify reads the whole file again; throws where it is damaged
- */
+/** Saves a snapshot atomically. @param verify reads the temporary file back, and throws if it is damaged */
 export function saveSnapshotFile(
   path: string,
   parts: AsyncIterable<SaveSnapshotResponse>,
@@ -39,19 +34,12 @@ export function saveSnapshotFile(
   });
 }
 
-/**
- * Writes what a node sends to a stream while it comes. Damage ends it, and nothing behind that is written.
- *
- * @param arriving verifies it on the way
- */
+/** Streams a snapshot. `arriving` verifies each chunk first, so nothing is written after damage is found. */
 export async function streamSnapshot(
   out: Writable,
   parts: AsyncIterable<SaveSnapshotResponse>,
-  arriving: {
-    append(chunk: Uint8Array): Promise<void>;
-    end(): Promise<{ readonly info: Pick<SnapshotInfo, 'index' | 'term'> }>;
-  },
-): Promise<Omit<SnapshotFileData, 'stale'>> {
+  arriving: ArrivingSnapshot,
+) {
   const { bytes, sha256 } = await writeParts(parts, async (chunk) => {
     await arriving.append(chunk);
     await new Promise<void>((resolve, reject) => {
@@ -62,7 +50,7 @@ export async function streamSnapshot(
   return { path: standardOutput, index, term, bytes, sha256, verified: true };
 }
 
-/** @throws RaftctlError E_USAGE: people who forget to say where the bytes go would get them on their screen */
+/** @throws RaftctlError E_USAGE if binary data would go to a terminal */
 export function refuseTerminal({ isTTY }: { readonly isTTY?: boolean }): void {
   if (isTTY !== true) return;
   throw new RaftctlError('E_USAGE', 'a snapshot is not written to a terminal', {
@@ -70,23 +58,18 @@ export function refuseTerminal({ isTTY }: { readonly isTTY?: boolean }): void {
   });
 }
 
-/** Writes the bytes that a node sends, as many as it has promised. */
-async function writeParts(
-  parts: AsyncIterable<SaveSnapshotResponse>,
-  write: (chunk: Uint8Array) => Promise<void>,
-): Promise<{ bytes: number; sha256: string }> {
+/** Writes the chunks, and checks their total size against the size that the node announced. */
+async function writeParts(parts: AsyncIterable<SaveSnapshotResponse>, write: (chunk: Uint8Array) => Promise<void>) {
   const hash = createHash('sha256');
   let promised: SnapshotInfo | undefined;
   let bytes = 0;
   for await (const { part } of parts) {
     if (part?.$case === 'snapshot') promised = part.value;
     if (part?.$case !== 'chunk') continue;
-    // Before it is written: what never ends would fill the disk.
-    if (bytes + part.value.length > (promised?.bytes ?? 0)) {
-      throw new RaftctlError(
-        'E_CORRUPT',
-        `the node sends more of a snapshot than the ${promised?.bytes ?? 0} bytes it promised`,
-      );
+    // Check before writing, or an endless stream would fill the disk.
+    const bytesMax = promised?.bytes ?? 0;
+    if (bytes + part.value.length > bytesMax) {
+      throw new RaftctlError('E_CORRUPT', `the node sends more of a snapshot than the ${bytesMax} bytes it promised`);
     }
     await write(part.value).catch((cause: unknown) => {
       if (cause instanceof RaftctlError) throw cause;
@@ -105,16 +88,11 @@ async function writeParts(
 /** SHA-256 of a file, hex. */
 export async function fileSha256(path: string): Promise<string> {
   const hash = createHash('sha256');
-  const handle = await open(path, 'r');
-  try {
-    for await (const chunk of handle.createReadStream({ autoClose: false })) hash.update(chunk);
-  } finally {
-    await handle.close();
-  }
+  for await (const chunk of createReadStream(path)) hash.update(chunk);
   return hash.digest('hex');
 }
 
-/** One line for people. */
+/** A snapshot file in one line. */
 export function snapshotFileLine({ path, index, term, bytes, sha256, stale }: SnapshotFileData, done: string): string {
   const note = stale === true ? '  stale: newer writes may be missing' : '';
   return `${done}  ${path}  ${formatBytes(bytes)}  index ${index}  term ${term}  sha256 ${sha256}${note}`;

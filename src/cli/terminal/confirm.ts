@@ -1,53 +1,38 @@
 import { createInterface } from 'node:readline/promises';
 import { RaftctlError } from '../../base/errors.js';
 
-/** Whether a question can be answered: all streams are a terminal, and it is not that of a build job. */
+/** Whether the user can be prompted: all three streams are terminals, and this is not a CI job. */
 export function canAsk(): boolean {
   return !process.env['CI'] && [process.stdin, process.stdout, process.stderr].every(({ isTTY }) => isTTY === true);
 }
 
-/** Asks on stderr, so that stdout stays the result's. @throws RaftctlError E_NOT_CONFIRMED unless the answer is yes */
+/**
+ * Asks a yes/no question. It goes to stderr, so that stdout has only the result.
+ * @throws RaftctlError E_NOT_CONFIRMED unless the answer is yes, or if there is no terminal
+ */
 export async function confirm(question: string): Promise<void> {
-  if (/^y(es)?$/i.test(await answerTo(`${question} [y/N] `))) return;
-  throw new RaftctlError('E_NOT_CONFIRMED', 'not confirmed');
-}
-
-/** The same, or where nobody can be asked the flag that a script needs. @throws RaftctlError E_NOT_CONFIRMED */
-export async function confirmOrRefuse(question: string): Promise<void> {
-  if (canAsk()) return confirm(question);
-  throw new RaftctlError('E_NOT_CONFIRMED', 'this needs to be confirmed, and nobody can be asked here', {
-    hint: 'add --yes',
-  });
-}
-
-/** What is done to a cluster, or a node, only where its name was typed. */
-export interface NamedDeed {
-  /** What is to be typed. */
-  readonly name: string;
-  /** `Type the name of the cluster to write this plan`. */
-  readonly question: string;
-  /** The value of `--confirm`; undefined where it was not given. */
-  readonly given: string | undefined;
+  const answer = await prompt(`${question} [y/N] `, '--yes');
+  if (!/^y(es)?$/i.test(answer)) throw new RaftctlError('E_NOT_CONFIRMED', 'not confirmed');
 }
 
 /**
- * Asks for a name where nothing but the name will do; a script gives it with `--confirm`.
+ * Makes the user type the name of the cluster before a destructive action.
+ * @param given the value of `--confirm`, which replaces the prompt
  * @throws RaftctlError E_NOT_CONFIRMED
  */
-export async function confirmName({ name, question, given }: NamedDeed): Promise<void> {
-  if (given === undefined && !canAsk()) {
-    throw new RaftctlError('E_NOT_CONFIRMED', 'this needs to be confirmed, and nobody can be asked here', {
-      hint: `add --confirm ${name}`,
-    });
-  }
-  const typed = given ?? (await answerTo(`${question} (${name}): `));
+export async function confirmName(name: string, action: string, given: string | undefined): Promise<void> {
+  const typed = given ?? (await prompt(`Type the name of the cluster to ${action} (${name}): `, `--confirm ${name}`));
   if (typed !== name) throw new RaftctlError('E_NOT_CONFIRMED', `not confirmed: "${typed}" is not ${name}`);
 }
 
-async function answerTo(question: string): Promise<string> {
+async function prompt(question: string, flag: string): Promise<string> {
+  if (!canAsk()) {
+    const message = 'this needs confirmation, and there is no terminal to ask on';
+    throw new RaftctlError('E_NOT_CONFIRMED', message, { hint: `add ${flag}` });
+  }
   const dialogue = createInterface({ input: process.stdin, output: process.stderr });
   try {
-    // Ctrl-C and Ctrl-D end the talk, and are a no like any other: readline alone throws at the one and waits for ever at the other.
+    // Ctrl-C and Ctrl-D mean no. By default, readline throws on Ctrl-C and hangs on Ctrl-D.
     const ended = new Promise<string>((resolve) => dialogue.once('close', () => resolve('')));
     dialogue.once('SIGINT', () => dialogue.close());
     return (await Promise.race([dialogue.question(question), ended])).trim();

@@ -1,33 +1,32 @@
 import { once } from 'node:events';
 
-/** Exit code of a command that Ctrl-C ended: what a shell shows of a process that SIGINT ended. */
+/** The exit code that a shell reports after SIGINT. */
 export const INTERRUPTED_EXIT = 130;
 
-/** Signals that end a program which does not look for them, and its exit code then. */
+/** Signals that end a process by default, with their exit codes. */
 export const endings = { SIGINT: INTERRUPTED_EXIT, SIGTERM: 143, SIGHUP: 129 } as const;
 
-/**
- * Says what there is to say before a signal ends the command, as it would without this. Where something else looks after the signal, that is left to it.
- * @returns what ends this
- */
-export function speakWhenInterrupted(speak: () => void): () => void {
-  const signals = Object.keys(endings);
-  const end = (signal: keyof typeof endings) => {
-    if (process.listenerCount(signal) > 0) return;
-    speak();
-    // An exit code would not do: a shell goes on with its script after a command that seems to have looked after Ctrl-C itself.
-    process.kill(process.pid, signal);
-  };
-  for (const signal of signals) process.once(signal, end);
+/** Handles the next occurrence of each signal in `endings`. @returns a function that removes the handler */
+export function onFatalSignal(handler: (signal: keyof typeof endings) => void): () => void {
+  for (const signal of Object.keys(endings)) process.once(signal, handler);
   return () => {
-    for (const signal of signals) process.off(signal, end);
+    for (const signal of Object.keys(endings)) process.off(signal, handler);
   };
 }
 
+/** Calls `report` just before a signal ends the process. Does nothing if the signal has another handler. */
+export function beforeFatalSignal(report: () => void): () => void {
+  return onFatalSignal((signal) => {
+    if (process.listenerCount(signal) > 0) return;
+    report();
+    // After a normal exit the shell would assume that Ctrl-C was handled, and continue its script.
+    process.kill(process.pid, signal);
+  });
+}
+
 /**
- * Does work that has to tidy up behind itself. The first signal that would end the command aborts the work instead, and the command ends when it
- * has tidied up; the second one ends the command at once.
- * @param leftBehind asked then where that is which the work has left; null where it has left nothing
+ * Runs work that must clean up. The first signal aborts it and exits after the cleanup. A second one exits at once.
+ * @param leftBehind the location of anything that was not cleaned up, or null
  */
 export async function tidyWhenInterrupted<Result>(
   work: (signal: AbortSignal) => Promise<Result>,
@@ -35,29 +34,23 @@ export async function tidyWhenInterrupted<Result>(
 ): Promise<Result> {
   const stop = new AbortController();
   let exitCode: number | undefined;
-  const end = (signal: keyof typeof endings) => {
+  const removeHandler = onFatalSignal((signal) => {
     exitCode = endings[signal];
     stop.abort();
-  };
-  const signals = Object.keys(endings);
-  for (const signal of signals) process.once(signal, end);
-  try {
-    const result = await work(stop.signal);
-    if (exitCode === undefined) return result;
-  } finally {
-    for (const signal of signals) process.off(signal, end);
-  }
+  });
+  const result = await work(stop.signal).finally(removeHandler);
+  if (exitCode === undefined) return result;
   const place = leftBehind();
   const rest = place === null ? 'nothing is left behind' : `what was written is below ${place}`;
   process.stderr.write(`interrupted: ${rest}\n`);
   process.exit(exitCode);
 }
 
-/** Writes many lines to stdout, no faster than they are read. */
+/** Writes lines to stdout, with backpressure. */
 export class LineWriter {
   readonly #gone = readerGone();
 
-  /** Whether nobody reads any more, as after `| head`. */
+  /** Whether stdout is closed, as after `| head`. */
   get isGone(): boolean {
     return this.#gone.aborted;
   }
@@ -69,10 +62,7 @@ export class LineWriter {
   }
 }
 
-/**
- * Aborted when nobody reads stdout any more, as after `| head`. A command that would go on for ever ends then.
- * @param stream stdout, or what stands for it
- */
+/** Aborts when stdout is closed, as after `| head`. */
 export function readerGone(stream: NodeJS.EventEmitter = process.stdout): AbortSignal {
   const gone = new AbortController();
   stream.once('error', () => gone.abort());

@@ -2,7 +2,7 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Config, type Interfaces } from '@oclif/core';
 
-/** What a shell reads when it starts, of what the generator writes. */
+/** The generated script that each shell loads. */
 const scripts = {
   bash: 'functions/bash/raftctl.bash',
   zsh: 'zsh_setup',
@@ -13,7 +13,6 @@ type Shell = keyof typeof scripts;
 
 export const shells = Object.keys(scripts) as Shell[];
 
-/** The package that knows the shells. It is loaded here alone. */
 const generator = '@oclif/plugin-autocomplete';
 
 /** The line that loads the completion functions of this program into a shell. */
@@ -22,20 +21,20 @@ export function loadingLine(shell: Shell, config: Interfaces.Config): string {
   return shell === 'powershell' ? `. '${file.replaceAll("'", "''")}'` : `source ${shellWord(file)}`;
 }
 
-/** Writes the functions to the cache directory, unless those of these very commands are there: a new terminal should not wait for them. */
+/** Writes the completion functions to the cache, unless they are up to date. This runs for every new terminal. */
 export async function writeFunctions({ root, pjson, version, cacheDir }: Interfaces.Config): Promise<void> {
   const { mtimeMs, size } = await stat(join(root, 'oclif.manifest.json'));
   const commands = `${version} ${mtimeMs} ${size}`;
   const writtenFor = join(cacheDir, 'autocomplete/functions/written-for');
   if ((await readFile(writtenFor, 'utf8').catch(() => '')) === commands) return;
   const config = await Config.load({ root, pjson, pluginAdditions: { core: [generator] } });
-  // What it brings is not offered to anybody.
+  // Do not complete the generator's own commands.
   for (const command of config.plugins.get(generator)?.commands ?? []) command.hidden = true;
   await config.runCommand('autocomplete:create');
   await writeFile(writtenFor, commands);
 }
 
-/** A text as a POSIX shell takes it for one word. */
+/** Quotes text as one word for a POSIX shell. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,14 +1,8 @@
-/** Colours of text for people. Red says that something acts now, yellow that a margin is gone; a word or a sign says so too. */
-export interface Style {
-  bold(text: string): string;
-  dim(text: string): string;
-  red(text: string): string;
-  yellow(text: string): string;
-}
+/** Colours. Red marks a critical problem, yellow a lost margin. Colour is never the only marker. */
+export type Style = Readonly<Record<'bold' | 'dim' | 'red' | 'yellow', (text: string) => string>>;
 
-/** When colour may be asked for on the command line. */
 export const colorChoices = ['auto', 'always', 'never'] as const;
-/** Whether and when colour was asked for on the command line. */
+/** A value of `--color`. */
 export type ColorChoice = (typeof colorChoices)[number];
 
 const same = (text: string) => text;
@@ -16,10 +10,7 @@ const same = (text: string) => text;
 /** No colour at all. */
 export const plainStyle: Style = { bold: same, dim: same, red: same, yellow: same };
 
-/**
- * Whether a stream gets colour: the command line decides, then `NO_COLOR` and `RAFTCTL_NO_COLOR`, then `FORCE_COLOR`, and then whether the
- * stream is a terminal that knows colour.
- */
+/** Whether a stream gets colour. Precedence: flags, `NO_COLOR` and `RAFTCTL_NO_COLOR`, `FORCE_COLOR`, the terminal. */
 export function wantsColor(choice: ColorChoice, isTTY: boolean, env: NodeJS.ProcessEnv): boolean {
   if (choice !== 'auto') return choice === 'always';
   if (env['NO_COLOR'] || !/^(?:|0|false|no?)$/i.test(env['RAFTCTL_NO_COLOR'] ?? '')) return false;
@@ -28,7 +19,7 @@ export function wantsColor(choice: ColorChoice, isTTY: boolean, env: NodeJS.Proc
   return isTTY && env['TERM'] !== 'dumb';
 }
 
-/** The colours themselves, loaded only where they are wanted. */
+/** Loads chalk only if colour is wanted. */
 export async function loadStyle(color: boolean): Promise<Style> {
   if (!color) return plainStyle;
   const { Chalk } = await import('chalk');
@@ -41,8 +32,8 @@ export async function loadStyle(color: boolean): Promise<Style> {
   };
 }
 
-// Control characters, and the ones that turn the direction of writing: a value may not move the cursor nor hide what stands beside it.
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
+// Control and text-direction characters. A stored value must not move the cursor or hide other text.
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match them
 const unsafePattern = /[\u0000-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 
 /** Makes stored text safe to show: control characters become `\n`, `\t` or `\u{…}`. */
@@ -54,13 +45,13 @@ export function escapeControl(text: string): string {
   });
 }
 
-/** Names and values below each other, the values aligned; values are made safe to show. */
+/** Two aligned columns of names and values. The values are escaped. */
 export function factsText(facts: readonly (readonly [name: string, value: string])[]): string {
   const width = Math.max(0, ...facts.map(([name]) => name.length));
   return facts.map(([name, value]) => `${name.padEnd(width)}  ${escapeControl(value)}`.trimEnd()).join('\n');
 }
 
-/** Whether the locale says that text is UTF-8, by the first of the variables that counts and is set. */
+/** Whether the locale uses UTF-8. */
 export function isUtf8(env: NodeJS.ProcessEnv): boolean {
   const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '';
   return /utf-?8/i.test(locale);

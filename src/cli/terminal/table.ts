@@ -1,29 +1,30 @@
+import { stripVTControlCharacters } from 'node:util';
 import { escapeControl } from './style.js';
 
 /** A column of a table. */
 export interface Column {
   readonly head: string;
-  /** Left out where the terminal is too narrow for all; the last such column goes first. */
+  /** Dropped if the terminal is too narrow, starting from the right. */
   readonly optional?: true;
 }
 
 /** How a table is shown. */
 export interface TableOptions {
   readonly headers: boolean;
-  /** Characters of a line that the terminal has; undefined where it is no terminal, and nothing is left out. */
+  /** Width of the terminal; undefined for no limit. */
   readonly width: number | undefined;
-  /** Put in front of every line. */
   readonly indent?: string;
 }
 
 const gap = 2;
 
-/** Aligned text without borders, one record a line. What stands in the cells cannot move the cursor. */
+/** Renders aligned rows without borders, and escapes the cells. A string is short for a required column. */
 export async function renderTable(
-  columns: readonly Column[],
+  heads: readonly (Column | string)[],
   rows: readonly (readonly string[])[],
   { headers, width, indent = '' }: TableOptions,
 ): Promise<string> {
+  const columns = heads.map((head) => (typeof head === 'string' ? { head } : head));
   const cells = rows.map((row) => row.map(escapeControl));
   const kept = columnsThatFit(columns, cells, (width ?? Number.POSITIVE_INFINITY) - indent.length);
   const { default: Table } = await import('cli-table3');
@@ -62,21 +63,15 @@ function columnsThatFit(
   return kept;
 }
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the colour around a word takes no room
-const ansiPattern = /\u001b\[[0-9;]*m/g;
-
-/** Width of a line of words where there is no terminal to say: what is read later is read in a window of this width. */
+/** Line width for output that does not go to a terminal. */
 export const usualWidth = 80;
 
-/** Characters of a line that are seen. */
+/** Length without colour codes. */
 export function visibleLength(text: string): number {
-  return text.replace(ansiPattern, '').length;
+  return stripVTControlCharacters(text).length;
 }
 
-/**
- * Parts of one line beside each other, and below each other, each line with `indent` in front, where they do not fit.
- * @param width characters of a line; undefined where there is no limit
- */
+/** Joins parts with `gap`, and starts an indented line if the next part would exceed `width`. */
 export function fitParts(parts: readonly string[], width: number | undefined, gap: string, indent: string): string {
   const lines: string[] = [];
   for (const part of parts) {
@@ -89,7 +84,7 @@ export function fitParts(parts: readonly string[], width: number | undefined, ga
   return lines.join('\n');
 }
 
-/** A sentence over as many lines as it needs, all but the first with `indent` in front. */
+/** Wraps a sentence, and indents all lines but the first. */
 export function fitSentence(text: string, width: number | undefined, indent: string): string {
   return width === undefined ? text : fitParts(text.split(' '), width, ' ', indent);
 }

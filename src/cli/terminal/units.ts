@@ -12,7 +12,7 @@ export function formatBytes(bytes: number): string {
   return `${digits} ${byteUnits[unit]}`;
 }
 
-/** `41ms`, `12.3s`, `12m04s`, `3h05m`, `3d4h`: two places are enough for people. */
+/** `41ms`, `12.3s`, `12m04s`, `3h05m`, `3d4h`. */
 export function formatDuration(ms: number): string {
   if (ms < 1) return `${ms.toFixed(1)}ms`;
   if (ms < 1000) return `${Math.round(ms)}ms`;
@@ -26,12 +26,12 @@ export function formatDuration(ms: number): string {
   return `${Math.floor(hours / 24)}d${hours % 24}h`;
 }
 
-/** A latency, of which the first ten milliseconds are worth a second place: `0.4ms`, `3.1ms`, `41ms`. */
+/** `0.4ms`, `3.1ms`, `41ms`. */
 export function formatLatency(ms: number): string {
   return ms < 9.95 ? `${ms.toFixed(1)}ms` : formatDuration(ms);
 }
 
-/** `22%` of one processor; more than one is more than a hundred. */
+/** `22%`; may exceed 100%. */
 export function formatShare(share: number): string {
   return `${Math.round(share * 100)}%`;
 }
@@ -55,7 +55,12 @@ function pad(value: number): string {
   return String(value).padStart(2, '0');
 }
 
-/** A time as ISO 8601 says it, for people: `2026-03-01 09:30:00Z`. */
+/** `2026-03-01 09:30:00Z`, from ISO 8601. */
 export function formatTime(iso: string): string {
   return iso.replace('T', ' ').replace(/\.\d+/, '');
+}
+
+/** A timestamp in ISO 8601; null for 0, which the protocol uses for "not set". */
+export function isoTime(ms: number): string | null {
+  return ms === 0 ? null : new Date(ms).toISOString();
 }
