@@ -90,7 +90,8 @@ class RunningDaemon implements Daemon {
     // Awaiting `failed` is optional.
     this.failed.catch(() => {});
     this.#prometheus = options.metrics === undefined ? undefined : new PrometheusMetrics();
-    this.#server = new GrpcServer(credentials, logger, this.#prometheus ?? noMetrics);
+    const isMember = (nodeId: number) => this.#node?.listMembers().members.some(({ id }) => id === nodeId) ?? false;
+    this.#server = new GrpcServer(credentials, logger, this.#prometheus ?? noMetrics, isMember);
     this.#transport = new GrpcTransport({
       logger,
       clock: monotonicClock,

@@ -20,6 +20,8 @@ import { TestAuthority, testClusterId } from './test-certificates.js';
 const healthCheck = '/grpc.health.v1.Health/Check';
 /** Begins a message of gRPC, and does not end it. */
 const halfMessage = Buffer.from([0, 0, 0]);
+/** The first quarter of a message of 4 MiB. */
+const largeMessageStart = Buffer.concat([Buffer.from([0, 0, 0x40, 0, 0]), Buffer.alloc(1024 * 1024)]);
 
 let running: RunningDaemons;
 let authority: TestAuthority;
@@ -59,8 +61,11 @@ async function expectAnswerFor(role: ClientRole): Promise<void> {
 }
 
 /** A connection that shows neither a certificate nor a token. */
-async function nameless(): Promise<ClientHttp2Session> {
-  const session = connectHttp2(`https://${daemon.address}`, { ca: authority.cert }).on('error', () => {});
+async function stranger(certificate = {}): Promise<ClientHttp2Session> {
+  const session = connectHttp2(`https://${daemon.address}`, { ca: authority.cert, ...certificate }).on(
+    'error',
+    () => {},
+  );
   ends.push(() => session.destroy());
   await once(session, 'remoteSettings');
   return session;
@@ -75,7 +80,7 @@ test.each([healthCheck, ClusterServiceService.getStatus.path])(
   'an administrator is answered beside hundreds of calls of %s without a message',
   async (path) => {
     for (let connections = 0; connections < 20; connections++) {
-      const session = await nameless();
+      const session = await stranger();
       for (let calls = 0; calls < 16 && !session.destroyed; calls++) begin(session, path).write(halfMessage);
     }
     await expectAnswerFor('admin');
@@ -84,7 +89,7 @@ test.each([healthCheck, ClusterServiceService.getStatus.path])(
 );
 
 test('a message to the health service that is larger than it needs is refused before it is there', async () => {
-  const stream = begin(await nameless(), healthCheck);
+  const stream = begin(await stranger(), healthCheck);
   stream.end(Buffer.concat([Buffer.from([0, 0, 0, 8, 0]), Buffer.alloc(2048)]));
   const [headers] = await once(stream, 'response');
   expect(Number(headers['grpc-status'])).toBe(status.RESOURCE_EXHAUSTED);
@@ -92,8 +97,8 @@ test('a message to the health service that is larger than it needs is refused be
 });
 
 test('a stranger that sends a large request is disconnected before the request is complete', async () => {
-  const session = await nameless();
-  begin(session, healthCheck).write(Buffer.concat([Buffer.from([0, 0, 0x40, 0, 0]), Buffer.alloc(1024 * 1024)]));
+  const session = await stranger();
+  begin(session, healthCheck).write(largeMessageStart);
   await new Promise((resolve) => session.once('close', resolve));
   expect(running.logger.warnings.map(({ fields }) => fields['reason'])).toContain('its request is too large');
 });
@@ -128,3 +133,13 @@ test('a peer that makes up one cluster after the other has one line in the log',
   const refusals = running.logger.warnings.filter(({ message }) => message === 'peer refused');
   expect(refusals).toHaveLength(1);
 });
+
+test.each(['MemberService/Announce', 'TransportService/Connect', 'TransportService/SendSnapshot'])(
+  'a node that is not a member cannot fill the memory with %s',
+  async (method) => {
+    const session = await stranger(authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 9 }));
+    begin(session, `/raftctl.v1.${method}`).write(largeMessageStart);
+    await new Promise((resolve) => session.once('close', resolve));
+    expect(running.logger.warnings.map(({ fields }) => fields['reason'])).toContain('its request is too large');
+  },
+);

@@ -64,7 +64,10 @@ test('a member has a place of its own, which its certificate gives it', async ()
   const authority = new TestAuthority();
   const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 });
   const tls = { cert, key, ca: authority.cert };
-  const { port, taken, refused } = await start({ connectionsMax: 1 }, { tls, withoutCertificate: true });
+  const { port, taken, refused } = await start(
+    { connectionsMax: 1 },
+    { tls, withoutCertificate: true, isMember: () => true },
+  );
   const dialAs = async (shown: object) => {
     const checkServerIdentity = () => undefined;
     const socket = connectTls({ host: '127.0.0.1', port, ca: authority.cert, checkServerIdentity, ...shown });

@@ -64,6 +64,7 @@ describe('a server asks of each method what the table says', () => {
   const lines = tokens.map(({ role, token }) => tokenLine(role, `t-${role}`, token));
   const book = TokenTable.parse(lines.join('\n'), 'tokens');
   const called: string[] = [];
+  const ranks: string[] = [];
   const clients: Client[] = [];
   let server: Server;
   let listener: Listener;
@@ -76,9 +77,15 @@ describe('a server asks of each method what the table says', () => {
   };
 
   beforeAll(async () => {
-    const callers = new Callers({ clusterId: testClusterId, tokens: () => book, wallClock: Date.now });
+    const callers = new Callers({
+      clusterId: testClusterId,
+      tokens: () => book,
+      isMember: (id) => id === 2,
+      wallClock: Date.now,
+    });
     server = new Server();
-    const dispatcher = new Dispatcher(server, { logger, callers, admission: new Admission(unloaded), onDenied() {} });
+    const admission = new Admission({ ...unloaded, onCall: (_, rank) => void ranks.push(rank) });
+    const dispatcher = new Dispatcher(server, { logger, callers, admission, onDenied() {} });
     const add = (method: ServiceDefinition[string]) =>
       dispatcher.addService({ method: { ...method, requestStream: true } }, { method: answer });
     for (const service of services) Object.values(service).forEach(add);
@@ -157,6 +164,8 @@ describe('a server asks of each method what the table says', () => {
     ];
     const node = dial({ kind: 'node', clusterId: testClusterId, nodeId: 2 });
     columns.push(['node', (path) => call(node, path)]);
+    const nonMember = dial({ kind: 'node', clusterId: testClusterId, nodeId: 9 });
+    columns.push(['node, not a member', (path) => call(nonMember, path)]);
 
     const lines = [['method'.padEnd(48), ...columns.map(([name]) => name.padEnd(11))].join('').trimEnd()];
     for (const path of [...paths, forgotten].sort()) {
@@ -166,6 +175,9 @@ describe('a server asks of each method what the table says', () => {
       expect(called).toHaveLength(codes.filter((code) => code === status.OK).length);
       const cells = codes.map((code) => String(mark(code)).padEnd(11));
       lines.push([path.slice('/raftctl.v1.'.length).padEnd(48), ...cells].join('').trimEnd());
+      ranks.length = 0;
+      await call(nonMember, path);
+      expect(ranks[0], path).toBe('stranger');
       const byToken = await Promise.all(tokens.map(({ token }) => call(bare, path, `Bearer ${token}`)));
       expect(byToken.map(mark)).toEqual(clientRoles.map((_, at) => mark(codes[1 + at] ?? status.UNKNOWN)));
     }

@@ -77,6 +77,7 @@ export function typeEscapes(tree: SourceTree): string[] {
 /** The files that may use a private interface, each with its reason. */
 const privateInterfaceFiles: Readonly<Record<string, string>> = {
   'src/daemon/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
+  'src/daemon/connections/receive-window.ts': 'grpc-js has no option for the flow control of a server',
   'src/wire/light-reader.ts': 'extends the protobuf reader',
 };
 

@@ -30,6 +30,8 @@ interface CallersOptions {
   readonly clusterId?: string | undefined;
   /** The current tokens; undefined if the node accepts none. */
   readonly tokens?: () => TokenTable | undefined;
+  /** Whether a node is a member of the cluster now. */
+  readonly isMember?: (nodeId: number) => boolean;
   /** Unix milliseconds. */
   readonly wallClock: () => number;
 }
@@ -54,6 +56,11 @@ export class Callers {
     if (this.clusterId !== undefined) return this.#ofCertificate(call.getAuthContext().sslPeerCertificate, from);
     if (this.options.tokens?.() !== undefined) return unauthenticated(from);
     return { name: 'anybody', role: 'breakglass', via: 'nothing', identity: 'plain text without a token', from };
+  }
+
+  /** Whether the caller is unauthenticated, or a node that was removed or has not joined yet. */
+  isStranger({ role, nodeId }: Caller): boolean {
+    return role === undefined || (nodeId !== undefined && !this.options.isMember?.(nodeId));
   }
 
   #ofToken([authorization, ...more]: readonly (string | Buffer)[], from: string): Caller {

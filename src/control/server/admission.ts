@@ -1,10 +1,10 @@
-import { setTimeout as pause } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { type Metadata, status } from '@grpc/grpc-js';
 import { hostOf } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
 import { FairShare } from '../../base/fair-share.js';
 import { permissionOf } from '../../base/permissions.js';
-import type { Caller } from '../callers/callers.js';
+import type { Caller, Callers } from '../callers/callers.js';
 import { overloaded } from '../error-status.js';
 import type { Call, Rank } from './call.js';
 
@@ -33,7 +33,7 @@ const metadataKeysMax = 64;
 const metadataBytesMax = 8 * 1024;
 /** Size of a request to a method that is open to anyone. */
 const openRequestBytesMax = 1024;
-/** Bytes that an unauthenticated connection may send while one of its requests is incomplete. */
+/** Size of any other request of a stranger, such as the announcement of a new node. */
 const strangerBytesMax = 32 * 1024;
 /** Intervals at which all open calls, and the incomplete requests of strangers, are checked. */
 const sweepMs = 100;
@@ -114,16 +114,18 @@ export class Admission {
   admitRequest(call: Call, bytes: number): boolean {
     this.options.pacer.spend(call.caller.from);
     call.enter('running');
-    if (call.rank !== 'stranger' || bytes <= openRequestBytesMax) return true;
-    if (permissionOf(call.stream.getPath()) !== 'anyone') return true;
-    const details = `message larger than max: a method that is open to anyone takes ${openRequestBytesMax} bytes`;
+    if (call.rank !== 'stranger') return true;
+    const bytesMax = permissionOf(call.stream.getPath()) === 'anyone' ? openRequestBytesMax : strangerBytesMax;
+    if (bytes <= bytesMax) return true;
+    const details = `message larger than max (${bytes} vs ${bytesMax})`;
     call.refuse({ code: status.RESOURCE_EXHAUSTED, details });
     return false;
   }
 
   /** Reports each message of a stream of requests to the pacer. */
   meterStream(call: Call): void {
-    if (call.rank === 'peer') return;
+    if (call.rank === 'stranger') this.#awaitHello(call);
+    if (call.rank === 'stranger' || call.rank === 'peer') return;
     call.enter('streaming');
     call.stream.on('data', () => this.options.pacer.spend(call.caller.from));
   }
@@ -175,11 +177,28 @@ export class Admission {
     if (before === undefined) return;
     const timer = setTimeout(() => {
       const bytes = this.options.strangerBytes(caller.from);
-      if (bytes === undefined || stream.readableEnded) return;
+      if (bytes === undefined || stream.readableEnded || call.phase === 'streaming') return;
       if (bytes - before > strangerBytesMax) this.#disconnect(call, 'its request is too large');
       else if (stream.cancelled) this.#disconnect(call, 'its request is incomplete');
       else timer.refresh();
     }, strangerCheckMs).unref();
+  }
+
+  /**
+   * A new node does not know its peers as members yet. Their streams have the limits of strangers until the transport
+   * accepts the first message. If the transport refuses it, the call has ended by the end of the turn.
+   */
+  #awaitHello(call: Call): void {
+    const { stream, caller } = call;
+    this.awaitRequest(call);
+    stream.once('data', async () => {
+      call.enter('streaming');
+      await nextTurn();
+      this.release(call);
+      if (!stream.cancelled) this.options.onCall(caller.from, 'peer', stream.getPath());
+      await pause(this.limits.strangerRequestMs, undefined, { ref: false });
+      if (this.options.strangerBytes(caller.from) !== undefined) this.#disconnect(call, 'its hello was refused');
+    });
   }
 
   #sweep(): void {
@@ -213,9 +232,13 @@ export class Admission {
 }
 
 /** The rank of a call. @param path such as `/raftctl.v1.KvService/Get` */
-export function rankOf(path: string, { role }: Caller, isAuthorized: boolean): Rank {
-  if (isAuthorized && path.startsWith('/raftctl.v1.TransportService/')) return 'peer';
-  if (role === undefined || permissionOf(path) === 'anyone') return 'stranger';
+export function rankOf(path: string, caller: Caller, callers: Callers): Rank {
+  const { role } = caller;
+  const isTransport = path.startsWith('/raftctl.v1.TransportService/');
+  // Without TLS, members cannot be told from other callers.
+  if (isTransport && callers.clusterId === undefined) return 'peer';
+  if (callers.isStranger(caller) || permissionOf(path) === 'anyone') return 'stranger';
+  if (isTransport && role === 'node') return 'peer';
   return role === 'viewer' || role === 'operator' || isDataMethod(path) ? 'client' : 'admin';
 }
 

@@ -9,7 +9,7 @@ import { type Status, toStatus } from '../error-status.js';
 /**
  * Decides which share of the node a call gets.
  *
- * - `stranger`: the caller is not authenticated, or the method is open to anyone.
+ * - `stranger`: unauthenticated callers, nodes that are not members, and all methods that are open to anyone.
  * - `client`: viewers and operators, and all reads and writes of data.
  * - `admin`: other calls of admins and members. Some capacity is reserved for them.
  * - `peer`: the streams between members. They are not limited.

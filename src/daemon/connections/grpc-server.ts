@@ -37,11 +37,11 @@ export class GrpcServer {
   readonly #pacer = new ReadPacer(monotonicClock);
   #drained: Promise<void> | undefined;
 
-  constructor(credentials: Credentials, logger: Logger, metrics: Metrics) {
+  constructor(credentials: Credentials, logger: Logger, metrics: Metrics, isMember: (nodeId: number) => boolean) {
     const { tls } = credentials;
     const log = new QuietLog(logger, monotonicClock);
     this.listener = new Listener(
-      tls && { tls, withoutCertificate: credentials.tokens !== undefined },
+      tls && { tls, withoutCertificate: credentials.tokens !== undefined, isMember },
       (socket) => {
         this.#pacer.add(socket);
         this.#injector.injectConnection(socket);
@@ -68,7 +68,7 @@ export class GrpcServer {
       },
     });
     const clusterId = tls?.identity.clusterId;
-    const callers = new Callers({ clusterId, tokens: () => credentials.tokens, wallClock: Date.now });
+    const callers = new Callers({ clusterId, tokens: () => credentials.tokens, isMember, wallClock: Date.now });
     const onDenied = (code: string) => metrics.refused(code);
     this.admission = admission;
     this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, onDenied });

@@ -46,6 +46,7 @@ export interface ListenerSecurity {
   readonly tls: Pems;
   /** Whether one without a certificate is let in, to show a token instead. One that shows a stranger's certificate never is. */
   readonly withoutCertificate: boolean;
+  readonly isMember?: (nodeId: number) => boolean;
 }
 
 /**
@@ -156,7 +157,7 @@ export class Listener {
     this.onRefused(from, 'it hung up in the handshake: it may not trust the certificate of this node', 'E_TLS');
   }
 
-  #secureServer({ tls: { ca, cert, key }, withoutCertificate }: ListenerSecurity): TlsServer {
+  #secureServer({ tls: { ca, cert, key }, withoutCertificate, isMember }: ListenerSecurity): TlsServer {
     const server = createTlsServer({
       ca,
       cert,
@@ -174,8 +175,8 @@ export class Listener {
       const certificate = cacheCertificate(socket);
       const isBare = Object.keys(certificate).length === 0;
       const identity = socket.authorized ? identityIn(certificate.subjectaltname) : undefined;
-      if (identity?.kind === 'node') this.connections.markMember(nameOf(socket));
-      else if (identity !== undefined) this.connections.markAuthenticated(nameOf(socket));
+      if (identity?.kind === 'node' && isMember?.(identity.nodeId)) this.connections.markMember(nameOf(socket));
+      if (identity?.kind === 'client') this.connections.markAuthenticated(nameOf(socket));
       if (!isBare) {
         this.#certified.add(socket);
         socket.once('close', () => this.#certified.delete(socket));
