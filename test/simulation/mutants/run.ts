@@ -6,8 +6,8 @@ import { MUTANTS, type Mutant } from '../cluster/mutants.js';
 
 const USAGE = `npm run sim:mutants -- [--only X1,X2] [--seed S] [--seeds N] [--seconds T] [--json FILE]
 
-Plants each known bug in turn, and simulates until an invariant is broken. seeds is
-a fault of the simulator, and makes the command fail.
+Plants each known bug in turn, and simulates until an invariant is broken.
+The command fails if a bug is not found within N seeds.
 `;
 
 /** A mutant that runs longer counts as hung. A thousand seeds take less. */
