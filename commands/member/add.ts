@@ -1,8 +1,8 @@
 import { Args, Flags } from '@oclif/core';
+import { normalizeAddress } from '../../src/cli/command/flag-values.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import { joinerFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { addition } from '../../src/cli/member/target.js';
-import { normalizeAddress } from '../../src/client/address.js';
 
 export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {
   static override summary = 'add a node to the cluster';

@@ -1,57 +1,91 @@
-/** Where something listens or is dialled, over TCP. */
+/** The address parser. An address is `HOST:PORT` or `[IPV6]:PORT`. A client's endpoint may also be `unix:PATH`. */
+import { RaftctlError } from './errors.js';
+
+/** A TCP address. */
 export interface Address {
-  /** A host name, an IPv4 address, or an IPv6 address without its brackets. */
+  /** A host name, an IPv4 address, or an IPv6 address without brackets. */
   readonly host: string;
   readonly port: number;
 }
 
-const hostNameCharsMax = 253;
-const hostName = /^[A-Za-z0-9_](?:[A-Za-z0-9_.-]*[A-Za-z0-9_])?$/;
-const ipv6 = /^[0-9A-Fa-f:.]+(?:%[A-Za-z0-9_.-]+)?$/;
+const hostCharsMax = 253;
+const ipv6 = /^[0-9A-Fa-f:.]+(?:%[\w.-]+)?$/;
 const hostAndPort = /^(?:\[([^[\]]+)\]|([^[\]:]+)):(\d{1,5})$/;
+const unixPrefix = 'unix:';
 
-/** Reads `HOST:PORT` or `[IPV6]:PORT`; undefined where the text is neither. Port 0 is read: who dials must refuse it. */
+/** Returns undefined if the text is not an address. Accepts port 0, which is valid for listening. */
 export function parseAddress(text: string): Address | undefined {
   const [, bracketed, plain, digits] = hostAndPort.exec(text) ?? [];
   const host = bracketed ?? plain;
   const port = Number(digits);
-  if (host === undefined || host.length > hostNameCharsMax || port > 65_535) return undefined;
-  const wellFormed = bracketed === undefined ? hostName.test(host) : ipv6.test(host) && host.includes(':');
+  if (host === undefined || host.length > hostCharsMax || port > 65_535) return undefined;
+  const wellFormed = bracketed === undefined ? isHostName(host) : ipv6.test(host) && host.includes(':');
   return wellFormed ? { host, port } : undefined;
 }
 
-/** The text that `parseAddress` reads. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Whether packets to this host never leave the machine. Of names only `localhost` is taken at its word. */
-export function isLoopback(host: string): boolean {
-  const name = host.toLowerCase();
-  return name === 'localhost' || name === '::1' || /^(?:::ffff:)?127(?:\.\d{1,3}){3}$/.test(name);
+/**
+ * The canonical form of an endpoint. Removes a leading `http://` or `https://`, and with it a trailing slash.
+ * @throws RaftctlError E_USAGE
+ */
+export function normalizeAddress(text: string): string {
+  const malformed = (reason: string) => new RaftctlError('E_USAGE', `"${text}" is not an address: ${reason}`);
+  if (text === unixPrefix) throw malformed('the path of the Unix socket is missing');
+  if (text.startsWith(unixPrefix)) return text;
+  const address = parseAddress(text.replace(/^https?:\/\/(.*?)\/?$/, '$1'));
+  if (address === undefined) throw malformed('expected HOST:PORT, [IPV6]:PORT or unix:PATH');
+  if (address.port === 0) throw malformed('the port must be 1 to 65535');
+  return formatAddress(address);
 }
 
-/** Whether this host means every address of the machine: one can listen there, but nobody can dial it from elsewhere. */
+/** Whether a client can dial this text. */
+export function isEndpoint(text: string): boolean {
+  return text.startsWith(unixPrefix) ? text !== unixPrefix : (parseAddress(text)?.port ?? 0) > 0;
+}
+
+/** Whether an endpoint is a Unix socket or has a loopback host. */
+export function isLocalAddress(text: string): boolean {
+  return text.startsWith(unixPrefix) || isLoopback(parseAddress(text)?.host ?? '');
+}
+
+/** Whether the text has the form of a host name or an IPv4 address. */
+export function isHostName(text: string): boolean {
+  return /^\w(?:[\w.-]*\w)?$/.test(text);
+}
+
+/** Whether packets to this host stay on the machine. Names are not resolved: only `localhost` counts. */
+export function isLoopback(host: string): boolean {
+  return /^(?:localhost|::1|(?:::ffff:)?127(?:\.\d{1,3}){3})$/i.test(host);
+}
+
+/** Whether this is a wildcard host. A node can listen on it, but other machines cannot dial it. */
 export function isUnspecified(host: string): boolean {
   return host === '0.0.0.0' || /^[0:]+$/.test(host);
 }
 
-/** The host of HOST:PORT as sockets and gRPC write it: an IPv6 address may stand there without its brackets. */
-export function hostOf(peer: string): string {
-  return peer.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+/** The host of an address. Also accepts IPv6 without brackets, which is how gRPC reports peers. */
+export function hostOf(address: string): string {
+  return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }
 
-/**
- * What limits count as one address: an IPv4 address, or the /64 network of an IPv6 address. Whoever has one address of such a network mostly has all of
- * them.
- * @param host as sockets write it
- */
-export function networkOf(host: string): string {
-  const [, mapped] = /^::ffff:([\d.]+)$/i.exec(host) ?? [];
-  if (mapped !== undefined || !host.includes(':')) return mapped ?? host;
-  const [left = '', right] = host.split('::');
-  const groups = left === '' ? [] : left.split(':');
-  const last = right === undefined || right === '' ? [] : right.split(':');
-  while (right !== undefined && groups.length + last.length < 8) groups.push('0');
-  return `${[...groups, ...last].slice(0, 4).join(':')}::/64`;
+/** The unit that limits apply to: an IPv4 address, or an IPv6 /64 network, which one caller usually owns entirely. */
+export function networkOf(ip: string): string {
+  const [, mapped] = /^::ffff:([\d.]+)$/i.exec(ip) ?? [];
+  if (mapped !== undefined || !ip.includes(':')) return mapped ?? ip;
+  const bytes = ipBytes(ip);
+  return `${[0, 2, 4, 6].map((at) => bytes.readUInt16BE(at).toString(16)).join(':')}::/64`;
+}
+
+/** The 4 or 16 bytes of a valid IP address. Ignores an IPv6 zone. */
+export function ipBytes(ip: string): Buffer {
+  if (!ip.includes(':')) return Buffer.from(ip.split('.').map(Number));
+  const toHex = (group: string) => (group.includes('.') ? ipBytes(group).toString('hex') : group.padStart(4, '0'));
+  const halves = ip.replace(/%.*/, '').split('::');
+  const [head = '', tail = ''] = halves.map((half) => half.split(':').filter(Boolean).map(toHex).join(''));
+  const bytes = Buffer.alloc(16);
+  bytes.write(head.padEnd(32 - tail.length, '0') + tail, 'hex');
+  return bytes;
 }

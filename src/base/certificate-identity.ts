@@ -1,8 +1,8 @@
 import { type ClientRole, isClientRole } from './permissions.js';
 
 /**
- * Who the holder of a certificate is: a node of a cluster, or somebody with a role in it. Stands in the certificate as a URI among the
- * subject's alternative names, in the form of SPIFFE; the common name says nothing:
+ * The holder of a certificate: a node, or a client with a role. The identity is a SPIFFE URI among the subject
+ * alternative names. The common name is ignored.
  *
  *     spiffe://raftctl/<cluster id>/node/<node id>
  *     spiffe://raftctl/<cluster id>/<role>/<name>
@@ -13,12 +13,12 @@ export type CertificateIdentity =
 
 const prefix = 'spiffe://raftctl/';
 
-/** Whether this can be the name of a client in its certificate, or of a token: 1 to 64 letters, digits and `.`, `_`, `@`, `-`. */
+/** Whether the text is a valid name for a client certificate or a token. */
 export function isClientName(text: string): boolean {
   return /^[A-Za-z0-9._@-]{1,64}$/.test(text);
 }
 
-/** Whether this is the id of a cluster: 128 bits as 32 lower-case hex digits. */
+/** A cluster id has 128 bits, written as 32 lower-case hex digits. */
 export function isClusterId(text: string): boolean {
   return /^[0-9a-f]{32}$/.test(text);
 }
@@ -29,7 +29,7 @@ export function formatIdentity(identity: CertificateIdentity): string {
   return `${prefix}${identity.clusterId}/${who}`;
 }
 
-/** The identity in a URI; undefined where it is none of ours. */
+/** Returns undefined if the URI is not a raftctl identity. */
 export function parseIdentity(uri: string): CertificateIdentity | undefined {
   if (!uri.startsWith(prefix)) return undefined;
   const [clusterId = '', kind = '', name = '', ...more] = uri.slice(prefix.length).split('/');
@@ -42,9 +42,9 @@ export function parseIdentity(uri: string): CertificateIdentity | undefined {
 }
 
 /**
- * The identity in the alternative names of a certificate, as Node prints them: `DNS:localhost, URI:spiffe://…`. A name with anything odd in it
- * stands there in quotes, so none can smuggle in another one. Undefined where there is no identity, more than one, or anything that is not
- * understood: nobody is taken for somebody by a guess.
+ * Finds the identity in subject alternative names as Node prints them: `DNS:localhost, URI:spiffe://…`. Node quotes
+ * names with special characters, so one name cannot inject another.
+ * @returns undefined unless all names are well-formed and exactly one is an identity
  */
 export function identityIn(subjectAltName: string | undefined): CertificateIdentity | undefined {
   let rest = subjectAltName ?? '';

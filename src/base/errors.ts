@@ -3,32 +3,29 @@ import { type ErrorCode, errorCodes } from './error-codes.js';
 /** Whether a call that failed changed anything. */
 export type Changed = 'no' | 'yes' | 'unknown';
 
-/** Where the leader is, as far as the one who says so knows. */
+/** The leader, as far as the responding node knows. */
 export interface LeaderHint {
   readonly id: number;
-  /** HOST:PORT; empty where it is not known. */
+  /** HOST:PORT; empty if unknown. */
   readonly address: string;
   readonly term: number;
 }
 
-/** What an operating error can say beside its sentence. */
+/** The optional parts of an operating error. */
 export interface ErrorDetails {
-  /** Facts behind the sentence, one line each. */
+  /** Supporting facts, one line each. */
   readonly facts?: readonly string[];
   /** Default: `no`. */
   readonly changed?: Changed;
   /** Whether the same call may succeed a moment later. Default: false. */
   readonly retryable?: boolean;
-  readonly leaderHint?: LeaderHint;
+  readonly leaderHint?: LeaderHint | undefined;
   /** The next command to try. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly cause?: unknown;
 }
 
-/**
- * An operating error: something outside the program is not as the call needs it. Has a stable code, one sentence with subject and
- * numbers, the facts behind it, what was changed, and a hint. Programmer errors are `AssertionError`s.
- */
+/** An operating error, with a stable code, a one-sentence message, facts and a hint. Bugs are `AssertionError`s. */
 export class RaftctlError extends Error {
   override readonly name = 'RaftctlError';
   readonly code: ErrorCode;
@@ -48,23 +45,14 @@ export class RaftctlError extends Error {
     this.hint = details.hint;
   }
 
-  /**
-   * The program is bundled with a copy of this class of its own: an error that a state machine of the user's throws, made by the library, is
-   * one all the same.
-   */
+  /** The bundle has its own copy of this class, and must recognize errors from a user's state machine too. */
   static override [Symbol.hasInstance](value: unknown): value is RaftctlError {
     return value instanceof Error && value.name === 'RaftctlError';
   }
 
-  /** The same sentence with other details; those that are not named stay. */
+  /** A copy with the given details replaced. */
   with(details: ErrorDetails): RaftctlError {
-    const { facts, changed, retryable, leaderHint, hint, cause } = this;
-    return new RaftctlError(this.code, this.message, {
-      ...{ facts, changed, retryable, cause },
-      ...(leaderHint === undefined ? {} : { leaderHint }),
-      ...(hint === undefined ? {} : { hint }),
-      ...details,
-    });
+    return new RaftctlError(this.code, this.message, { ...this, cause: this.cause, ...details });
   }
 
   /** Exit code of a command that ends with this error. */
@@ -73,12 +61,12 @@ export class RaftctlError extends Error {
   }
 }
 
-/** The sentence of whatever was thrown. */
+/** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
-/** What a log line says of whatever was thrown. */
+/** Log fields for any thrown value. */
 export function failureFields(thrown: unknown): { reason: string; code: ErrorCode; stack: string | undefined } {
   return {
     reason: messageOf(thrown),

@@ -1,12 +1,12 @@
 import { networkOf } from './address.js';
 
 /**
- * Things that callers take up without having shown who they are: connections, calls, watches. When there is no room for another one, the network
- * that has most of them loses its oldest one. So a network that takes much does not shut out the others.
+ * Tracks resources of unauthenticated callers: connections, calls, watches. At the limit, the network that holds the
+ * most loses its oldest item, so one network cannot lock out the others.
  */
 export class FairShare<T> {
   readonly #networkOf = new Map<T, string>();
-  /** Those of each network, the oldest first. */
+  /** The items of each network, oldest first. */
   readonly #byNetwork = new Map<string, Set<T>>();
 
   get size(): number {
@@ -17,13 +17,11 @@ export class FairShare<T> {
     return this.#networkOf.has(item);
   }
 
-  /** @param host address that it comes from, as sockets write it */
+  /** @param host the caller's IP address */
   add(item: T, host: string): void {
     const network = networkOf(host);
     this.#networkOf.set(item, network);
-    const items = this.#byNetwork.get(network);
-    if (items === undefined) this.#byNetwork.set(network, new Set([item]));
-    else items.add(item);
+    this.#byNetwork.set(network, (this.#byNetwork.get(network) ?? new Set<T>()).add(item));
   }
 
   delete(item: T): boolean {
@@ -36,7 +34,7 @@ export class FairShare<T> {
     return true;
   }
 
-  /** The next one to go: the oldest one of the network that has most. @param host looks only at the network of this address */
+  /** The item to evict: the oldest of the network of `host`, by default of the network that holds the most. */
   next(host?: string): T | undefined {
     let most = host === undefined ? undefined : this.#byNetwork.get(networkOf(host));
     if (host === undefined) {
@@ -45,7 +43,7 @@ export class FairShare<T> {
     return most?.values().next().value;
   }
 
-  /** All of them, the oldest first. */
+  /** Oldest first. */
   [Symbol.iterator](): IterableIterator<T> {
     return this.#networkOf.keys();
   }

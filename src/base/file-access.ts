@@ -1,24 +1,24 @@
 import { RaftctlError } from './errors.js';
 
-/** Owner, group and permissions of a file, as `stat` tells them. */
+/** Owner, group and permissions of a file, from `stat`. */
 export interface FileAccess {
   readonly uid: number;
   readonly gid: number;
   readonly mode: number;
 }
 
-/** Tells user and groups of a process: `process`. Systems without them have neither function. */
+/** The user and groups of a process. Both functions are missing on Windows. */
 export type ProcessUser = Pick<NodeJS.Process, 'getuid' | 'getgroups'>;
 
 /**
- * Permissions that a file gives to other users, as bits of its mode. Its owner is trusted, and so is its group if this process is in it: Kubernetes opens
- * each volume to a group of the pod (`fsGroup`).
+ * The mode bits that give access to other users. The file's group is trusted if this process belongs to it, because
+ * Kubernetes opens each volume to a group of the pod (`fsGroup`).
  */
 export function accessOfOthers({ gid, mode }: FileAccess, user: ProcessUser): number {
   return mode & (user.getgroups?.().includes(gid) ? 0o007 : 0o077);
 }
 
-/** Permissions as people know them. */
+/** Mode, owner and group, for an error message. */
 export function accessText({ uid, gid, mode }: FileAccess): string {
   return `its mode is ${(mode & 0o7777).toString(8)}, its owner user ${uid}, its group ${gid}`;
 }
@@ -29,10 +29,7 @@ export function isOwner({ uid }: FileAccess, user: ProcessUser): boolean {
   return own === 0 || own === uid;
 }
 
-/**
- * Refuses a file with a secret that other users can open, or one with settings that they can change.
- * @throws RaftctlError with this code
- */
+/** Throws `code` for a secret that other users can open, or a settings file that they can change. */
 export function refuseOpenFile(
   path: string,
   file: FileAccess,

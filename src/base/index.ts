@@ -1,29 +1,15 @@
 /**
- * What every room stands on: the words for errors, and a few things without which each room would write its own.
+ * Definitions that several parts of the product share. This folder does no I/O and imports no other folder.
  *
- *     error-codes ─► errors        operating errors: a stable code, a sentence, facts, what was changed, a hint
- *     assert                       programmer errors: the node stops
- *     renewed-map                  a map for what comes and goes: calls, proposals, entries
- *     random, logger, deferred     types that come in through doors, and their smallest implementations
- *     address, kv-limits           rules that client and server must judge alike
+ *     error-codes, errors                  operating errors; docs/errors.md explains each code
+ *     assert                               programmer errors, which stop the node
+ *     address, kv-limits, majority         rules that client and server must apply alike
+ *     certificate-identity, permissions    identities, roles, and the role that each method requires
+ *     fair-share, quiet-log, file-access   protection against untrusted callers and local users
+ *     peer-facts                           features, data directory and lost entries of a node
+ *     logger, random                       injected dependencies
+ *     deferred, renewed-map                data structures
  *
- * What must never happen here: input or output of any kind, and nothing that only one room needs. This room imports none.
- *
- * Rooms import the files themselves, so that a program loads only what it uses. Read next: `error-codes.ts`, then
- * docs/errors.md, which a test holds against it.
+ * Import the files directly, so that a command loads only what it uses.
  */
-export { type Address, formatAddress, isLoopback, isUnspecified, parseAddress } from './address.js';
-export { AssertionError, assert, unreachable } from './assert.js';
-export { type Deferred, deferred } from './deferred.js';
-export { type ErrorCode, ExitCode, errorCodes } from './error-codes.js';
-export { type Changed, type ErrorDetails, type LeaderHint, messageOf, RaftctlError } from './errors.js';
-export {
-  checkJson,
-  checkKey,
-  checkKeyPart,
-  KV_KEY_BYTES_MAX,
-  KV_LIST_BYTES_MAX,
-  KV_LIST_LIMIT_MAX,
-} from './kv-limits.js';
-export { type LogFields, type Logger, silentLogger } from './logger.js';
-export { type Random, randomInt, seededRandom } from './random.js';
+export {};

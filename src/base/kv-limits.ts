@@ -1,21 +1,21 @@
 import { RaftctlError } from './errors.js';
 
-/** UTF-8 bytes of a key of the replicated hash table, at most; at least 1. */
+/** Maximum length of a key, in UTF-8 bytes. */
 export const KV_KEY_BYTES_MAX = 1024;
-/** How deep arrays and objects of a value may be nested. */
+/** Maximum nesting of a value. It bounds the stack that a replica needs to compare two values. */
 export const KV_JSON_DEPTH_MAX = 128;
-/** Pairs in one page of a listing. */
+/** Maximum number of pairs in one page of a listing. */
 export const KV_LIST_LIMIT_MAX = 1000;
-/** Bytes of keys and values after which a page of a listing ends; one pair is always given. */
+/** A page ends when its keys and values reach this size. It always has at least one pair. */
 export const KV_LIST_BYTES_MAX = 1024 * 1024;
 
-/** Why a string cannot be a key; undefined where it can. */
+/** Why a key is invalid; undefined if it is valid. */
 export function keyProblem(key: string): string | undefined {
   if (key === '') return 'the key is empty';
   return keyPartProblem(key);
 }
 
-/** Why no key can start with, or stand beside, a string; undefined where one can. */
+/** Like `keyProblem`, for a prefix or a list cursor, which may be empty. */
 export function keyPartProblem(part: string): string | undefined {
   const length = Buffer.byteLength(part);
   if (length > KV_KEY_BYTES_MAX) return `the key has ${length} bytes, more than ${KV_KEY_BYTES_MAX}`;
@@ -23,10 +23,7 @@ export function keyPartProblem(part: string): string | undefined {
   return undefined;
 }
 
-/**
- * Why a text cannot be a value; undefined where it can. The nesting is bounded so that comparing two values needs a bounded stack on
- * every replica.
- */
+/** Why a value is invalid; undefined if it is valid. */
 export function jsonProblem(text: string): string | undefined {
   if (text === '') return 'the value is empty, which is not JSON';
   if (!text.isWellFormed()) return 'the value is not well-formed text: it has half of a surrogate pair';
@@ -40,17 +37,17 @@ export function jsonProblem(text: string): string | undefined {
   }
 }
 
-/** @throws RaftctlError E_USAGE for what cannot be a key */
+/** @throws RaftctlError E_USAGE for an invalid key */
 export function checkKey(key: string): void {
   refuse(keyProblem(key));
 }
 
-/** @throws RaftctlError E_USAGE for what cannot be a prefix of a key, or the place in a listing to go on after */
+/** @throws RaftctlError E_USAGE for an invalid prefix or list cursor */
 export function checkKeyPart(part: string): void {
   refuse(keyPartProblem(part));
 }
 
-/** @throws RaftctlError E_USAGE for what cannot be a value */
+/** @throws RaftctlError E_USAGE for an invalid value */
 export function checkJson(text: string): void {
   refuse(jsonProblem(text));
 }
@@ -59,7 +56,7 @@ function refuse(problem: string | undefined): void {
   if (problem !== undefined) throw new RaftctlError('E_USAGE', problem);
 }
 
-/** Deepest nesting of a JSON text, looked for without recursion, or 0 where it cannot be too deep; some number for a text that is none. */
+/** The deepest nesting of a JSON text, or 0 if it has too few brackets to exceed the limit. */
 function nestingDepth(text: string): number {
   if (!hasManyBrackets(text)) return 0;
   let depth = 0;
@@ -78,7 +75,7 @@ function nestingDepth(text: string): number {
   return deepest;
 }
 
-/** Whether a text opens enough brackets to be nested too deep. V8 looks for one character many times as fast as a loop does. */
+/** Fast path for large values: `indexOf` is many times faster than a loop over the characters. */
 function hasManyBrackets(text: string): boolean {
   let count = 0;
   for (const bracket of ['[', '{']) {

@@ -1,7 +1,7 @@
-/** Named values of a log line; the writer gives them their form. */
+/** The structured fields of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** Where a room says what happens. One short sentence, then the facts as fields. */
+/** A structured logger: one short message, with the facts as fields. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;
@@ -13,5 +13,5 @@ export interface Logger {
 
 const nothing = () => {};
 
-/** Says nothing. */
+/** Discards all lines. */
 export const silentLogger: Logger = { debug: nothing, info: nothing, warn: nothing, error: nothing };

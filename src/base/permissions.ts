@@ -1,22 +1,20 @@
-/** Roles of clients, each of which may do what those before it may. `breakglass` is for emergencies: to be looked at whenever it is used. */
+/** Client roles. Each includes the ones before it. `breakglass` is for emergencies: review every use. */
 export const clientRoles = ['viewer', 'operator', 'admin', 'breakglass'] as const;
-/** What a client may do. */
 export type ClientRole = (typeof clientRoles)[number];
 
-/** What a method asks of its caller: to be anybody at all, to be known, to have a role or a higher one, or to be a node of the cluster. */
+/** The requirement of a method: none, any authenticated caller, a minimum role, or a node certificate. */
 export type Permission = 'anyone' | 'known' | ClientRole | 'node';
 
-/** What a caller has shown: a role, or that it is a node; undefined: nothing. */
-export type Standing = ClientRole | 'node' | undefined;
+/** The authenticated role of a caller; undefined if the caller is anonymous. */
+export type CallerRole = ClientRole | 'node' | undefined;
 
 export function isClientRole(text: string): text is ClientRole {
   return clientRoles.some((role) => role === text);
 }
 
 /**
- * The one table of what each method of each service asks. A method that is not in it is nobody's. A test holds it against the protos.
- * Reading is for viewers, whatever is written into the state machine and what moves leadership or snapshots is for operators, who
- * belongs to the cluster is for admins.
+ * The permission that each method requires. Unlisted methods are denied. A test compares the table with the protos.
+ * Viewers read. Operators also write, move leadership and take snapshots. Admins also change the membership.
  */
 export const permissions: Readonly<Record<string, Readonly<Record<string, Permission>>>> = {
   'raftctl.v1.ClusterService': {
@@ -24,7 +22,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     Bootstrap: 'admin',
     GetStatus: 'viewer',
     WatchStatus: 'viewer',
-    // Makes all nodes read all that they hold.
+    // Makes every node read its whole state.
     BeginStateHash: 'operator',
     GetStateHash: 'viewer',
   },
@@ -44,7 +42,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   'raftctl.v1.NodeService': { Drain: 'operator', Undrain: 'operator', SetElections: 'operator' },
   'raftctl.v1.HistoryService': { ListEvents: 'viewer', WatchEvents: 'viewer', RecordAudit: 'node' },
   'raftctl.v1.LogService': { GetLogInfo: 'viewer', ListEntries: 'viewer' },
-  // A snapshot is all that the cluster holds in one file.
+  // A snapshot contains all data of the cluster.
   'raftctl.v1.SnapshotService': { TriggerSnapshot: 'operator', SaveSnapshot: 'operator', ListSnapshots: 'viewer' },
   'raftctl.v1.ProposalService': { Propose: 'operator', ProposeStream: 'operator', Query: 'viewer' },
   'raftctl.v1.KvService': {
@@ -57,7 +55,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   'raftctl.v1.RegisterService': { Read: 'viewer', Write: 'operator', CompareAndWrite: 'operator' },
   'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known' },
   'raftctl.v1.TransportService': { Connect: 'node', SendSnapshot: 'node' },
-  // Says no more than whether the node serves; load balancers ask without a name.
+  // Reveals only whether the node serves. Load balancers call it without credentials.
   'grpc.health.v1.Health': { Check: 'anyone', Watch: 'anyone', List: 'anyone' },
   'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: 'viewer' },
   'grpc.reflection.v1alpha.ServerReflection': { ServerReflectionInfo: 'viewer' },
@@ -69,17 +67,17 @@ const permissionsByPath: ReadonlyMap<string, Permission> = new Map(
   ),
 );
 
-/** What a method asks, by its path as `/raftctl.v1.KvService/Get`; undefined for one that is nobody's. */
+/** Looks a method up by its path, such as `/raftctl.v1.KvService/Get`. */
 export function permissionOf(path: string): Permission | undefined {
   return permissionsByPath.get(path);
 }
 
-/** Whether somebody of this standing may call what asks for `permission`. */
-export function isAllowed(standing: Standing, permission: Permission | undefined): boolean {
+/** Whether a caller with this role may call a method that requires `permission`. */
+export function isAllowed(role: CallerRole, permission: Permission | undefined): boolean {
   if (permission === undefined) return false;
   if (permission === 'anyone') return true;
-  if (standing === undefined) return false;
+  if (role === undefined) return false;
   if (permission === 'known') return true;
-  if (standing === 'node' || permission === 'node') return standing === permission;
-  return clientRoles.indexOf(standing) >= clientRoles.indexOf(permission);
+  if (role === 'node' || permission === 'node') return role === permission;
+  return clientRoles.indexOf(role) >= clientRoles.indexOf(permission);
 }

@@ -1,23 +1,22 @@
 import type { LogFields, Logger } from './logger.js';
 
-/** Between two lines of one kind, in milliseconds. */
+/** Minimum time between two lines of one kind. */
 const intervalMs = 10_000;
-/** Kinds remembered; the oldest is forgotten first. */
+/** Beyond this number, the oldest kind is forgotten. */
 const kindsMax = 256;
-/** Lines with one message that are written in an interval, whatever their kinds. */
+/** Limit per interval and message, across all kinds. */
 const linesPerMessageMax = 16;
 
 /** Lines with one message since the interval began. */
 interface Interval {
   readonly beganAt: number;
   written: number;
-  /** Not written because there were too many. */
   suppressed: number;
 }
 
 /**
- * Warnings that somebody else can cause as often as they like. Each kind is written once an interval, with how often it happened. The number of lines
- * with one message is limited as well, so that no caller can fill the log, however many kinds it causes.
+ * Rate-limits warnings that remote callers can trigger, so that they cannot flood the log. Each kind is logged once per
+ * interval, with the number of suppressed lines.
  */
 export class QuietLog {
   private readonly kinds = new Map<string, { writtenAt: number; suppressed: number }>();
@@ -25,12 +24,12 @@ export class QuietLog {
 
   constructor(
     private readonly logger: Logger,
-    /** Milliseconds that never go back. */
+    /** Monotonic, in milliseconds. */
     private readonly clock: () => number,
   ) {}
 
   /**
-   * @param kind what makes two warnings the same; must not contain text that a caller chooses
+   * @param kind groups equal warnings; must not contain text from a remote caller
    * @param message a constant
    */
   warn(kind: string, message: string, fields: LogFields): void {

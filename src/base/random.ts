@@ -1,10 +1,7 @@
-/** A source of chance: a number in [0, 1), as `Math.random`. The core has no other. */
+/** Returns a number in [0, 1), like `Math.random`. */
 export type Random = () => number;
 
-/**
- * A small, fast generator (mulberry32) whose whole run follows from its seed.
- * @param seed any integer; only its low 32 bits count
- */
+/** A deterministic generator (mulberry32). Uses only the low 32 bits of the seed. */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   return () => {

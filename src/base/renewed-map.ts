@@ -1,12 +1,11 @@
-/** Entries that are added to a map before it is made anew, however few it holds. */
+/** Minimum number of insertions between two renewals. */
 const addedMin = 64;
 
 /**
- * A map for what comes and goes quickly: calls, proposals, entries of the log.
+ * A map for short-lived values: calls, proposals, log entries. Gains about 10 % of write throughput (bench/README.md).
  *
- * A `Map` whose table is full of deleted entries gets a new one, and V8 lets the old table, with all that it held, point to the new one. Once a single
- * table has come into the old generation, all later ones hang on it, and whatever was in them outlives each collection of the young generation. This map goes
- * over to a new `Map` from time to time, to which nothing points.
+ * When V8 rehashes a `Map`, the old table points to the new one. Once one table is in the old generation, that chain
+ * keeps all later values alive until a full collection. Copying to a new `Map` now and then breaks the chain.
  */
 export class RenewedMap<K, V> {
   #map = new Map<K, V>();
@@ -36,14 +35,14 @@ export class RenewedMap<K, V> {
     return this.#map.delete(key);
   }
 
-  /** Costs nothing where it is empty, and may be asked for each turn: a `Map` makes a new table each time. */
+  /** Unlike `Map.clear`, allocates nothing if the map is empty. */
   clear(): void {
     if (this.#map.size === 0) return;
     this.#map = new Map();
     this.#added = 0;
   }
 
-  /** In the order in which the keys were first set. Who goes through them may delete, but not set. */
+  /** In insertion order. The caller may delete while iterating, but must not set. */
   [Symbol.iterator](): IterableIterator<[K, V]> {
     return this.#map.entries();
   }

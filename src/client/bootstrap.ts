@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster } from '../gen/raftctl/v1/cluster.js';
-import { normalizeAddress } from './address.js';
 import type { Connections, Settings } from './connection.js';
 
 /** A node of the cluster to be. */

@@ -8,9 +8,9 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
+import { isLocalAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { Random } from '../base/random.js';
-import { isLocalAddress } from './address.js';
 import type { Directory } from './directory.js';
 import { type FailedCall, fromStatus, nodeVerification } from './status-error.js';
 

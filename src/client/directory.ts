@@ -1,6 +1,6 @@
+import { isEndpoint, normalizeAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
-import { canBeDialled, normalizeAddress } from './address.js';
 import type { Settings } from './connection.js';
 
 /** Where the leader was when last heard of. */
@@ -86,7 +86,7 @@ export class Directory {
     this.#addressOf.set(status.id, address);
     for (const member of status.members) {
       if (!this.settings.discover || this.#addressOf.has(member.id) || this.#addressOf.size >= addressesMax) continue;
-      if (member.address !== '' && canBeDialled(member.address)) this.#addressOf.set(member.id, member.address);
+      if (isEndpoint(member.address)) this.#addressOf.set(member.id, member.address);
     }
     return true;
   }

@@ -1,10 +1,10 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type Metadata, type ServiceError, status, type VerifyOptions } from '@grpc/grpc-js';
+import { isEndpoint } from '../base/address.js';
 import { identityIn } from '../base/certificate-identity.js';
 import { type ErrorCode, errorCodes } from '../base/error-codes.js';
 import { type Changed, type ErrorDetails, RaftctlError } from '../base/errors.js';
 import { ErrorDetail, Changed as WireChanged } from '../gen/raftctl/v1/errors.js';
-import { canBeDialled } from './address.js';
 import type { Directory } from './directory.js';
 
 /** How errors begin for a server that gets no token. */
@@ -152,7 +152,9 @@ export function toError(detail: ErrorDetail): RaftctlError {
     facts: detail.facts.slice(0, factsMax).map(cut),
     changed: changedOf[detail.changed] ?? 'unknown',
     retryable: detail.retryable,
-    ...(leaderHint === undefined || !canBeDialled(leaderHint.address) ? {} : { leaderHint }),
+    ...(leaderHint === undefined || (leaderHint.address !== '' && !isEndpoint(leaderHint.address))
+      ? {}
+      : { leaderHint }),
     ...(detail.hint === '' ? {} : { hint: cut(detail.hint) }),
   });
 }

@@ -1,6 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
-import { describeLoss } from '../base/lost-entries.js';
 import { majority } from '../base/majority.js';
+import { describeLoss } from '../base/peer-facts.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import { ClusterServiceService as Cluster, type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { Connections, Settings } from './connection.js';

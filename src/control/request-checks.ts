@@ -1,7 +1,7 @@
 import { configureTextEncoding, getTextEncoding } from '@bufbuild/protobuf/wire';
 import { isUnspecified, parseAddress } from '../base/address.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
-import { isInstance } from '../base/instance.js';
+import { isInstance } from '../base/peer-facts.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 

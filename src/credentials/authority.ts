@@ -8,30 +8,18 @@ import {
   X509Certificate,
 } from 'node:crypto';
 import { isIP } from 'node:net';
+import { ipBytes } from '../base/address.js';
 import { type CertificateIdentity, formatIdentity } from '../base/certificate-identity.js';
-import {
-  bitString,
-  boolean,
-  integer,
-  objectId,
-  octetString,
-  sequence,
-  set,
-  tagged,
-  taggedBytes,
-  time,
-  utf8String,
-} from './der.js';
+import * as der from './der.js';
 
-/** A certificate and its private key, each as the text of a PEM file. */
+/** A certificate and its private key, as PEM text. */
 export interface CertifiedKey {
   readonly cert: string;
   readonly key: string;
 }
 
-/** What is to be certified. */
 export interface CertificateRequest {
-  /** For people: the common name, which nobody trusts. */
+  /** The common name. It is for display only. */
   readonly name: string;
   readonly identity?: CertificateIdentity | undefined;
   /** Host names and IP addresses at which the holder may be dialled. */
@@ -53,43 +41,33 @@ const ids = {
   clientAuth: '1.3.6.1.5.5.7.3.2',
 } as const;
 
-const signatureAlgorithm = sequence(objectId(ids.ecdsaWithSha256));
+const signatureAlgorithm = der.sequence(der.objectId(ids.ecdsaWithSha256));
 
-/** Bits of a key usage (RFC 5280 §4.2.1.3), the first one highest. */
+/** Key usage bits (RFC 5280 §4.2.1.3). */
 const usage = { digitalSignature: 0x80, certificateSigning: 0x04, revocationListSigning: 0x02 } as const;
 
-/**
- * An authority that signs certificates of nodes and clients: X.509 version 3 (RFC 5280) with keys on the curve P-256. For laboratories and small
- * clusters; it keeps no list of what it signed and revokes nothing.
- */
+/** Issues X.509 v3 certificates (RFC 5280) with P-256 keys, for tests and small clusters. It has no revocation. */
 export class CertificateAuthority {
   private constructor(
-    /** Its name, for people. */
     readonly name: string,
-    /** Its own certificate, as the text of a PEM file. */
+    /** The authority's certificate, as PEM text. */
     readonly cert: string,
     private readonly key: KeyObject,
-    private readonly subject: Buffer,
   ) {}
 
-  /** A new authority that certifies itself. */
+  /** Creates a self-signed authority. */
   static create(request: Pick<CertificateRequest, 'name' | 'notBefore' | 'notAfter'>): CertificateAuthority {
     const { privateKey, publicKey } = newKey();
-    const subject = commonName(request.name);
-    const keyId = keyIdentifier(publicKey);
     const extensions = [
-      extension(ids.basicConstraints, sequence(boolean(true), integer(Buffer.of(0))), 'critical'),
+      extension(ids.basicConstraints, der.sequence(der.boolean(true), der.integer(Buffer.of(0))), 'critical'),
       extension(ids.keyUsage, usageBits(usage.certificateSigning | usage.revocationListSigning), 'critical'),
-      extension(ids.subjectKeyIdentifier, octetString(keyId)),
+      extension(ids.subjectKeyIdentifier, der.octetString(keyIdentifier(publicKey))),
     ];
-    const cert = certify({ ...request, subject, publicKey, extensions }, { subject, key: privateKey });
-    return new CertificateAuthority(request.name, cert, privateKey, subject);
+    const cert = certify(request, publicKey, extensions, { name: request.name, key: privateKey });
+    return new CertificateAuthority(request.name, cert, privateKey);
   }
 
-  /**
-   * The authority of these two PEM texts.
-   * @throws Error where they are no certificate and key of one authority
-   */
+  /** @throws Error if the certificate and the key are not those of one authority */
   static load({ cert, key }: CertifiedKey): CertificateAuthority {
     const certificate = new X509Certificate(cert);
     const privateKey = createPrivateKey(key);
@@ -97,102 +75,85 @@ export class CertificateAuthority {
     if (!certificate.ca) throw new Error('the certificate is not the one of an authority');
     const name = /^CN=(.*)$/.exec(certificate.subject)?.[1];
     if (name === undefined) throw new Error('the authority was not made by raftctl certs create');
-    return new CertificateAuthority(name, cert, privateKey, commonName(name));
+    return new CertificateAuthority(name, cert, privateKey);
   }
 
-  /** Its private key, as the text of a PEM file. */
+  /** The private key, as PEM text. */
   exportKey(): string {
     return exportKey(this.key);
   }
 
-  /** A new key with its certificate. Who can be dialled is a server and a client; everybody else is a client alone. */
+  /** Creates a key and its certificate. Only a certificate with hosts is also valid for a server. */
   issue(request: CertificateRequest): CertifiedKey {
     const { privateKey, publicKey } = newKey();
     const { hosts = [], identity } = request;
     const purposes = hosts.length > 0 ? [ids.serverAuth, ids.clientAuth] : [ids.clientAuth];
     const names = [
-      ...(identity === undefined ? [] : [taggedBytes(6, Buffer.from(formatIdentity(identity)))]),
+      ...(identity === undefined ? [] : [der.taggedBytes(6, Buffer.from(formatIdentity(identity)))]),
       ...hosts.map(hostName),
     ];
-    const authorityKeyId = taggedBytes(0, keyIdentifier(new X509Certificate(this.cert).publicKey));
+    const authorityKeyId = der.taggedBytes(0, keyIdentifier(new X509Certificate(this.cert).publicKey));
     const extensions = [
-      extension(ids.basicConstraints, sequence(), 'critical'),
+      extension(ids.basicConstraints, der.sequence(), 'critical'),
       extension(ids.keyUsage, usageBits(usage.digitalSignature), 'critical'),
-      extension(ids.extendedKeyUsage, sequence(...purposes.map(objectId))),
-      extension(ids.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
-      extension(ids.authorityKeyIdentifier, sequence(authorityKeyId)),
-      ...(names.length === 0 ? [] : [extension(ids.subjectAltName, sequence(...names))]),
+      extension(ids.extendedKeyUsage, der.sequence(...purposes.map(der.objectId))),
+      extension(ids.subjectKeyIdentifier, der.octetString(keyIdentifier(publicKey))),
+      extension(ids.authorityKeyIdentifier, der.sequence(authorityKeyId)),
+      ...(names.length === 0 ? [] : [extension(ids.subjectAltName, der.sequence(...names))]),
     ];
-    const certified = { ...request, subject: commonName(request.name), publicKey, extensions };
-    const signer = { subject: this.subject, key: this.key };
-    return { cert: certify(certified, signer), key: exportKey(privateKey) };
+    const cert = certify(request, publicKey, extensions, { name: this.name, key: this.key });
+    return { cert, key: exportKey(privateKey) };
   }
 }
 
-interface Certified extends Pick<CertificateRequest, 'notBefore' | 'notAfter'> {
-  readonly subject: Buffer;
-  readonly publicKey: KeyObject;
-  readonly extensions: readonly Buffer[];
-}
-
+/** Signs a certificate and returns it as PEM text. */
 function certify(
-  { notBefore, notAfter, subject, publicKey, extensions }: Certified,
-  signer: { readonly subject: Buffer; readonly key: KeyObject },
+  { name, notBefore, notAfter }: CertificateRequest,
+  publicKey: KeyObject,
+  extensions: readonly Buffer[],
+  signer: { readonly name: string; readonly key: KeyObject },
 ): string {
   const serial = randomBytes(16);
-  // Positive, and of its full length: RFC 5280 §4.1.2.2.
+  // The serial number must be positive and minimally encoded (RFC 5280 §4.1.2.2).
   serial[0] = ((serial[0] ?? 0) & 0x7f) | 0x40;
-  const body = sequence(
-    tagged(0, integer(Buffer.of(2))),
-    integer(serial),
+  const body = der.sequence(
+    der.tagged(0, der.integer(Buffer.of(2))),
+    der.integer(serial),
     signatureAlgorithm,
-    signer.subject,
-    sequence(time(notBefore), time(notAfter)),
-    subject,
+    commonName(signer.name),
+    der.sequence(der.time(notBefore), der.time(notAfter)),
+    commonName(name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    tagged(3, sequence(...extensions)),
+    der.tagged(3, der.sequence(...extensions)),
   );
-  const certificate = sequence(body, signatureAlgorithm, bitString(sign('sha256', body, signer.key)));
-  const lines = certificate.toString('base64').match(/.{1,64}/g) ?? [];
-  return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n');
+  const certificate = der.sequence(body, signatureAlgorithm, der.bitString(sign('sha256', body, signer.key)));
+  return new X509Certificate(certificate).toString();
 }
 
 const newKey = () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
 const exportKey = (key: KeyObject) => key.export({ type: 'pkcs8', format: 'pem' }).toString();
-const commonName = (text: string) => sequence(set(sequence(objectId(ids.commonName), utf8String(text))));
+const commonName = (text: string) =>
+  der.sequence(der.set(der.sequence(der.objectId(ids.commonName), der.utf8String(text))));
 
 function extension(id: string, value: Uint8Array, critical?: 'critical'): Buffer {
-  const flag = critical === undefined ? [] : [boolean(true)];
-  return sequence(objectId(id), ...flag, octetString(value));
+  const flag = critical === undefined ? [] : [der.boolean(true)];
+  return der.sequence(der.objectId(id), ...flag, der.octetString(value));
 }
 
-/** Bits of one byte; those that are not used at its end are said to be so. */
+/** DER requires trailing zero bits to be declared as unused. */
 function usageBits(bits: number): Buffer {
   let unused = 0;
   while (unused < 7 && (bits & (1 << unused)) === 0) unused++;
-  return bitString(Buffer.of(bits), unused);
+  return der.bitString(Buffer.of(bits), unused);
 }
 
-/** The first method of RFC 5280 §4.2.1.2 but with SHA-256, cut to the usual length: it only has to tell keys apart. */
+/** Like method 1 of RFC 5280 §4.2.1.2, but with truncated SHA-256. The identifier only needs to be unique. */
 function keyIdentifier(publicKey: KeyObject): Buffer {
-  const digest = createHash('sha256')
-    .update(publicKey.export({ type: 'spki', format: 'der' }))
-    .digest();
-  return digest.subarray(0, 20);
+  const encoded = publicKey.export({ type: 'spki', format: 'der' });
+  return createHash('sha256').update(encoded).digest().subarray(0, 20);
 }
 
+/** A subject alternative name: dNSName or iPAddress. */
 function hostName(host: string): Buffer {
-  const version = isIP(host);
-  if (version === 0) return taggedBytes(2, Buffer.from(host));
-  return taggedBytes(7, version === 4 ? Buffer.from(host.split('.').map(Number)) : ipv6Bytes(host));
-}
-
-/** The 16 bytes of an address that `isIP` knows, without a zone or an IPv4 tail. */
-function ipv6Bytes(host: string): Buffer {
-  const [head = '', tail] = host.split('::');
-  const groups = (text: string | undefined) => (text === undefined || text === '' ? [] : text.split(':'));
-  const [before, after] = [groups(head), groups(tail)];
-  const zeros = Array.from({ length: 8 - before.length - after.length }, () => '0');
-  const all = tail === undefined ? before : [...before, ...zeros, ...after];
-  return Buffer.from(all.map((group) => group.padStart(4, '0')).join(''), 'hex');
+  return isIP(host) === 0 ? der.taggedBytes(2, Buffer.from(host)) : der.taggedBytes(7, ipBytes(host));
 }

@@ -1,25 +1,27 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { messageOf, RaftctlError } from '../base/errors.js';
+import { type ErrorDetails, messageOf, RaftctlError } from '../base/errors.js';
 
-/** Bytes of a PEM file, and what it is called. */
+/** A PEM file, with its name for error messages. */
 export interface PemFile {
   readonly name: string;
   readonly bytes: Uint8Array;
 }
 
-/** Bits of an RSA key below which it is no secret any more (NIST SP 800-57). */
+/** Shorter RSA keys are insecure (NIST SP 800-57). */
 const rsaBitsMin = 2048;
 
 /**
- * Holds a certificate against its key before TLS does, whose errors name no file.
- * @param nowMs milliseconds since 1970-01-01 UTC
- * @returns the certificate
- * @throws RaftctlError E_TLS naming the file
+ * Validates a certificate and its key. TLS would also fail, but its errors do not name the file.
+ * @param nowMs Unix time
+ * @throws RaftctlError E_TLS
  */
 export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number): X509Certificate {
   const certificate = certificateIn(cert);
   const privateKey = keyIn(key);
-  checkStrength(cert.name, publicKeyOf(cert.name, certificate));
+  checkStrength(
+    cert.name,
+    parse(`the key of the certificate ${cert.name}`, () => certificate.publicKey),
+  );
   if (!certificate.checkPrivateKey(privateKey)) {
     throw refusal(`the certificate ${cert.name} is not that of the key ${key.name}`, {
       hint: 'where the file holds a chain, the certificate itself comes first in it',
@@ -29,53 +31,41 @@ export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number): X
   return certificate;
 }
 
-/** Holds a file of authorities to what TLS can use. @throws RaftctlError E_TLS naming the file */
+/** Validates a CA file. @throws RaftctlError E_TLS */
 export function checkAuthorities(file: PemFile): void {
   certificateIn(file);
 }
 
-/** The first one. */
+/** Parses the first certificate of the file. */
 function certificateIn({ name, bytes }: PemFile): X509Certificate {
   const text = Buffer.from(bytes).toString('latin1');
   if (!text.includes('-----BEGIN ')) throw refusal(`${name} is no certificate: it is not a PEM file`);
   if (!/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----/.test(text)) {
     throw refusal(`${name} holds no certificate`, isKey(text) ? { hint: 'it holds a key: are the two swapped?' } : {});
   }
-  try {
-    return new X509Certificate(bytes);
-  } catch (cause) {
-    throw refusal(`the certificate in ${name} is damaged`, { facts: [messageOf(cause)], cause });
-  }
-}
-
-/** Read apart from the rest, and damaged apart from it. */
-function publicKeyOf(name: string, certificate: X509Certificate): KeyObject {
-  try {
-    return certificate.publicKey;
-  } catch (cause) {
-    throw refusal(`the key of the certificate ${name} is damaged`, { facts: [messageOf(cause)], cause });
-  }
+  return parse(`the certificate in ${name}`, () => new X509Certificate(bytes));
 }
 
 function keyIn({ name, bytes }: PemFile): KeyObject {
   const text = Buffer.from(bytes).toString('latin1');
   if (!text.includes('-----BEGIN ')) throw refusal(`${name} is no private key: it is not a PEM file`);
   if (!isKey(text)) {
-    const isCertificate = text.includes('CERTIFICATE-----');
-    throw refusal(
-      `${name} holds no private key`,
-      isCertificate ? { hint: 'it holds a certificate: are the two swapped?' } : {},
-    );
+    const hint = text.includes('CERTIFICATE-----') ? 'it holds a certificate: are the two swapped?' : undefined;
+    throw refusal(`${name} holds no private key`, { hint });
   }
   if (/-----BEGIN ENCRYPTED |Proc-Type: *4, *ENCRYPTED/.test(text)) {
     throw refusal(`the private key ${name} is encrypted, and nobody is asked for its passphrase`, {
       hint: `openssl pkey -in ${name} -out PLAIN, with mode 0600`,
     });
   }
+  return parse(`the private key in ${name}`, () => createPrivateKey(Buffer.from(bytes)));
+}
+
+function parse<T>(subject: string, read: () => T): T {
   try {
-    return createPrivateKey(Buffer.from(bytes));
+    return read();
   } catch (cause) {
-    throw refusal(`the private key in ${name} is damaged`, { facts: [messageOf(cause)], cause });
+    throw refusal(`${subject} is damaged`, { facts: [messageOf(cause)], cause });
   }
 }
 
@@ -96,6 +86,6 @@ function checkTimes(name: string, { validFrom, validTo }: X509Certificate, nowMs
   if (nowMs < Date.parse(validFrom)) throw refusal(`the certificate ${name} is not valid before ${validFrom}`);
 }
 
-function refusal(message: string, details: ConstructorParameters<typeof RaftctlError>[2] = {}): RaftctlError {
+function refusal(message: string, details: ErrorDetails = {}): RaftctlError {
   return new RaftctlError('E_TLS', message, details);
 }

@@ -1,6 +1,7 @@
 /** Checks of the identity and resources of each node. A fact that is unknown never fails a check. */
-import type { Feature } from '../base/features.js';
+
 import { majority } from '../base/majority.js';
+import type { Feature } from '../base/peer-facts.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
 import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
-import { describeLoss, type LostEntries, replaceCommand } from '../base/lost-entries.js';
+import { describeLoss, type LostEntries, replaceCommand } from '../base/peer-facts.js';
 import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { SoftState } from '../raft/raft.js';
 import type { RawNode } from '../raft/raw-node.js';

@@ -1,5 +1,5 @@
-import { features } from '../base/features.js';
 import type { Logger } from '../base/logger.js';
+import { features } from '../base/peer-facts.js';
 import type { Random } from '../base/random.js';
 import type { NodeAbilities } from '../gen/raftctl/v1/member.js';
 import type { Tracer } from '../raft/trace.js';

@@ -1,4 +1,4 @@
-import type { LostEntries } from '../base/lost-entries.js';
+import type { LostEntries } from '../base/peer-facts.js';
 import type { ConfState, Entry, HardState, Message, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
-import { otherInstance } from '../base/instance.js';
-import { describeLoss, type LostEntries } from '../base/lost-entries.js';
+import { describeLoss, type LostEntries, otherInstance } from '../base/peer-facts.js';
 import type { EntryId, PeerHello } from '../gen/raftctl/v1/transport.js';
 import type { PeerIdentity } from '../node/ports.js';
 import type { ShownCertificate } from './shown-certificate.js';

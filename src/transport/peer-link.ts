@@ -1,8 +1,8 @@
 import { status } from '@grpc/grpc-js';
 import { assert } from '../base/assert.js';
 import { messageOf } from '../base/errors.js';
-import { otherInstance } from '../base/instance.js';
 import type { Logger } from '../base/logger.js';
+import { otherInstance } from '../base/peer-facts.js';
 import type { QuietLog } from '../base/quiet-log.js';
 import type { Random } from '../base/random.js';
 import type { Message } from '../gen/raft/v1/raft.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hostOf, networkOf } from '../../src/base/address.js';
+import { hostOf, ipBytes, networkOf } from '../../src/base/address.js';
 
 test.each([
   ['192.0.2.1:40000', '192.0.2.1'],
@@ -11,4 +11,14 @@ test.each([
   ['fe80::1%eth0:40000', 'fe80:0:0:0::/64'],
 ])('for limits, %s is of %s', (peer, network) => {
   expect(networkOf(hostOf(peer))).toBe(network);
+});
+
+test.each([
+  ['192.0.2.1', 'c0000201'],
+  ['::', '00000000000000000000000000000000'],
+  ['1:2:3:4:5:6:7::', '00010002000300040005000600070000'],
+  ['::ffff:192.0.2.1', '00000000000000000000ffffc0000201'],
+  ['fe80::1%eth0', 'fe800000000000000000000000000001'],
+])('%s has the bytes %s', (ip, hex) => {
+  expect(ipBytes(ip).toString('hex')).toBe(hex);
 });

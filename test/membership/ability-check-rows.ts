@@ -1,4 +1,4 @@
-import { features } from '../../src/base/features.js';
+import { features } from '../../src/base/peer-facts.js';
 import { PromoteWhen } from '../../src/gen/raftctl/v1/member.js';
 import type { PlanningFacts, SaidFacts } from '../../src/membership/index.js';
 import type { CheckRow } from './node-check-rows.js';

@@ -1,4 +1,4 @@
-import { features } from '../../src/base/features.js';
+import { features } from '../../src/base/peer-facts.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { ChangeMembersRequest, type Member } from '../../src/gen/raftctl/v1/member.js';
 import { type PlannedChange, type PlanningFacts, planChange } from '../../src/membership/index.js';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { features } from '../../src/base/features.js';
+import { features } from '../../src/base/peer-facts.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { LostEntries } from '../../src/base/lost-entries.js';
+import type { LostEntries } from '../../src/base/peer-facts.js';
 import type { PeerIdentity } from '../../src/node/ports.js';
 import { admit } from '../../src/transport/admission.js';
 import { makeHello } from '../../src/transport/hello.js';

@@ -1,7 +1,7 @@
 import { EventEmitter, once } from 'node:events';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { type LogFields, type Logger, silentLogger } from '../../src/base/logger.js';
-import type { LostEntries } from '../../src/base/lost-entries.js';
+import type { LostEntries } from '../../src/base/peer-facts.js';
 import { seededRandom } from '../../src/base/random.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { type Member, type PeerMembers, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';

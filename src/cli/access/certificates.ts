@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { isHostName } from '../../base/address.js';
 import { formatIdentity, isClientName, isClusterId } from '../../base/certificate-identity.js';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
@@ -37,7 +38,7 @@ export function parseNodeCertificate(text: string) {
   return { id: Number(id), hosts: names };
 }
 
-const isHost = (name: string) => isIP(name) !== 0 || /^[A-Za-z0-9.-]+$/.test(name);
+const isHost = (name: string) => isIP(name) !== 0 || isHostName(name);
 
 /** Parses `admin:ops`. @throws RaftctlError E_USAGE */
 export function parseClientCertificate(text: string) {

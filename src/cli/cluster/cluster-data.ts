@@ -1,4 +1,4 @@
-import type { LostEntries } from '../../base/lost-entries.js';
+import type { LostEntries } from '../../base/peer-facts.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { phaseNames, progressNames, roleNames, spaceNames } from '../command/wire-names.js';
 import {

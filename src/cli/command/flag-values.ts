@@ -1,5 +1,7 @@
+import { normalizeAddress } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
-import { normalizeAddress } from '../../client/address.js';
+
+export { normalizeAddress };
 
 /** The id and the address of a node. */
 export interface MemberAddress {

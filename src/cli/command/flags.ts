@@ -1,5 +1,5 @@
 import { Args, Flags, type Interfaces } from '@oclif/core';
-import { normalizeAddress } from '../../client/address.js';
+import { normalizeAddress } from '../../base/address.js';
 import { colorChoices } from '../terminal/style.js';
 import {
   type AmountRange,

@@ -1,5 +1,5 @@
+import { normalizeAddress } from '../../base/address.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
-import { normalizeAddress } from '../../client/address.js';
 import { type InputFileRules, readInputText } from './read-file.js';
 
 /** Path to a part of a document. */

@@ -1,4 +1,4 @@
-import { describeLoss, replaceCommand } from '../../base/lost-entries.js';
+import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
 import { formatBytes, formatDuration, orUnknown } from '../terminal/units.js';
 import { type Examination, type Finding, membersOf, nodeLine } from './finding.js';
 import { copyText, diskFreeBytesMin, spaceAlarm, statusWarnings } from './warnings.js';

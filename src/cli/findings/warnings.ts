@@ -1,4 +1,4 @@
-import { describeLoss, replaceCommand } from '../../base/lost-entries.js';
+import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterStatusData, CopyData, NodeData } from '../cluster/cluster-data.js';
 import type { Warning } from '../command/documents.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { replaceCommand } from '../../base/lost-entries.js';
+import { replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterStatusData, NodeData } from '../cluster/cluster-data.js';
 import { diskFreeBytesMin, lossAlarm, spaceAlarm } from '../findings/warnings.js';
 import type { Style } from '../terminal/style.js';

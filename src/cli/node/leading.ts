@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { describeLoss, replaceCommand } from '../../base/lost-entries.js';
+import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
 import type { Client, NodeStatus, TransferLeaderResponse } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 import { roleNames } from '../command/wire-names.js';

@@ -1,4 +1,4 @@
-import { parseAddress } from '../../base/address.js';
+import { hostOf } from '../../base/address.js';
 import { type RestoredNode, type RestorePlan, replacesCluster, type SnapshotFacts } from '../../recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
@@ -42,7 +42,6 @@ export function restoreConfirmedBy({ clusterName, snapshot }: RestorePlan): stri
 export function certificatesCommand(plan: RestorePlan, before: SnapshotFacts['members']): string | null {
   const { clusterId, members } = plan;
   const isReplaced = replacesCluster(plan);
-  const hostOf = (address: string) => parseAddress(address)?.host ?? address;
   const hosts = new Map(before.map(({ id, address }) => [id, hostOf(address)]));
   const nodes = members.filter(({ id, address }) => !isReplaced || hosts.get(id) !== hostOf(address));
   if (nodes.length === 0) return null;

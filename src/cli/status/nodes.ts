@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { describeLoss, type LostEntries, replaceCommand } from '../../base/lost-entries.js';
+import { describeLoss, type LostEntries, replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterView, NodeStatus, PeerLink, SnapshotInfo } from '../../client/index.js';
 import { type LogData, type NodeData, toLogData } from '../cluster/cluster-data.js';
 import { type ConfigData, configText, toConfigData } from '../cluster/configuration.js';

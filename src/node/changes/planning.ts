@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
-import { features } from '../../base/features.js';
+import { features } from '../../base/peer-facts.js';
 import {
   ChangeMembersRequest,
   ChangePhase,

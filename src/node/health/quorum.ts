@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
-import type { Feature } from '../../base/features.js';
 import { majority } from '../../base/majority.js';
+import type { Feature } from '../../base/peer-facts.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { LinkStatus } from '../ports.js';

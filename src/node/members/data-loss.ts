@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/errors.js';
-import { describeLoss, type LostEntries, replaceCommand } from '../../base/lost-entries.js';
+import { describeLoss, type LostEntries, replaceCommand } from '../../base/peer-facts.js';
 import { CommitConflictError, LostEntriesError } from '../../raft/errors.js';
 import type { EntryId } from '../../raft/raft-log.js';
 import type { NodeContext } from '../context.js';

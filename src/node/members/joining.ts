@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { otherInstance } from '../../base/instance.js';
+import { otherInstance } from '../../base/peer-facts.js';
 import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';

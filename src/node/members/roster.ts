@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { otherInstance } from '../../base/instance.js';
+import { otherInstance } from '../../base/peer-facts.js';
 import {
   type AnnounceRequest,
   Member,

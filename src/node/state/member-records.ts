@@ -1,4 +1,4 @@
-import { isInstance } from '../../base/instance.js';
+import { isInstance } from '../../base/peer-facts.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import type { RecordInstance, SetMember } from '../../gen/raftctl/v1/control.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';

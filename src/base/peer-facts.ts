@@ -1,0 +1,56 @@
+/** Facts that decide whether a node may take part in a cluster: its features, its data directory, its lost entries. */
+
+/**
+ * Extensions of the log format, which nodes announce in `NodeAbilities`. Replicas must apply every entry identically.
+ * So the leader writes no entry that a member is known not to support, and adds no node that lacks a feature.
+ * For a new kind of entry or a new replicated field, add a feature here and check for it before writing.
+ */
+export const features = [
+  /** `ControlCommand` entries: membership changes and history. */
+  'control-entries',
+  /** Promotion policies, rounds and spares in change records, and the entry that promotes. */
+  'promotion-policies',
+  /** The list of voters in election events. */
+  'election-votes',
+  /** Several proposals in one entry, and their session records. */
+  'command-batches',
+  /** The store's revision serves as the version of a written value. */
+  'revisions',
+  /** A member may temporarily have the address of another member after a move. */
+  'taken-addresses',
+] as const;
+
+export type Feature = (typeof features)[number];
+
+/** Messages show only the start of an instance id. */
+const shownCharacters = 8;
+
+/** An instance id identifies a data directory. It has 32 hex digits. */
+export function isInstance(text: string): boolean {
+  return /^[0-9a-f]{32}$/.test(text);
+}
+
+/** The reason for refusing a node whose data directory is not the `known` one. */
+export function otherInstance(id: number, instance: string | undefined, known: string): string {
+  const [now, before] = [instance ?? 'unknown', known].map((text) => text.slice(0, shownCharacters));
+  return `node ${id} has come with another data directory, ${now} instead of ${before}: remove it and add it under a new id`;
+}
+
+/** Log entries that were acknowledged or committed, and are now missing. */
+export interface LostEntries {
+  readonly first: number;
+  readonly last: number;
+  /** The node still has them: the other nodes have lost them, and have committed others in their place. */
+  readonly byOthers: boolean;
+}
+
+/** For example `n3 has lost entries 7 to 13`. @param node name of the node that noticed the loss */
+export function describeLoss(node: string, { first, last, byOthers }: LostEntries): string {
+  const entries = first === last ? `entry ${first}` : `entries ${first} to ${last}`;
+  return byOthers ? `${node} alone has ${entries}, which the cluster has lost` : `${node} has lost ${entries}`;
+}
+
+/** The command that replaces a member that must not continue. */
+export function replaceCommand(id: number): string {
+  return `raftctl member replace ${id} --with HOST:PORT`;
+}
