@@ -1,45 +1,33 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { parseCondition, type WaitData, waitFor, waitText } from '../src/cli/health/wait.js';
+import { conditionLine, parseCondition, waitFor } from '../src/cli/health/wait.js';
 
 export default class Wait extends ClusterCommand<typeof Wait> {
-  static override summary = 'wait until something is so';
+  static override summary = 'wait for a condition: leader, healthy, …';
   static override description =
-    'Conditions: leader, healthy, tolerance=N, config=stable, change=ID, version=X, node=ID:ready, node=ID:caught-up, node=ID:reachable, index>=N and index>=N@all; of several, all must be met at once. Ends with exit 0 when they are, 8 when the time is over, 5 when one cannot be met any more, such as change=ID of a change that was aborted.';
+    'Conditions: leader, healthy, tolerance=N, config=stable, change=ID, version=X, node=ID:ready, node=ID:caught-up, node=ID:reachable, index>=N and index>=N@all. Exits with 0 when all are met at the same time, and with 8 on timeout. Exits with 5 if a condition can no longer be met, such as change=ID for an aborted change.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> leader --timeout 30s',
-    '<%= config.bin %> <%= command.id %> node=4:caught-up healthy --timeout 5m',
-    '<%= config.bin %> <%= command.id %> config=stable --timeout 0',
+    'raftctl wait leader --timeout 30s',
+    'raftctl wait node=4:caught-up healthy --timeout 5m',
+    'raftctl wait config=stable --timeout 0',
   ];
-  static override args = {
-    conditions: Args.string({ description: 'what to wait for', required: true, multiple: true }),
-  };
   static override baseFlags = wholeClusterFlags;
+  static override args = {
+    conditions: Args.string({ description: 'conditions to wait for', required: true, multiple: true }),
+  };
   static override flags = {
-    timeout: durationFlag({
-      description: 'longest time to wait; 0 looks once',
-      default: 60_000,
-      defaultHelp: async () => '1m',
-      helpGroup: 'CONNECTION',
-    }),
+    timeout: durationFlag({ description: 'time to wait; 0 checks once', default: 60_000, helpGroup: 'CONNECTION' }),
   };
   static override kind = 'Wait';
 
-  override async run(): Promise<WaitData> {
+  override async execute() {
     const conditions = this.args.conditions.map(parseCondition);
-    const client = await this.connect({ timeoutMs: lookTimeoutMs });
-    const { data, error } = await waitFor(client, conditions, this.flags.timeout, (line) => {
-      if (this.verbose) this.progress(line);
-    });
-    if (error !== undefined) this.fail(error);
-    return data;
-  }
-
-  protected override text(data: WaitData): string {
-    return waitText(data);
+    // --timeout is for the whole wait, so each request needs its own.
+    const client = await this.connect({ timeoutMs: 10_000 });
+    const log = this.verbose ? this.progress : undefined;
+    const { data, error } = await waitFor(client, conditions, this.flags.timeout, log);
+    this.fail(error);
+    return { data, text: data.conditions.map(conditionLine).join('\n') };
   }
 }
-
-/** For one look at the cluster. */
-const lookTimeoutMs = 10_000;

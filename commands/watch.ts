@@ -1,45 +1,41 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { variablesOf } from '../src/cli/command/connection.js';
+import { safeJson } from '../src/cli/command/documents.js';
 import { numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
-import { parseEventTypes, requireLines, writeEvents } from '../src/cli/status/events.js';
-import { readerGone } from '../src/cli/terminal/interrupted.js';
+import { eventLine, parseEventTypes, requireLines, runForEvent, toEventData } from '../src/cli/status/events.js';
+import { LineWriter, readerGone } from '../src/cli/terminal/interrupted.js';
 
 export default class Watch extends ClusterCommand<typeof Watch> {
-  static override summary = 'tell what happens as it happens, one line an event';
+  static override summary = 'print events as they happen';
   static override description =
-    'Goes on until Ctrl-C. When the node that tells the events dies, another one goes on where it stopped: sequence numbers are the same on all. With --since a watcher that was away is told what it missed. --exec runs a command of the shell for each event, one after the other, with RAFTCTL_EVENT_SEQ, _TS, _TYPE, _TERM, _NODE, _CAUSE, _TEXT, _CHANGE, _BY, _REASON and _JSON in its environment, and with the variables that name this cluster. Types: leader, config, change, health, snapshot, member, recovery, alarm; and audit, which is told only where it is asked for.';
+    'Runs until Ctrl-C. If the node that sends the events fails, another one continues without a gap. --exec runs a shell command for one event at a time. Its environment has RAFTCTL_EVENT_SEQ, _TS, _TYPE, _TERM, _NODE, _CAUSE, _TEXT, _CHANGE, _BY, _REASON and _JSON, and the variables that select this cluster. Types: leader, config, change, health, snapshot, member, recovery, alarm, and (only on request) audit.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --types leader,config',
-    '<%= config.bin %> <%= command.id %> -o ndjson --since 48210',
-    '<%= config.bin %> <%= command.id %> --types health --exec \'logger "$RAFTCTL_EVENT_TEXT"\'',
+    'raftctl watch --types leader,config',
+    'raftctl watch -o ndjson --since 48210',
+    'raftctl watch --types health --exec \'logger "$RAFTCTL_EVENT_TEXT"\'',
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    types: Flags.string({ description: 'only of these types', helpValue: 'TYPE,…' }),
-    since: numberFlag({ description: 'first what happened after this sequence number', min: 0, helpValue: 'SEQ' }),
-    exec: Flags.string({ description: 'command of the shell to run for each event', helpValue: 'CMD' }),
+    types: Flags.string({ description: 'only events of these types', helpValue: 'TYPE,…' }),
+    since: numberFlag({ description: 'start with the past events after this sequence number', helpValue: 'SEQ' }),
+    exec: Flags.string({ description: 'shell command to run for each event', helpValue: 'CMD' }),
   };
   static override kind = 'Event';
 
-  override async run(): Promise<void> {
+  override async execute() {
     requireLines(this.format);
     const { types, since, exec } = this.flags;
-    const options = {
-      types: types === undefined ? [] : parseEventTypes(types),
-      ...(since === undefined ? {} : { since }),
-    };
-    await writeEvents(await this.connect(), options, {
-      documents: this.format === 'ndjson',
-      exec,
-      variables: variablesOf(await this.chosenCluster()),
-      signal: readerGone(),
-      say: (line) => this.progress(line),
-    });
-  }
-
-  /** Each event is written when it happens; there is no more to say at the end. */
-  protected override text(): string {
-    return '';
+    const onMove = (address: string, { message }: Error) => this.progress(`${message}; continuing at ${address}`);
+    const options = { types: parseEventTypes(types), onMove, ...(since !== undefined && { since }) };
+    const variables = variablesOf(await this.chosenCluster());
+    const lines = new LineWriter();
+    for await (const received of (await this.connect()).watchEvents(options, readerGone())) {
+      const event = toEventData(received);
+      await lines.write(this.format === 'ndjson' ? safeJson(JSON.stringify(event)) : eventLine(event));
+      const failure = exec && (await runForEvent(exec, event, variables));
+      if (failure) this.progress(`warning: the command for event ${event.seq} ${failure}`);
+    }
+    return undefined;
   }
 }

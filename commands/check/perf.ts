@@ -1,65 +1,44 @@
 import { Flags } from '@oclif/core';
 import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { checkText } from '../../src/cli/measure/checks.js';
+import { checkError, checkText } from '../../src/cli/measure/checks.js';
 import { LoadCommand } from '../../src/cli/measure/load.js';
-import {
-  type CheckPerfData,
-  checkPerfError,
-  judgeLoad,
-  loadNames,
-  perfLoads,
-  perfValueBytes,
-  whileWell,
-} from '../../src/cli/measure/perf-check.js';
-import { formatBytes, formatDuration } from '../../src/cli/terminal/units.js';
+import { judgeLoad, perfLoads, whileHealthy } from '../../src/cli/measure/perf-check.js';
+import { formatDuration } from '../../src/cli/terminal/units.js';
 
 export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
-  static override summary = 'measure whether the cluster stands a load of a fixed rate';
+  static override summary = 'check whether the cluster can sustain a fixed rate of writes';
   static override description =
-    'Writes to keys of its own, and removes them afterwards, also after Ctrl-C. Refuses to begin where the cluster is not healthy (exit 9), and stops by itself as soon as it is no longer, or another node leads. Ends with exit 5 where less than 90% of the rate is answered, something fails, or writes take too long. s: 150 writes a second; m: 1000; l: 4000.';
+    'Writes its own keys and removes them afterwards, also after Ctrl-C. Refuses to start on an unhealthy cluster (exit 9), and stops if the cluster becomes unhealthy or changes its leader. Exits with 5 if it reaches less than 90% of the rate, or if writes fail or take too long.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --load m --duration 2m',
-    "<%= config.bin %> <%= command.id %> --json | jq '.data.results[] | select(.pass | not)'",
+    'raftctl check perf',
+    'raftctl check perf --load m --duration 2m',
+    "raftctl check perf --json | jq '.data.results[] | select(.pass | not)'",
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    load: Flags.option({ options: loadNames })({ description: 'how much: small, medium or large', default: 's' }),
-    duration: durationFlag({
-      description: 'how long',
-      default: 30_000,
-      defaultHelp: async () => '30s',
-      range: { least: '100ms', most: '24h' },
+    load: Flags.option({ options: ['s', 'm', 'l'] as const })({
+      description: '150, 1000 or 4000 writes per second',
+      default: 's',
     }),
-    keep: Flags.boolean({ description: 'leave the keys that were written', default: false }),
+    duration: durationFlag({ description: 'time to measure', default: 30_000, range: { least: '100ms', most: '24h' } }),
+    keep: Flags.boolean({ description: 'do not remove the keys', default: false }),
   };
   static override kind = 'CheckPerf';
 
-  override async run(): Promise<CheckPerfData> {
-    const { load, duration: durationMs, keep } = this.flags;
-    const { perSecond, callers } = perfLoads[load];
-    const settings = { perSecond, callers, valueBytes: perfValueBytes, readShare: 0 };
-    const { result, stopped } = await whileWell(
-      () => this.view(),
-      (stop) => {
-        const end = keep ? 'keeps them' : 'removes them in the end';
-        const what = `${perSecond} values of ${formatBytes(perfValueBytes)} a second for ${formatDuration(durationMs)}`;
-        this.progress(`writes ${what}, and ${end}; Ctrl-C stops it`);
-        return this.putLoadOn(settings, { durationMs, stop, keep });
-      },
-    );
-    const { report, leftBehind } = result;
-    const results = judgeLoad(report, load, stopped);
-    const measuredMs = Math.round(report.measuredMs);
-    const data = { load, rate: perSecond, clients: callers, measuredMs, stopped, leftBehind, results };
-    const error = checkPerfError(data);
-    if (error !== undefined) this.answer(error);
-    return data;
-  }
-
-  protected override text(data: CheckPerfData): Promise<string> {
-    const kept = data.leftBehind === null ? '' : `; what was written is below ${data.leftBehind}`;
-    const verdict = { good: `the cluster stands this load${kept}`, error: checkPerfError(data) };
-    return checkText(data.results, verdict, this.style, this.tableOptions);
+  override async execute() {
+    const { load, duration, keep } = this.flags;
+    const { rate, clients } = perfLoads[load];
+    const run = (stop: AbortSignal) => {
+      this.progress(`writing ${rate} values of 1 KiB per second for ${formatDuration(duration)}; Ctrl-C stops it`);
+      return this.runLoad({ rate, clients, valueBytes: 1024, readRatio: 0 }, duration, { stop, keep });
+    };
+    const { report, leftBehind, stopped } = await whileHealthy(() => this.view(), run);
+    const results = judgeLoad(report, rate, stopped);
+    const failure = stopped ? `the load was stopped: ${stopped}` : `the cluster cannot sustain ${rate} writes/s`;
+    const error = checkError(failure, results);
+    this.answer(error);
+    const ok = `the cluster sustains ${rate} writes/s${leftBehind ? `; the keys remain under ${leftBehind}` : ''}`;
+    const data = { load, rate, clients, measuredMs: Math.round(report.measuredMs), stopped, leftBehind, results };
+    return { data, text: () => checkText(results, error ?? ok, this.style, this.tableOptions) };
   }
 }

@@ -1,41 +1,30 @@
-import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { type HealthData, healthError, healthText, toHealthData } from '../../src/cli/health/health.js';
+import { assess, maxLagDefault } from '../../src/cli/findings/assess.js';
+import { healthError, healthText, toHealthData } from '../../src/cli/health/health.js';
 
 export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> {
-  static override summary = 'judge the cluster by named checks';
+  static override summary = 'check the cluster, with the verdict as exit code';
   static override description =
-    'Ends with exit 0 where it is healthy, 5 where a check does not come out ok, 6 where writes have stopped. With -o wide each check says since when it is so, what it has seen, what it holds that against, and the code of the warning.';
+    'Exits with 0 if the cluster is healthy, 5 if a check is not ok, and 6 if writes have stopped. -o wide adds the start time, observed value, threshold and warning code of each check.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --require-tolerance 1 -q',
-    '<%= config.bin %> <%= command.id %> -o wide',
-    '<%= config.bin %> <%= command.id %> --json | jq \'.data.checks[] | select(.status != "ok")\'',
+    'raftctl cluster health',
+    'raftctl cluster health --require-tolerance 1 -q',
+    'raftctl cluster health -o wide',
+    'raftctl cluster health --json | jq \'.data.checks[] | select(.status != "ok")\'',
   ];
-  static override flags = {
-    'require-tolerance': numberFlag({ description: 'voters that must be allowed to fail', min: 0, helpValue: 'N' }),
-    'max-lag': numberFlag({
-      description: 'entries that a member may lag behind',
-      min: 0,
-      default: 1000,
-      helpValue: 'N',
-    }),
-  };
   static override baseFlags = wholeClusterFlags;
+  static override flags = {
+    'require-tolerance': numberFlag({ description: 'voter failures that the cluster must tolerate' }),
+    'max-lag': numberFlag({ description: 'entries that a member may lag', default: maxLagDefault }),
+  };
   static override kind = 'Health';
 
-  override async run(): Promise<HealthData> {
-    const view = await this.view();
+  override async execute() {
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
-    const now = new Date();
-    const data = toHealthData(toStatusData(view, now), { requireTolerance, maxLag }, now);
-    const error = healthError(data, view.absence);
-    if (error !== undefined) this.fail(error);
-    return data;
-  }
-
-  protected override text(data: HealthData): Promise<string> {
-    return healthText(data, this.format === 'wide', this.style, this.tableOptions);
+    const view = await this.view();
+    const data = toHealthData(assess(view, { requireTolerance, maxLag }));
+    this.fail(healthError(data, view.absence));
+    return { data, text: () => healthText(data, this.wide, this.style, this.tableOptions) };
   }
 }

@@ -1,47 +1,34 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
-import { eventsText, parseEventTypes, parseSince, withLeaderships } from '../../src/cli/status/events.js';
-
-/** `data` of `cluster history`. */
-interface HistoryData {
-  readonly events: ReturnType<typeof withLeaderships>;
-  /** Sequence number of the oldest event that is remembered; null where there is none. */
-  readonly oldest: number | null;
-}
+import { historyText, parseEventTypes, parseSince, toHistory } from '../../src/cli/status/events.js';
 
 export default class ClusterHistory extends ClusterCommand<typeof ClusterHistory> {
-  static override summary = 'show what happened: elections, configurations, changes, snapshots, nodes lost and back';
+  static override summary = 'list past events: elections, membership changes, outages';
   static override description =
-    'As the log of the cluster remembers it, oldest first; needs no leader. Types: leader, config, change, health, snapshot, member, recovery, alarm; and audit, which is told only where it is asked for.';
+    'Oldest first; needs no leader. -o wide adds details, such as how long each leader lasted and which votes elected it. Types: leader, config, change, health, snapshot, member, recovery, alarm, and (only on request) audit.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --since 24h',
-    '<%= config.bin %> <%= command.id %> --type leader,config -o wide',
-    "<%= config.bin %> <%= command.id %> --json | jq '.data.events[-1]'",
+    'raftctl cluster history --since 24h',
+    'raftctl cluster history --type leader,config -o wide',
+    "raftctl cluster history --json | jq '.data.events[-1]'",
   ];
   static override flags = {
-    type: Flags.string({ description: 'only of these types', helpValue: 'TYPE,…' }),
-    since: Flags.string({ description: 'only so long ago, or after this sequence number', helpValue: 'DURATION|SEQ' }),
-    limit: numberFlag({ description: 'the newest so many', min: 1, default: 100, helpValue: 'N' }),
+    type: Flags.string({ description: 'only events of these types', helpValue: 'TYPE,…' }),
+    since: Flags.string({
+      description: 'since a duration ago (24h), or after a sequence number',
+      helpValue: 'DURATION|SEQ',
+    }),
+    limit: numberFlag({ description: 'only the N newest events', min: 1, default: 100 }),
   };
   static override kind = 'History';
 
-  override async run(): Promise<HistoryData> {
-    const { type, limit } = this.flags;
-    const { seq, agoMs } = parseSince(this.flags.since ?? '0');
-    const types = type === undefined ? [] : parseEventTypes(type);
-    const { events, oldest } = await (await this.connect()).listEvents({ since: seq, types, limit });
-    const fromMs = agoMs === undefined ? 0 : Date.now() - agoMs;
-    return {
-      events: withLeaderships(
-        events.filter(({ atMs }) => atMs >= fromMs),
-        new Date(),
-      ),
-      oldest: oldest || null,
-    };
-  }
-
-  protected override text({ events }: HistoryData): Promise<string> {
-    return eventsText(events, this.format === 'wide', this.tableOptions);
+  override async execute() {
+    const nowMs = Date.now();
+    const { seq, agoMs = nowMs } = parseSince(this.flags.since ?? '0');
+    const request = { since: seq, types: parseEventTypes(this.flags.type), limit: this.flags.limit };
+    const { events, oldest } = await (await this.connect()).listEvents(request);
+    const recent = events.filter(({ atMs }) => atMs >= nowMs - agoMs);
+    const data = { events: toHistory(recent, nowMs), oldest: oldest || null };
+    return { data, text: () => historyText(data.events, this.wide, this.tableOptions) };
   }
 }

@@ -1,36 +1,27 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { idsArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { type OkToStopData, okToStopError, okToStopText, toOkToStopData } from '../../src/cli/health/what-if.js';
+import { idArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { toOkToStopData } from '../../src/cli/health/what-if.js';
+import { RaftctlError } from '../../src/client/index.js';
 
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
-  static override summary = 'say whether nodes may stop now: writes go on without them';
+  static override summary = 'check that writes would continue without these nodes';
   static override description =
-    'Ends with exit 0 where they may, all at once, and 5 where they may not; with -q it says so by the exit code alone. How much may fail meanwhile is told as well; --require-tolerance makes too little of it a no.';
+    'Exits with 0 if all of the nodes may stop at the same time, and with 5 if not. Also shows how many further failures the cluster would tolerate.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> 2 -q && systemctl stop raftnode',
-    '<%= config.bin %> <%= command.id %> 2 --require-tolerance 1',
-    "<%= config.bin %> <%= command.id %> 2 --json | jq '.data.toleratesThen'",
+    'raftctl node ok-to-stop 2 -q && systemctl stop raftnode',
+    'raftctl node ok-to-stop 2 --require-tolerance 1',
+    "raftctl node ok-to-stop 2 --json | jq '.data.toleratesThen'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { ids: idsArg({ description: 'ids of the nodes', required: true, multiple: true }) };
+  static override args = { ids: idArg({ description: 'ids of the nodes', required: true, multiple: true }) };
   static override flags = {
-    'require-tolerance': numberFlag({
-      description: 'voters that must be allowed to fail meanwhile',
-      min: 0,
-      default: 0,
-      helpValue: 'N',
-    }),
+    'require-tolerance': numberFlag({ description: 'failures that must still be tolerated', default: 0 }),
   };
   static override kind = 'OkToStop';
 
-  override async run(): Promise<OkToStopData> {
+  override async execute() {
     const data = toOkToStopData(await this.view(), this.args.ids, this.flags['require-tolerance']);
-    const error = okToStopError(data);
-    if (error !== undefined) this.answer(error);
-    return data;
-  }
-
-  protected override text(data: OkToStopData): string {
-    return okToStopText(data);
+    if (!data.ok) this.answer(new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: data.reasons }));
+    return { data, text: [data.ok ? 'ok to stop' : 'NOT ok to stop', ...data.reasons].join('\n  ') };
   }
 }

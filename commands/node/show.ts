@@ -1,27 +1,22 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { type NodeDetailData, nodeDetailText, toNodeDetailData } from '../../src/cli/status/nodes.js';
+import { nodeOutput } from '../../src/cli/status/nodes.js';
 
 export default class NodeShow extends ClusterCommand<typeof NodeShow> {
-  static override summary = 'show what one node says of itself';
+  static override summary = 'show one node: role, log, storage, load and links';
+  static override description = 'Without an id it shows the leader, or any node if there is no leader.';
   static override examples = [
-    '<%= config.bin %> <%= command.id %> 3',
-    '<%= config.bin %> <%= command.id %> 3 --endpoints 10.0.0.3:7400 --no-discover',
-    "<%= config.bin %> <%= command.id %> 3 --json | jq '.data.hardState'",
+    'raftctl node show 3',
+    'raftctl node show 3 --endpoints 10.0.0.3:7400 --no-discover',
+    "raftctl node show 3 --json | jq '.data.hardState'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id of the node', required: true }) };
+  static override args = { id: idArg({ description: 'id of the node' }) };
   static override kind = 'Node';
 
-  override async run(): Promise<NodeDetailData> {
-    return toNodeDetailData(await this.ownView(this.args.id));
-  }
-
-  protected override text(data: NodeDetailData): Promise<string> {
-    return nodeDetailText(data, this.tableOptions);
-  }
-
-  protected override names({ id }: NodeDetailData): readonly string[] {
-    return [`node/${id}`];
+  override async execute() {
+    const client = await this.connect();
+    const id = this.args.id ?? (await client.logInfo()).nodeId;
+    return nodeOutput(await this.ownView(id), client, this.tableOptions);
   }
 }

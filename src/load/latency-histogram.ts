@@ -1,28 +1,20 @@
 /** Each doubling of a latency is cut into this many buckets, so that a bucket is less than 1 % wide. */
 const bucketsPerDoubling = 128;
 const doublings = 25;
-/** 71 minutes: what takes longer is counted as this. The longest is kept exactly beside the buckets. */
+/** 71 minutes: longer latencies go into the last bucket. The maximum is kept exactly. */
 const microsMax = 2 ** 32 - 1;
 
-/** A histogram as JSON: how many latencies there are from each lower bound in microseconds on, up to the next bucket. */
+/** A histogram as JSON: `micros` has the lower bound in microseconds and the count of each bucket. */
 export interface HistogramJson {
   readonly maxMs: number;
   readonly totalMs: number;
   readonly micros: readonly (readonly [number, number])[];
 }
 
-/** The figures that are printed of a histogram. Milliseconds, but for the count. */
-export interface LatencySummary {
-  readonly count: number;
-  readonly mean: number;
-  readonly p50: number;
-  readonly p90: number;
-  readonly p99: number;
-  readonly p999: number;
-  readonly max: number;
-}
+/** The count, and the mean and percentiles in milliseconds. */
+export type LatencySummary = ReturnType<LatencyHistogram['summary']>;
 
-/** Latencies in log-linear buckets: 26 KiB, however many there are, and every percentile within 1 %. */
+/** Log-linear buckets: a fixed 26 KiB, with percentiles exact to 1 %. Unlike Node's, it can be serialized. */
 export class LatencyHistogram {
   readonly #counts = new Float64Array((doublings + 1) * bucketsPerDoubling);
   #count = 0;
@@ -37,17 +29,13 @@ export class LatencyHistogram {
     return histogram;
   }
 
-  get count(): number {
-    return this.#count;
-  }
-
   record(latencyMs: number): void {
     this.#add(Math.min(microsMax, Math.max(0, Math.round(latencyMs * 1000))), 1);
     this.#totalMs += latencyMs;
     if (latencyMs > this.#maxMs) this.#maxMs = latencyMs;
   }
 
-  /** Takes the latencies of another histogram in. */
+  /** Adds the latencies of another histogram. */
   merge(other: LatencyHistogram): void {
     for (const [bucket, count] of other.#counts.entries()) this.#counts[bucket] = (this.#counts[bucket] ?? 0) + count;
     this.#count += other.#count;
@@ -55,7 +43,7 @@ export class LatencyHistogram {
     this.#maxMs = Math.max(this.#maxMs, other.#maxMs);
   }
 
-  /** The latency in milliseconds that this share of all (0 to 1) did not exceed; 0 where there is none. */
+  /** A percentile (0 to 1) in milliseconds; 0 if the histogram is empty. */
   percentile(share: number): number {
     let left = Math.max(1, Math.ceil(share * this.#count));
     for (const [bucket, count] of this.#counts.entries()) {
@@ -65,7 +53,7 @@ export class LatencyHistogram {
     return this.#maxMs;
   }
 
-  summary(): LatencySummary {
+  summary() {
     return {
       count: this.#count,
       mean: this.#count === 0 ? 0 : this.#totalMs / this.#count,
@@ -90,7 +78,7 @@ export class LatencyHistogram {
   }
 }
 
-/** Below the first doubling a bucket is one microsecond wide, then twice as wide at each. */
+/** The first buckets are one microsecond wide. The width doubles as the latency doubles. */
 function bucketOf(micros: number): number {
   const doubling = Math.max(0, 24 - Math.clz32(micros));
   return doubling * bucketsPerDoubling + Math.floor(micros / 2 ** doubling);

@@ -1,30 +1,30 @@
 import { type HistogramJson, LatencyHistogram } from './latency-histogram.js';
 
-/** What a run of calls came to, within the time that is measured. */
+/** The result of a run, without its warm-up. */
 export interface LoadReport {
   readonly measuredMs: number;
-  /** Calls that succeeded, a second. */
+  /** Successful requests per second. */
   readonly perSecond: number;
   readonly answered: number;
-  /** Calls that failed, by the code or the name of the error. */
+  /** Failed requests, by error code or name. */
   readonly errors: Readonly<Record<string, number>>;
-  /** Open loop only: calls that could not begin when they were due. They are among the latencies, with the time that they waited. */
+  /** Open loop only: requests that could not start when they were due. Their latency includes the delay. */
   readonly late: number;
-  /** Of calls that succeeded, and of those that never began. */
+  /** Covers successful requests, and those that never started. */
   readonly latencies: LatencyHistogram;
-  /** User and system time of this process: what the load generator itself costs, with all else that the process does. */
+  /** User and system CPU time of this whole process. */
   readonly processorMs: number;
 }
 
 /** A report as it is after `JSON.parse`. */
 export type LoadReportJson = Omit<LoadReport, 'latencies'> & { readonly latencies: HistogramJson };
 
-/** A report that was sent or stored as JSON. */
+/** Restores a report that was sent or stored as JSON. */
 export function reportFromJson(json: LoadReportJson): LoadReport {
   return { ...json, latencies: LatencyHistogram.fromJSON(json.latencies) };
 }
 
-/** One report of what several generators did at the same time. */
+/** Combines the reports of generators that ran at the same time. */
 export function mergeReports(reports: readonly LoadReport[]): LoadReport {
   const sum = (pick: (report: LoadReport) => number) => reports.reduce((total, report) => total + pick(report), 0);
   const latencies = new LatencyHistogram();

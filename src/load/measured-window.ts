@@ -1,55 +1,48 @@
 import { LatencyHistogram } from './latency-histogram.js';
 import type { LoadReport } from './load-report.js';
 
-/** How long to make calls, and which part of it counts. */
+/** The duration of a run. */
 export interface LoadTimes {
   /** Not counted: code and connections are cold. */
   readonly warmUpMs: number;
   readonly measureMs: number;
-  /** Ends the run early, with a report of what was until then. */
+  /** Ends the run early, with a report of the time so far. */
   readonly signal?: AbortSignal;
 }
 
-/** Counts what happens between the end of the warm-up and the end of the run. Times are those of `performance.now()`. */
+/** Counts requests from the end of the warm-up to the end of the run. Times come from `performance.now()`. */
 export class MeasuredWindow {
   readonly fromMs: number;
   readonly #latencies = new LatencyHistogram();
   readonly #errors: Record<string, number> = {};
   readonly #processorMs: Promise<number>;
-  #untilMs: number;
+  untilMs: number;
   #answered = 0;
   #late = 0;
 
   constructor({ warmUpMs, measureMs, signal }: LoadTimes) {
     this.fromMs = performance.now() + warmUpMs;
-    this.#untilMs = this.fromMs + measureMs;
+    this.untilMs = this.fromMs + measureMs;
     const cut = () => {
-      this.#untilMs = Math.min(this.#untilMs, performance.now());
+      this.untilMs = Math.min(this.untilMs, performance.now());
     };
     if (signal?.aborted) cut();
     signal?.addEventListener('abort', cut, { once: true });
     this.#processorMs = meter(warmUpMs, measureMs, signal).finally(() => signal?.removeEventListener('abort', cut));
   }
 
-  get untilMs(): number {
-    return this.#untilMs;
-  }
-
   get isOpen(): boolean {
-    return performance.now() < this.#untilMs;
+    return performance.now() < this.untilMs;
   }
 
-  /** Whether something that happens at that time counts. */
   includes(atMs: number): boolean {
-    return atMs >= this.fromMs && atMs < this.#untilMs;
+    return atMs >= this.fromMs && atMs < this.untilMs;
   }
 
-  /** A call was answered within the window. */
   answered(): void {
     this.#answered++;
   }
 
-  /** How long a call took that counts, wherever it ended. */
   took(latencyMs: number): void {
     this.#latencies.record(latencyMs);
   }
@@ -63,15 +56,9 @@ export class MeasuredWindow {
     this.#late++;
   }
 
-  /** A call for which there was no room until the end. */
-  neverBegan(waitedMs: number): void {
-    this.#late++;
-    this.#latencies.record(waitedMs);
-  }
-
   async report(): Promise<LoadReport> {
     const processorMs = await this.#processorMs;
-    const measuredMs = Math.max(0, this.#untilMs - this.fromMs);
+    const measuredMs = Math.max(0, this.untilMs - this.fromMs);
     return {
       measuredMs,
       perSecond: measuredMs === 0 ? 0 : (this.#answered * 1000) / measuredMs,
@@ -84,7 +71,7 @@ export class MeasuredWindow {
   }
 }
 
-/** Resolves after that time, or as soon as the signal is aborted. */
+/** Resolves after `ms`, or as soon as the signal is aborted. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve();
@@ -98,7 +85,7 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** Processor time of this process within the window, in milliseconds. */
+/** CPU time of this process within the window, in milliseconds. */
 async function meter(warmUpMs: number, measureMs: number, signal: AbortSignal | undefined): Promise<number> {
   await pause(warmUpMs, signal);
   const before = process.cpuUsage();

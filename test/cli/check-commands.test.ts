@@ -35,19 +35,21 @@ describe('check disk', () => {
   test('says what is wrong with a disk, and what to do', () => {
     expect(failed({})).toEqual([]);
     expect(checkDiskError(toCheckDiskData(good))).toBeUndefined();
-    expect(failed({ freeBytes: 1000 })).toMatchObject([{ name: 'free', advice: expect.stringContaining('make room') }]);
+    expect(failed({ freeBytes: 1000 })).toMatchObject([
+      { name: 'free', advice: expect.stringContaining('free some space') },
+    ]);
     expect(failed({ fileSystem: { kind: 'memory', name: 'tmpfs' } })).toMatchObject([{ value: 'tmpfs' }]);
     expect(failed({ fileSystem: { kind: 'network', name: 'NFS' }, flushes: undefined })).toMatchObject([
-      { value: 'NFS', advice: expect.stringContaining('a disk of this machine') },
+      { value: 'NFS', advice: expect.stringContaining('a local disk') },
     ]);
   });
 
-  test('holds flushes against the election timeout', () => {
+  test("compares flush times with the election timeout", () => {
     const flushes = { count: 100, mean: 9, p50: 8, p90: 9, p99: 40, p999: 50, max: 60 };
     expect(failed({ flushes })).toEqual([]);
     expect(failed({ flushes, electionTimeoutMs: 200 }).map(({ name }) => name)).toEqual(['fsync-p99']);
     const error = checkDiskError(toCheckDiskData({ ...good, flushes, electionTimeoutMs: 200 }));
-    expect(error).toMatchObject({ exitCode: 5, facts: ['fsync-p99: 40ms, the most is 20ms'] });
+    expect(error).toMatchObject({ exitCode: 5, facts: ['fsync-p99: 40ms, must be <= 20ms'] });
   });
 
   test.each([
@@ -62,7 +64,7 @@ describe('check disk', () => {
   });
 });
 
-/** The links of the leader alone say nothing of those between followers. */
+/** Adds the links between all nodes. The fixtures have only the leader's. */
 function linked(view: ClusterView, rttMs = 0.4): ClusterView {
   const ids = view.nodes.map(({ id }) => id);
   const isUp = (id: number) => view.nodes.some((node) => node.id === id && node.status !== undefined);
@@ -80,7 +82,7 @@ function linked(view: ClusterView, rttMs = 0.4): ClusterView {
 }
 
 describe('check net', () => {
-  test('is content where everybody reaches everybody', () => {
+  test("passes if all nodes reach each other", () => {
     const data = toCheckNetData([linked(steady()), linked(steady())]);
     // Four from here, six between four nodes.
     expect(data.links).toHaveLength(10);
@@ -101,7 +103,7 @@ describe('check net', () => {
     );
   });
 
-  test('does not take a link that one end alone has for one', () => {
+  test("fails a link that only one end reports as connected", () => {
     const view = linked(steady());
     const link = view.nodes[1]?.status?.links.find(({ id }) => id === 3);
     Object.assign(link ?? {}, { connected: false, error: 'no answer' });
@@ -117,7 +119,7 @@ describe('check net', () => {
     expect(data.results.filter(({ pass }) => !pass)).toMatchObject([{ name: 'links-lost', value: 3 }]);
   });
 
-  test('wants ten round trips in an election timeout, and says how long a tick must be for that', () => {
+  test("requires ten round trips per election timeout, and suggests a longer tick", () => {
     const error = checkNetError(toCheckNetData([linked(steady(), 250)]));
     expect(error?.hint).toBe('start all nodes with a --tick 3 times as long');
   });

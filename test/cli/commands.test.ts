@@ -183,7 +183,7 @@ describe('a command that succeeds', () => {
 
   test('waits for what is so already, and says how it stands', async () => {
     const run = await runCommand(Wait, 'wait', ['leader', 'tolerance=0', ...at, '--timeout', '5s']);
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('met  leader  node 1, term 1') });
+    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('leader: node 1, term 1') });
   });
 
   test('needs no cluster for its version', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
+import { assess } from '../../src/cli/findings/assess.js';
 import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
@@ -21,19 +21,18 @@ interface More {
   readonly before?: ClusterView;
   readonly change?: GetChangeResponse;
   readonly events?: readonly HistoryEvent[];
-  /** Ids of members that do not answer where the cluster has them. */
+  /** Ids of members that do not answer at their listed address. */
   readonly misplaced?: readonly number[];
 }
 
 function examined(view: ClusterView, { before, change, events = [], misplaced: ids = [] }: More = {}): DoctorData {
-  const data = toStatusData(view, now);
-  const misplaced = data.nodes.filter(({ id }) => ids.includes(id));
-  return diagnose({ view, data, before: before && toStatusData(before, now), change, events, now, misplaced });
+  const misplaced = view.nodes.flatMap(({ id, status }) => (status && ids.includes(id) ? status : []));
+  return diagnose(assess(view, { now, extra: { earlier: before, change, events, misplaced } }));
 }
 
 const ids = (view: ClusterView, more?: More) => examined(view, more).findings.map(({ id, severity }) => [id, severity]);
 
-/** The view with other words of one node about itself. */
+/** The view with changes to the status of one node. */
 function saying(view: ClusterView, id: number, fields: Partial<NodeStatus>): ClusterView {
   const nodes = view.nodes.map((node) =>
     node.id === id && node.status ? { ...node, status: { ...node.status, ...fields } } : node,
@@ -45,67 +44,64 @@ const link = (id: number, fields: Partial<PeerLink> = {}) =>
   PeerLink.fromPartial({ id, address: `10.0.0.${id}:7400`, connected: true, lastSeenMs: 20, ...fields });
 
 describe('the doctor', () => {
-  test('names a member that is not where the cluster has it: after a restart nobody would find it', () => {
+  test("names a member that does not answer at its listed address", () => {
     const view = saying(steady(), 2, { saysAddress: '10.0.9.2:7400' });
     expect(examined(view, { misplaced: [2] }).findings).toMatchObject([
       { id: 'wrong-address', severity: 'warning', next: ['raftctl member update 2 --address 10.0.9.2:7400'] },
     ]);
   });
 
-  test('finds nothing in a cluster that is well, and says what it looked at', () => {
+  test("finds nothing in a healthy cluster, and says what it checked", () => {
     const data = examined(steady());
-    expect(data).toEqual({ looked: { nodes: 4, reachable: 4, leader: 1 }, findings: [] });
-    expect(doctorText(data, plainStyle, 80)).toBe('nothing found: 4 nodes looked at, 4 in reach, node 1 leads');
+    expect(data).toMatchObject({ looked: { nodes: 4, reachable: 4, leader: 1 }, findings: [] });
+    expect(doctorText(data, plainStyle, 80)).toBe('nothing found: 4 nodes checked, 4 reachable, node 1 leads');
     expect(doctorError(data)).toBeUndefined();
   });
 
-  test('puts what acts now first, each with evidence and the next command', () => {
+  test("puts critical findings first, each with its next steps", () => {
     const data = examined(saying(leaderless(), 1, { drained: true }));
     expect(doctorText(data, plainStyle, 80)).toBe(
       [
-        '1  ACTS NOW  nothing is written: 1 of 3 voters is in reach, 2 are needed',
-        '   n2  10.0.0.2:7400  10.0.0.2:7400 refused the connection',
-        '   n3  10.0.0.3:7400  10.0.0.3:7400 refused the connection',
+        '1  CRITICAL  there is no leader: 1 of 3 voters is reachable, 2 are needed',
+        '   n2  10.0.0.2:7400  refused the connection',
+        '   n3  10.0.0.3:7400  refused the connection',
         '   next: start n2 or n3 · raftctl recover --help',
         '',
-        '2  ACTS NOW  n2 does not answer',
-        '   n2  10.0.0.2:7400  10.0.0.2:7400 refused the connection',
+        '2  CRITICAL  n2 is unreachable (10.0.0.2:7400 refused the connection)',
         '   next: start n2 · raftctl wait node=2:caught-up',
         '',
-        '3  ACTS NOW  n3 does not answer',
-        '   n3  10.0.0.3:7400  10.0.0.3:7400 refused the connection',
+        '3  CRITICAL  n3 is unreachable (10.0.0.3:7400 refused the connection)',
         '   next: start n3 · raftctl wait node=3:caught-up',
         '',
-        '4  ACTS NOW  n4 does not answer',
-        '   n4  10.0.0.4:7400  10.0.0.4:7400 refused the connection',
+        '4  CRITICAL  n4 is unreachable (10.0.0.4:7400 refused the connection)',
         '   next: start n4 · raftctl wait node=4:caught-up',
         '',
         '5  warning   n1 is drained: it does not lead',
         '   next: raftctl node undrain 1',
         '',
-        '4 nodes looked at, 1 in reach, nobody leads',
+        '4 nodes checked, 1 reachable, no leader',
       ].join('\n'),
     );
     expect(doctorError(data)?.exitCode).toBe(5);
   });
 
-  test('warnings alone are no failure', () => {
+  test("does not fail on warnings", () => {
     const data = examined(saying(steady(), 2, { drained: true }));
     expect(data.findings).toMatchObject([{ rank: 1, id: 'drained', severity: 'warning', nodes: [2] }]);
     expect(doctorError(data)).toBeUndefined();
   });
 });
 
-describe('why nobody leads', () => {
+describe("why there is no leader", () => {
   const followers = (fields: Partial<NodeStatus>) => {
     const view = [1, 2, 3].reduce((sight, id) => saying(sight, id, { leader: 0, role: 1, ...fields }), steady());
     return { ...view, ledBy: undefined, leader: undefined };
   };
 
-  test('all voters in reach are drained', () => {
+  test("all reachable voters are drained", () => {
     expect(examined(followers({ drained: true })).findings[0]).toMatchObject({
       id: 'no-leader',
-      what: expect.stringContaining('no voter in reach that may campaign'),
+      what: expect.stringContaining('no reachable voter with an up-to-date log may campaign'),
       next: ['raftctl node undrain 1'],
     });
   });
@@ -126,19 +122,19 @@ describe('why nobody leads', () => {
     const nodes = view.nodes.map((node) => (node.id === 4 && gone ? { ...gone, id: 4, name: 'n4' } : node));
     const [first] = examined({ ...view, nodes, ledBy: undefined, leader: undefined }).findings;
     expect(first).toMatchObject({ id: 'joint-without-majorities', nodes: [4] });
-    expect(first?.what).toContain('1 of 2 voters of {1,4} is in reach, 2 are needed');
+    expect(first?.what).toContain('1 of 2 voters of {1,4} is reachable, 2 are needed');
   });
 });
 
 describe('single nodes', () => {
-  test('one that is gone, and what that will cost', () => {
+  test("an unreachable node that will need a snapshot", () => {
     expect(examined(oneDown()).findings[0]).toMatchObject({
       id: 'unreachable-node',
       evidence: expect.arrayContaining(['it is behind the compacted log and will need a snapshot']),
     });
   });
 
-  test('one whose snapshot stands still between two looks, and one whose snapshot moves', () => {
+  test("a stalled snapshot is critical, a moving one is a warning", () => {
     const sending = (bytes: number) => {
       const view = steady();
       const progress = (view.leader?.progress ?? []).map((peer) =>
@@ -154,7 +150,7 @@ describe('single nodes', () => {
 
   const space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW });
   test.each([
-    ['a disk with little room', { storage: StorageStatus.fromPartial({ diskFreeBytes: 500e6 }) }, 'disk', 'warning'],
+    ['a disk with little space', { storage: StorageStatus.fromPartial({ diskFreeBytes: 500e6 }) }, 'disk', 'warning'],
     ['a full one', { storage: StorageStatus.fromPartial({ diskFreeBytes: 5e6 }) }, 'disk', 'acts-now'],
     [
       'one below its reserve',
@@ -169,14 +165,14 @@ describe('single nodes', () => {
     expect(ids(saying(steady(), 2, fields))).toEqual([[id, severity]]);
   });
 
-  test('one that was removed and still runs', () => {
+  test("a removed node that still runs", () => {
     const view = { ...steady(), confState: { ...steady().confState, learners: [] } };
     expect(ids(view)).toEqual([['removed-node-running', 'warning']]);
     const refused = [1, 2, 3].map((id) => link(id, { connected: false, error: 'node 4 is not a member' }));
     expect(ids(saying(view, 4, { links: refused }))).toEqual([['removed-node-running', 'warning']]);
   });
 
-  test('one whose data is gone, by its own words or by those of its peers', () => {
+  test("a wiped node, reported by itself or by its peers", () => {
     const stranger = { address: '10.0.0.3:7400', id: 3, clusterId: '', incarnation: 0 };
     expect(ids({ ...steady(), strangers: [stranger] })).toEqual([['wiped-node', 'acts-now']]);
     const refused = link(3, { error: 'node 3 has come with another data directory, 12 instead of 34' });
@@ -184,7 +180,7 @@ describe('single nodes', () => {
     expect(ids(view)).toEqual([['wiped-node', 'acts-now']]);
   });
 
-  test('one of another cluster, or of a time before a recovery, at an address of this one', () => {
+  test("a node of another cluster or incarnation at a member’s address", () => {
     const at = { address: '10.0.0.3:7400', id: 3 };
     expect(ids({ ...steady(), strangers: [{ ...at, clusterId: 'ffff', incarnation: 1 }] })[0]?.[0]).toBe(
       'other-cluster',
@@ -203,7 +199,7 @@ describe('a later incarnation', () => {
     ]);
   });
 
-  test('that has fenced nodes off is the cause, not an election, and there is a way back', () => {
+  test("that has fenced nodes off is reported as the cause, with the command to undo it", () => {
     const fenced = { supersededBy: 7, role: Role.NONE, leader: 0 };
     let all: ClusterView = { ...steady(), leader: undefined };
     for (const id of [1, 2, 3, 4]) all = saying(all, id, fenced);
@@ -218,7 +214,7 @@ describe('a later incarnation', () => {
 });
 
 describe('between nodes', () => {
-  test('one hears the other, and is not heard', () => {
+  test("a link works in one direction only", () => {
     const view = saying(saying(steady(), 2, { links: [link(3)] }), 3, {
       links: [link(2, { connected: false, error: 'no route to host' })],
     });
@@ -233,7 +229,7 @@ describe('between nodes', () => {
     expect(ids(view)).toEqual([['broken-link', 'acts-now']]);
   });
 
-  test('elections follow on elections', () => {
+  test("there are many elections", () => {
     const events = [1, 2, 3, 4].map((minutes) =>
       HistoryEvent.fromPartial({ type: EventType.LEADER, cause: 'elected', atMs: now.getTime() - minutes * 60_000 }),
     );
@@ -242,10 +238,39 @@ describe('between nodes', () => {
   });
 });
 
-describe('a change of the members', () => {
-  const record = (phase: ChangePhase) => ChangeRecord.fromPartial({ id: 'ab12', phase, text: 'waits for n3' });
+describe('clocks', () => {
+  const withClocks = (aheadMs: (number | undefined)[], rttMs = 3): ClusterView => {
+    const view = steady();
+    return { ...view, nodes: view.nodes.map((node, at) => ({ ...node, rttMs, clockAheadMs: aheadMs[at] })) };
+  };
 
-  test('that is stuck, with who is missing', () => {
+  test('are compared with the leader’s, including the clock of this machine', () => {
+    const { clocks, findings } = examined(withClocks([9000, 9001, 9002, 9900]));
+    expect(clocks.map(({ aheadMs }) => aheadMs)).toEqual([0, 1, 2, 900, -9000]);
+    expect(findings.flatMap(({ next }) => next)).toEqual([
+      'let NTP set the clock of n4',
+      'let NTP set the clock of this machine',
+    ]);
+  });
+
+  test('are read from the fastest answer, and a slow answer is not taken for skew', () => {
+    const slow = withClocks([0, 700, 0, 0], 800);
+    expect(examined(slow, { before: withClocks([0, 3, 0, 0]) }).clocks[1]?.aheadMs).toBe(3);
+    expect(ids(slow)).toEqual([]);
+  });
+
+  test('of unreachable nodes come from the leader, or are unknown', () => {
+    const view = saying(withClocks([0, undefined, 0, undefined]), 1, { links: [link(2, { clockOffsetMs: 40 })] });
+    expect(examined(view).clocks).toMatchObject([{}, { aheadMs: 40, uncertainMs: null }, {}, { aheadMs: null }, {}]);
+  });
+});
+
+describe('a membership change', () => {
+  const startedMs = now.getTime() - 60_000;
+  const record = (phase: ChangePhase) =>
+    ChangeRecord.fromPartial({ id: 'ab12', phase, text: 'waits for n3', startedMs, updatedMs: startedMs });
+
+  test("that is stuck is reported with the missing voters", () => {
     const view = saying(steady(), 1, { runningChange: 'ab12', change: record(ChangePhase.STUCK) });
     const change = GetChangeResponse.fromPartial({
       fromLeader: true,
@@ -257,14 +282,14 @@ describe('a change of the members', () => {
     expect(examined(view, { change }).findings).toMatchObject([
       {
         id: 'change-stuck',
-        what: 'the change ab12 has not moved for 1m00s: waits for n3',
+        what: 'change ab12 has been running for 1m00s, without a step for 1m00s: stuck, waits for n3',
         evidence: ['incoming {1,3,4}: 1 of 2 needed, missing 3', 'bring n3 back'],
         nodes: [3],
       },
     ]);
   });
 
-  test('that runs is nothing to report', () => {
+  test("that runs normally is not reported", () => {
     expect(ids(saying(steady(), 1, { runningChange: 'ab12', change: record(ChangePhase.CATCHING_UP) }))).toEqual([]);
   });
 

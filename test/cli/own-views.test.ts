@@ -1,13 +1,14 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import ClusterHealth from '../../commands/cluster/health.js';
+import NodeShow from '../../commands/node/show.js';
 import Progress from '../../commands/progress.js';
 import Status from '../../commands/status.js';
-import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
-import { statusWarnings } from '../../src/cli/findings/warnings.js';
+import { assess } from '../../src/cli/findings/assess.js';
 import { healthText, toHealthData } from '../../src/cli/health/health.js';
 import { progressText, toProgressListData } from '../../src/cli/status/progress.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import { PeerProgress } from '../../src/gen/raftctl/v1/cluster.js';
+import { GetLogInfoResponse } from '../../src/gen/raftctl/v1/log.js';
 import { ChangePhase, ChangeRecord } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio, withoutLeader } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -34,7 +35,7 @@ describe('progress', () => {
     expect(documentOf(run)).toMatchObject({ ok: true, data: { peers: [{ id: 1 }, { id: 2 }, { id: 3 }], nodes: [] } });
   });
 
-  test('shows what each node says of itself where nobody leads, and still ends with exit 6', async () => {
+  test("shows each node’s own view without a leader, and exits with 6", async () => {
     withoutLeader(nodes);
     const text = await runCommand(Progress, 'progress', at);
     expect(text.exitCode).toBe(6);
@@ -45,7 +46,7 @@ describe('progress', () => {
     expect(documentOf(json)).toMatchObject({ data: { peers: [], nodes: [{ id: 1 }, { id: 2 }, { id: 3 }] } });
   });
 
-  test('has no match and no lag of whom the leader has not heard, not even zero', async () => {
+  test("has no match and no lag for a node that the leader has not heard from", async () => {
     const status = steady().leader;
     if (status === undefined) throw new Error('a steady cluster has a leader');
     status.progress = [PeerProgress.fromPartial({ id: 3, next: 2001 })];
@@ -56,7 +57,7 @@ describe('progress', () => {
     );
   });
 
-  test('calls a rate that has faded away none', () => {
+  test("rounds a tiny rate to zero", () => {
     const status = steady().leader;
     if (status === undefined) throw new Error('a steady cluster has a leader');
     status.progress = [
@@ -68,7 +69,7 @@ describe('progress', () => {
 });
 
 describe('status --watch', () => {
-  test('is not shown without a pause, and names the flag that was typed', async () => {
+  test("refuses a bad interval, and names the flag that was typed", async () => {
     const errorOf = async (...flags: string[]) =>
       (await runCommand(Status, 'status', [...at, ...flags])).stderr.split('\n', 1)[0];
     expect(await errorOf('--watch=0s')).toBe('error: --watch: 0s is too little');
@@ -78,14 +79,21 @@ describe('status --watch', () => {
 });
 
 describe('status of one node', () => {
-  test('is what that node says of itself', async () => {
+  test("is that node’s own view", async () => {
     const run = await runCommand(Status, 'status', [...at, '--node', '2', '--json']);
     expect(documentOf(run)).toMatchObject({ kind: 'Node', source: { node: 2 }, data: { id: 2, name: 'n2' } });
     expect((await runCommand(Status, 'status', [...at, '--node', '2'])).stdout).toContain(`NODE     2  n2`);
     expect((await runCommand(Status, 'status', [...at, '--node', '2', '-q'])).stdout).toBe('2\n');
   });
 
-  test('fails where there is no such node', async () => {
+  test('includes the terms and the snapshot of its log, and defaults to the leader', async () => {
+    const terms = [{ term: 3, first: 8, last: 9 }];
+    nodes[0].on('getLogInfo', () => GetLogInfoResponse.create({ nodeId: 1, snapshotIndex: 7, snapshotTerm: 2, terms }));
+    const { stdout } = await runCommand(NodeShow, 'node:show', at);
+    expect(stdout).toMatch(/^NODE +1 .*^TERMS +3: 8\.\.9\nSNAPSHOT +7, term 2$/ms);
+  });
+
+  test("fails for an unknown node", async () => {
     const run = await runCommand(Status, 'status', [...at, '--node', '77']);
     expect(run.stdout).toBe('');
     expect(run.exitCode).not.toBe(0);
@@ -93,22 +101,19 @@ describe('status of one node', () => {
   });
 });
 
-describe('a check whose answer nobody knows is not ok', () => {
-  const limits = { requireTolerance: undefined, maxLag: 1000 };
+describe("a check with an unknown result is not ok", () => {
   const statuses = (view: ReturnType<typeof steady>) =>
-    Object.fromEntries(
-      toHealthData(toStatusData(view, new Date()), limits, new Date()).checks.map(({ id, status }) => [id, status]),
-    );
+    Object.fromEntries(toHealthData(assess(view)).checks.map(({ id, status }) => [id, status]));
 
-  test('without a leader: who lags, and whether a change runs', () => {
+  test("without a leader, lag and configuration are unknown", () => {
     expect(statuses(leaderless())).toMatchObject({ leader: 'fail', replication: 'unknown', configuration: 'unknown' });
   });
 
-  test('with one, they are known', () => {
+  test("with a leader, they are known", () => {
     expect(Object.values(statuses(steady()))).not.toContain('unknown');
   });
 
-  test('who lags, where one is down that the leader has never heard of; others are judged all the same', () => {
+  test("lag is unknown for a node that the leader never heard from, but other nodes are still judged", () => {
     const view = oneDown();
     const peers = view.leader?.progress ?? [];
     const tell = (id: number, match: number | undefined) =>
@@ -119,7 +124,7 @@ describe('a check whose answer nobody knows is not ok', () => {
     expect(statuses(view)).toMatchObject({ members: 'warn', replication: 'warn' });
   });
 
-  test('of disks and versions, where no node says', async () => {
+  test("storage is unknown if no node reports it", async () => {
     for (const node of nodes) node.status.storage = undefined;
     const run = await runCommand(ClusterHealth, 'cluster:health', [...at, '--json']);
     const { checks } = documentOf(run).data as { checks: { id: string; status: string }[] };
@@ -130,10 +135,10 @@ describe('a check whose answer nobody knows is not ok', () => {
 describe('a check', () => {
   const now = new Date('2026-09-15T10:22:31Z');
   const health = (view: ReturnType<typeof steady>) =>
-    toHealthData(toStatusData(view, now), { requireTolerance: 1, maxLag: 100 }, now);
+    toHealthData(assess(view, { now, requireTolerance: 1, maxLag: 100 }));
   const found = (view: ReturnType<typeof steady>, id: string) => health(view).checks.find((check) => check.id === id);
 
-  test('says since when, what it has seen, what it holds that against, and the code of the warning', () => {
+  test("has a start time, a value, a threshold and a warning code", () => {
     expect(found(oneDown(), 'members')).toMatchObject({
       status: 'warn',
       value: 3,
@@ -154,11 +159,19 @@ describe('a check', () => {
     expect(found(leaderless(), 'leader')).toMatchObject({ value: null, since: null, code: 'W_NO_LEADER' });
   });
 
+  test('warns of lag and mixed versions, although status and wait call the cluster healthy', () => {
+    const view = steady();
+    Object.assign(view.leader ?? {}, { version: '1.0.0' });
+    Object.assign(view.leader?.progress[1] ?? {}, { match: 500 });
+    expect(health(view).checks.flatMap(({ code }) => code ?? [])).toEqual(['W_LAG', 'W_VERSIONS']);
+    expect([health(view).verdict, assess(view).health]).toEqual(['degraded', 'healthy']);
+  });
+
   test('that is ok has no code', () => {
     expect(health(steady()).checks.map(({ code }) => code)).toEqual(Array.from({ length: 8 }, () => null));
   });
 
-  test('shows all that in more columns, with -o wide alone', async () => {
+  test("shows these details only with -o wide", async () => {
     const options = { headers: true, width: undefined };
     const [head, ...rows] = (await healthText(health(oneDown()), true, plainStyle, options)).split('\n');
     expect(head).toMatch(/^CHECK +STATUS +MESSAGE +SINCE +OBSERVED +THRESHOLD +CODE$/);
@@ -175,6 +188,6 @@ describe('a check', () => {
       status: 'ok',
       message: 'stable @118; change ab12 waits: 4 ready: waiting',
     });
-    expect(statusWarnings(toStatusData(view, now), now)).toMatchObject([{ code: 'W_CHANGE' }]);
+    expect(assess(view, { now }).findings).toMatchObject([{ code: 'W_CHANGE' }]);
   });
 });

@@ -1,24 +1,23 @@
 import { describe, expect, test } from 'vitest';
 import { toStatusData } from '../../src/cli/cluster/cluster-data.js';
-import { nextCommands, statusWarnings } from '../../src/cli/findings/warnings.js';
-import { statusText } from '../../src/cli/status/screen.js';
+import { assess } from '../../src/cli/findings/assess.js';
+import { statusScreen } from '../../src/cli/status/screen.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import { type NodeStatus, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeRecord, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { joint, leaderless, oneDown, steady } from './views.js';
 
 const now = new Date('2026-09-15T10:22:31Z');
-const cluster = { id: '7c1f04be9d2a55e1', name: 'prod', incarnation: 1 };
 
-async function screen(view: Parameters<typeof toStatusData>[0], width?: number, wide = false): Promise<string> {
-  const data = toStatusData(view, now);
-  const warnings = statusWarnings(data, now);
-  const next = width === undefined ? [] : nextCommands(data, warnings);
-  return statusText(data, { style: plainStyle, cluster, headers: true, width, wide, warnings, next });
+function rendered(view: ReturnType<typeof steady>, width?: number, wide = false) {
+  const options = { style: plainStyle, headers: true, width, wide, hints: width !== undefined };
+  return statusScreen(assess(view, { now }), options);
 }
 
+const screen = (...args: Parameters<typeof rendered>) => rendered(...args).text();
+
 describe('status on a screen', () => {
-  test('of a cluster that is well', async () => {
+  test("shows a healthy cluster", async () => {
     expect(await screen(steady())).toBe(
       [
         'CLUSTER  prod  7c1f04be9d2a55e1   HEALTH  healthy   LEADER  n1, term 7, for 30.0s',
@@ -35,7 +34,7 @@ describe('status on a screen', () => {
     );
   });
 
-  test('fits a terminal of 80 columns: what matters least goes first, and long lines go on below', async () => {
+  test("fits 80 columns by dropping columns and wrapping lines", async () => {
     expect(await screen(oneDown(), 80)).toBe(
       [
         'CLUSTER  prod  7c1f04be9d2a55e1   HEALTH  degraded',
@@ -50,16 +49,15 @@ describe('status on a screen', () => {
         '3   n3    unknown   probe      10.0.0.3:7400  1500   500  12m04s     -',
         '4   n4    learner   replicate  10.0.0.4:7400  2000   0    41ms       0.4ms',
         '',
-        '! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection). It is',
-        '  behind the compacted log and will need a snapshot.',
+        '! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection).',
         '! one more voter failure (n1 or n2) stops writes.',
+        '! n3 is behind the compacted log and needs a snapshot.',
         '  next: raftctl doctor · raftctl what-if --down 1',
-        '        raftctl wait node=3:caught-up',
       ].join('\n'),
     );
   });
 
-  test('gives up more where addresses are long, but never who, where, and how far behind', async () => {
+  test("drops more columns for long addresses, but never name, address or lag", async () => {
     const view = oneDown();
     const far = 'raft-node.eu-west-1.internal.example.com:7400';
     const members = view.leader?.members.map((member) => ({ ...member, address: far })) ?? [];
@@ -71,17 +69,16 @@ describe('status on a screen', () => {
   });
 
   test('has more columns with -o wide', async () => {
-    const [head = '', first = ''] = (await screen(steady(), undefined, true)).split('\n').slice(5);
+    const [machine, , head = '', first = ''] = (await screen(steady(), undefined, true)).split('\n').slice(4);
+    expect(machine).toBe('MACHINE  ?   incarnation 1   election 0ms   heartbeat 0ms');
     expect(head).toMatch(/VERSION +NEXT +INFLIGHT +TERM +COMMIT +APPLIED +SNAPSHOT +ZONE +UPTIME$/);
     expect(first).toMatch(/0\.9\.0 +- +- +7 +2000 +2000 +- +a +0\.0ms$/);
   });
 
-  test('through a pipe leaves nothing out and breaks no line', async () => {
+  test("drops and wraps nothing without a width", async () => {
     const text = await screen(oneDown());
     expect(text).toContain('3   n3    unknown   probe      10.0.0.3:7400  1500   500  12m04s     -      ?        ?');
-    expect(text).toContain(
-      '! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection). It is behind the compacted log and will need a snapshot.',
-    );
+    expect(text).toContain('! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection).');
     expect(text).not.toContain('next:');
   });
 
@@ -102,12 +99,12 @@ describe('status on a screen', () => {
     ]);
     const text = await screen(joint());
     expect(text).toContain(
-      'CONFIG   joint @119   voters 1,4   and of before 1,2,3   learners next 3   to be left by hand',
+      'CONFIG   joint @119   voters 1,4   old voters 1,2,3   learners next 3   to be left by hand',
     );
     expect(text).toContain('! the configuration stays joint until it is left: raftctl member change leave');
   });
 
-  test('does not let what nodes say of themselves move the cursor', async () => {
+  test("escapes control characters in node names", async () => {
     const view = steady();
     const [first] = view.nodes;
     const evil = { ...view, nodes: [{ ...first, name: 'n1\u001b[2J\nroot' } as typeof first & object] };
@@ -118,7 +115,7 @@ describe('status on a screen', () => {
 });
 
 describe('what status warns of', () => {
-  const messages = (view: ReturnType<typeof steady>) => statusWarnings(toStatusData(view, now), now);
+  const messages = (view: ReturnType<typeof steady>) => rendered(view).warnings;
   const withStatus = (id: number, fields: Partial<NodeStatus>, more: object = {}) => {
     const view = steady();
     const nodes = view.nodes.map((node) =>
@@ -128,11 +125,11 @@ describe('what status warns of', () => {
     return { ...view, nodes, leader };
   };
 
-  test('nothing, where all is well', () => expect(messages(steady())).toEqual([]));
+  test("nothing in a healthy cluster", () => expect(messages(steady())).toEqual([]));
 
   test.each([
     ['a drained node', withStatus(2, { drained: true }), 'W_DRAINED', 'n2 is drained: it does not lead.'],
-    ['one that stands in', withStatus(1, { drained: true }), 'W_DRAINED', 'n1 is drained: it leads only until another'],
+    ['a drained leader', withStatus(1, { drained: true }), 'W_DRAINED', 'n1 is drained: it leads only until another'],
     ['paused elections', withStatus(3, { electionsPaused: true }), 'W_ELECTIONS_PAUSED', 'elections are paused on n3'],
     ['a clock', withStatus(3, {}, { clockAheadMs: -700 }), 'W_CLOCK', 'n3 is 700ms behind the leader’s.'],
     [
@@ -158,13 +155,13 @@ describe('what status warns of', () => {
       'a certificate that ends soon',
       withStatus(2, { certificateEndsMs: now.getTime() + 3 * 86_400_000 }),
       'W_CERTIFICATE',
-      'the certificate of n2 ends in 3d0h.',
+      'the certificate of n2 expires in 3d0h.',
     ],
     [
       'one that has ended',
       withStatus(2, { certificateEndsMs: now.getTime() - 3_600_000 }),
       'W_CERTIFICATE',
-      'the certificate of n2 ended 1h00m ago.',
+      'the certificate of n2 expired 1h00m ago.',
     ],
     [
       'a change that runs',
@@ -185,7 +182,7 @@ describe('what status warns of', () => {
     expect(warning?.message).toContain(text);
   });
 
-  test('and not of the clock of the machine that it runs on: that one may be wrong itself', () => {
+  test("not the clock of the machine that runs the command", () => {
     const view = steady();
     expect(messages({ ...view, nodes: view.nodes.map((node) => ({ ...node, clockAheadMs: 90_000 })) })).toEqual([]);
   });
@@ -211,14 +208,14 @@ describe('what status warns of', () => {
 });
 
 describe('status as data', () => {
-  test('counts whom the leader hears although its tracker has just forgotten who is active', () => {
+  test("counts connected peers as live just after the tracker was reset", () => {
     const view = steady();
     if (view.leader === undefined) throw new Error('a steady cluster has a leader');
     view.leader.electionTimeoutMs = 1000;
     for (const peer of view.leader.progress) peer.recentActive = false;
-    expect(toStatusData(view, now)).toMatchObject({ health: 'healthy', quorum: { available: true, tolerates: 1 } });
+    expect(rendered(view).data).toMatchObject({ health: 'healthy', quorum: { available: true, tolerates: 1 } });
     for (const link of view.leader.links) if (link.id !== 4) link.lastSeenMs = 1500;
-    expect(toStatusData(view, now)).toMatchObject({ health: 'unavailable', quorum: { available: false } });
+    expect(rendered(view).data).toMatchObject({ health: 'unavailable', quorum: { available: false } });
   });
 
   test('names the smallest losses that stop writes', () => {
@@ -235,7 +232,7 @@ describe('status as data', () => {
     });
   });
 
-  test('says null where nobody can say, never -1 and never an empty text', () => {
+  test("uses null for unknown values, never -1 or an empty string", () => {
     const down = toStatusData(oneDown(), now).nodes.find(({ id }) => id === 3);
     expect(down).toMatchObject({
       role: 'unknown',

@@ -27,11 +27,11 @@ describe('a frame of top', () => {
     event(2, 'node 3 is out of reach'),
   );
 
-  test('fills the screen: head, nodes with what is wrong with them, events, keys', () => {
+  test("fills the screen with header, nodes, events and keys", () => {
     const sampled = sample(sample(state, 1000), 2000);
     expect(topScreen(sampled, now, size)).toEqual([
-      'prod 7c1f04be  degraded  term 7  leader n1 30.0s  config @118 stable  0.0 entries/s  10:22:31',
-      'quorum 2/3 live 2  margin 0   elections 24h: 1   snapshots running: 0   warnings: 2',
+      'prod 7c1f04be  degraded  term 7  leader n1 30.0s  stable @118  10:22:31',
+      'quorum 2/3 live 2  margin 0  warnings 3  0.0 entries/s  elections/24h 1',
       ' ID  NAME  ROLE      STATE      LAG      MATCH   INFL    RTT  FSYNC  APPLY  CPU  FLAGS',
       '> 1  n1    leader    -            0       2000      -      -   11ms  0.3ms  18%',
       '  2  n2    follower  replicate    0  ▁▁   2000  0/256  0.4ms   11ms  0.3ms  18%',
@@ -43,11 +43,11 @@ describe('a frame of top', () => {
       '',
       'events  2026-09-15 10:20:02Z  health    node 3 is out of reach',
       '        2026-09-15 10:20:01Z  leader    node 1 was elected',
-      '[s]ort id [f]ilter all [enter] node [w]hat-if [c]onfig [e]vents [p]ause [q]uit  read-only',
+      '[s]ort id [f]ilter all [enter] node [w]hat-if [c]onfig [e]vents [p]ause [q]uit',
     ]);
   });
 
-  test('leaves out what matters least where there is no room: never who, how far behind, and what is wrong', () => {
+  test("drops columns on a narrow terminal, but never name, lag or flags", () => {
     const heads = (width: number) =>
       topScreen(state, now, { ...size, width })[2]
         ?.trim()
@@ -71,20 +71,20 @@ describe('a frame of top', () => {
     }
   });
 
-  test('needs nothing but ASCII where the terminal knows no more', () => {
+  test("uses only ASCII on a terminal without Unicode", () => {
     const text = topScreen(sample(state, 1000), now, { ...size, unicode: false }).join('\n');
     expect(text).toMatch(/^[\n\x20-\x7e]*$/);
     expect(text).toContain('#');
   });
 
-  test('says so while there is no cluster to see, and when it is gone again', () => {
+  test("reports a cluster that is not found yet, or was lost", () => {
     expect(topScreen(emptyState, now, size)[0]).toContain('looking for the cluster');
     const lost = seeCluster(state, new RaftctlError('E_CONN_REFUSED', 'nobody answers'), now);
     expect(topScreen(lost, now, size).join('\n')).toContain('! nobody answers');
     expect(topScreen(seeCluster(lost, steady(), now), now, size).join('\n')).not.toContain('nobody answers');
   });
 
-  test('cannot be led astray by what nodes say of themselves', () => {
+  test("escapes control characters in events", () => {
     const evil = seeEvent(state, event(3, '\u001b[2Jgone'));
     expect(topScreen(evil, now, size).join('\n')).not.toContain('\u001b');
   });
@@ -95,7 +95,7 @@ describe('keys', () => {
   const shown = (keys: string) =>
     topScreen(pressed(state, keys), now, size).flatMap((line) => /^[ >] *(\d+) {2}n\d/.exec(line)?.[1] ?? []);
 
-  test('s goes through the orders, f through what is shown', () => {
+  test("s cycles through the sort orders, f through the filters", () => {
     expect(shown('')).toEqual(['1', '2', '3', '4']);
     expect(shown('s')).toEqual(['3', '1', '2', '4']);
     expect(shown('sss')).toEqual(shown(''));
@@ -103,13 +103,13 @@ describe('keys', () => {
     expect(shown('ff')).toEqual(['3']);
   });
 
-  test('p keeps the picture as it is until it is pressed again', () => {
+  test("p freezes the screen until it is pressed again", () => {
     const paused = pressed(state, 'p');
     expect(seeCluster(paused, steady(), now)).toBe(paused);
-    expect(seeCluster(pressed(paused, 'p'), steady(), now).data?.health).toBe('healthy');
+    expect(seeCluster(pressed(paused, 'p'), steady(), now).cluster?.health).toBe('healthy');
   });
 
-  test('e shows events alone, c the configuration', () => {
+  test("e shows only events, c the configuration", () => {
     expect(topScreen(pressed(state, 'e'), now, size).join('\n')).not.toContain('FLAGS');
     expect(topScreen(pressed(state, 'c'), now, size).join('\n')).toContain('voters 1,2,3   learners 4');
   });
@@ -120,17 +120,17 @@ describe('keys', () => {
     return { mark: lines.find((line) => line.startsWith('>')), text: lines.join('\n') };
   };
 
-  test('up and down choose a node, as far as there are any, and another order keeps the choice', () => {
+  test("up and down select a node, and sorting keeps the selection", () => {
     expect(below([]).mark).toMatch(/^> 1 /);
     expect(below(['down', 'j']).mark).toMatch(/^> 3 /);
     expect(below(['down', 'down', 'down', 'down', 'down', 'up']).mark).toMatch(/^> 3 /);
     expect(below(['up', 'k']).mark).toMatch(/^> 1 /);
     expect(below(['down', 's']).mark).toMatch(/^> 2 /);
-    // One that is not shown any more gives way to the first that is.
+    // If the selected node is filtered out, the first one is selected.
     expect(below(['down', 'f', 'f']).mark).toMatch(/^> 3 /);
   });
 
-  test('enter shows what is known of the chosen node, and again what happens', () => {
+  test("enter toggles the details of the selected node", () => {
     const { text } = below(['down', 'enter']);
     expect(text).toContain('node     2  n2  10.0.0.2:7400');
     expect(text).toContain('load     fsync p99 11ms   apply p99 0.3ms   cpu 18%');
@@ -146,12 +146,16 @@ describe('keys', () => {
     }
   });
 
-  test('w tells what would be if the chosen node were down', () => {
+  test("w simulates the failure of the selected node", () => {
     expect(below(['down', 'w']).text).toContain(
       'what if n2 were down: WRITES STOP\n  now   quorum 2/3 live 1   writes NO',
     );
-    expect(below(['down', 'down', 'w']).text).toContain('what if n3 stays down: SAFE, NO MARGIN');
-    expect(below(['down', 'down', 'down', 'w']).text).toContain('what if n4 were down: SAFE, NO MARGIN');
+    expect(below(['down', 'down', 'w']).text).toContain(
+      'what if n3 stays down: Writes continue; the next failure stops them',
+    );
+    expect(below(['down', 'down', 'down', 'w']).text).toContain(
+      'what if n4 were down: Writes continue; the next failure stops them',
+    );
     expect(below(['w', 'enter']).text).not.toContain('what if n');
   });
 
@@ -162,7 +166,7 @@ describe('keys', () => {
   });
 });
 
-test('the rate of writes is that of the last seconds', () => {
+test("the commit rate covers the last seconds", () => {
   const at = (commit: number, ms: number, before: TopState) => {
     const view = steady();
     if (view.leader?.log !== undefined) view.leader.log = { ...view.leader.log, commit };
@@ -194,15 +198,15 @@ describe('the terminal', () => {
     const terminal = new FakeTerminal();
     const seen: string[] = [];
     const screen = new FullScreen(
-      terminal,
-      terminal,
+      terminal as never,
+      terminal as never,
       (key) => seen.push(key),
       () => seen.push('resize'),
     );
     return { terminal, seen, screen };
   }
 
-  test('is given back as it was, once, however often it is closed', () => {
+  test("is restored once, even if it is closed twice", () => {
     const { terminal, screen } = opened();
     expect(terminal.raw).toBe(true);
     screen.draw(['one', 'two']);
@@ -216,7 +220,7 @@ describe('the terminal', () => {
     expect(terminal.listenerCount('data') + terminal.listenerCount('resize')).toBe(0);
   });
 
-  test('tells of each key and of a new size', () => {
+  test("reports keys and resizes", () => {
     const { terminal, seen, screen } = opened();
     terminal.emit('data', 'sq');
     terminal.emit('resize');
@@ -225,7 +229,7 @@ describe('the terminal', () => {
     screen.close();
   });
 
-  test('tells of keys that are no characters by their names, whichever way the terminal writes them', () => {
+  test("reports special keys by name, in both encodings", () => {
     const { terminal, seen, screen } = opened();
     terminal.emit('data', '\u001b[Aj\u001bOB\r\u001b[Cw');
     terminal.emit('data', '\u001b');
@@ -233,7 +237,7 @@ describe('the terminal', () => {
     screen.close();
   });
 
-  test('is given back when the process ends, by an error too', () => {
+  test("is restored when the process exits", () => {
     const before = process.listenerCount('exit');
     const { screen } = opened();
     expect(process.listenerCount('exit')).toBe(before + 1);

@@ -115,7 +115,7 @@ export function oneDown(): ClusterView {
   return { ...view, nodes: view.nodes.map((member) => (member.id === 3 ? down(3) : member)) };
 }
 
-/** Node 1 alone, which nobody elects. */
+/** Only node 1 is up, as a candidate. */
 export function leaderless(): ClusterView {
   const view = steady();
   const alone = { ...status(1, Role.CANDIDATE), leader: 0 };
@@ -128,7 +128,7 @@ export function leaderless(): ClusterView {
   };
 }
 
-/** On the way from voters 1,2,3 to voters 1,4 and learner 3, to be left by hand. */
+/** A joint configuration from voters 1,2,3 to voters 1,4 and learner 3, to be left by hand. */
 export function joint(): ClusterView {
   const confState: ConfState = {
     voters: [1, 4],

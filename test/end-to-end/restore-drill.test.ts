@@ -76,7 +76,7 @@ test('a copy restored with --same-cluster does not disturb the original, and the
   await restore(3, 'same.json', clusterId);
 
   const doctor = () => production.runText(['doctor']);
-  const told = `a node that says it is n3, at ${drill.address(3)}, is of a restored or recovered copy of this cluster`;
+  const told = `a node that says it is n3, at ${drill.address(3)}, belongs to a restored or recovered copy of this cluster`;
   await production.until('named', doctor, ({ stdout }) => stdout.replace(/\s+/g, ' ').includes(told));
   // Production must also survive an election and a restart of all nodes.
   const { id } = await production.succeed<{ id: number }>(['leader', 'show']);

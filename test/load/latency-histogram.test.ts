@@ -14,13 +14,13 @@ test('every percentile is within 1 % of what sorting would give', () => {
     fc.property(latencies, fc.double({ min: 0, max: 1, noNaN: true }), (latenciesMs, share) => {
       const sorted = [...latenciesMs].sort((a, b) => a - b);
       const exact = sorted[Math.max(1, Math.ceil(share * sorted.length)) - 1] ?? 0;
-      // Whole microseconds are what it counts in.
+      // The resolution is one microsecond.
       expect(Math.abs(histogramOf(latenciesMs).percentile(share) - exact)).toBeLessThanOrEqual(exact * 0.01 + 0.0005);
     }),
   );
 });
 
-test('two that are merged, and one that went through JSON, are as one that saw everything', () => {
+test("merging and a JSON round trip lose nothing", () => {
   fc.assert(
     fc.property(latencies, latencies, (first, second) => {
       const merged = histogramOf(first);
@@ -33,6 +33,6 @@ test('two that are merged, and one that went through JSON, are as one that saw e
   );
 });
 
-test('one without latencies says 0 to everything', () => {
+test("an empty histogram reports zeros", () => {
   expect(new LatencyHistogram().summary()).toEqual({ count: 0, mean: 0, p50: 0, p90: 0, p99: 0, p999: 0, max: 0 });
 });

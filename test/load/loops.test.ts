@@ -17,12 +17,12 @@ async function reportOf(run: Promise<LoadReport>): Promise<LoadReport> {
   return run;
 }
 
-test('a closed loop keeps as many calls under way as it has callers', async () => {
-  let [underWay, most] = [0, 0];
+test("a closed loop keeps one request in flight per caller", async () => {
+  let [inFlight, most] = [0, 0];
   const call = async () => {
-    most = Math.max(most, ++underWay);
+    most = Math.max(most, ++inFlight);
     await after(10)();
-    underWay--;
+    inFlight--;
   };
   const report = await reportOf(closedLoop(call, { inFlight: 4, warmUpMs: 100, measureMs: 1000 }));
   expect(most).toBe(4);
@@ -30,8 +30,8 @@ test('a closed loop keeps as many calls under way as it has callers', async () =
   expect(report.latencies.summary()).toMatchObject({ count: 400, max: 10 });
 });
 
-test('an open loop counts the time that a standing server kept its calls waiting', async () => {
-  // One call a millisecond, answered at once, but for the half second from 1.0 to 1.5 s, in which nobody is.
+test("an open loop counts the time that requests waited for a stalled server", async () => {
+  // One request per millisecond. The server stalls from 1.0 to 1.5 s, and otherwise answers immediately.
   const startedMs = performance.now();
   const call = () => {
     const atMs = performance.now() - startedMs;
@@ -41,28 +41,28 @@ test('an open loop counts the time that a standing server kept its calls waiting
   const open = await reportOf(openLoop(call, { ...times, perSecond: 1000, inFlightMax: 10 }));
   expect(open.answered).toBe(2000);
   expect(open.late).toBeGreaterThan(450);
-  // A quarter of all were due in that half second, and waited half of it in the middle.
+  // A quarter of the requests were due during the stall, and waited 250 ms on average.
   expect(open.latencies.percentile(0.875)).toBeGreaterThan(240);
   expect(open.latencies.summary().max).toBeCloseTo(500, -1);
 });
 
-test('calls that never began because the server is too slow are counted with the time that they waited', async () => {
+test("requests that never started are counted with their waiting time", async () => {
   const times = { warmUpMs: 0, measureMs: 1000 };
   const report = await reportOf(openLoop(after(100), { ...times, perSecond: 100, inFlightMax: 1 }));
   // The tenth is answered when the time is over.
   expect(report.answered).toBe(9);
-  expect(report.latencies.count).toBe(100);
+  expect(report.latencies.summary().count).toBe(100);
   expect(report.late).toBe(99);
 });
 
-test('the rate of a server that is too slow is what it answers, though that was due long before', async () => {
+test("the rate of a slow server counts its answers, even if they were due long before", async () => {
   const times = { warmUpMs: 1000, measureMs: 1000 };
   const report = await reportOf(openLoop(after(100), { ...times, perSecond: 100, inFlightMax: 1 }));
   expect(report.perSecond).toBe(10);
-  expect(report.latencies.count).toBe(100);
+  expect(report.latencies.summary().count).toBe(100);
 });
 
-test('a server that goes for good in the midst of a run is seen to fail, though its last calls fail after the end', async () => {
+test("a server that dies during a run is reported, although its last requests fail after the end", async () => {
   let calls = 0;
   const call = async () => {
     if (++calls <= 5) return after(100)();
@@ -73,7 +73,7 @@ test('a server that goes for good in the midst of a run is seen to fail, though 
   expect(report).toMatchObject({ answered: 5, measuredMs: 1000, errors: { E_CONN_TIMEOUT: 1 } });
 });
 
-test('errors are counted by kind, and who fails does not ask again at once', async () => {
+test("errors are counted by kind, and a failed caller backs off", async () => {
   const kinds = [new RaftctlError('E_OVERLOADED', 'full'), new TypeError('no'), 'odd'];
   let calls = 0;
   const call = () => Promise.reject(kinds[calls++ % kinds.length]);
@@ -82,7 +82,7 @@ test('errors are counted by kind, and who fails does not ask again at once', asy
   expect(report).toMatchObject({ answered: 0, perSecond: 0 });
 });
 
-test('a run that is ended early reports what was until then', async () => {
+test("an aborted run reports the time so far", async () => {
   const ending = new AbortController();
   setTimeout(() => ending.abort(), 505);
   const times = { warmUpMs: 0, measureMs: 60_000, signal: ending.signal };
@@ -90,7 +90,7 @@ test('a run that is ended early reports what was until then', async () => {
   expect(report).toMatchObject({ measuredMs: 505, answered: 50 });
 });
 
-test('reports of generators that ran at the same time add up, by way of JSON too', async () => {
+test("reports of concurrent generators add up, also after a JSON round trip", async () => {
   const one = await reportOf(closedLoop(after(10), { inFlight: 1, warmUpMs: 0, measureMs: 1000 }));
   const two = await reportOf(closedLoop(after(20), { inFlight: 2, warmUpMs: 0, measureMs: 1000 }));
   const merged = mergeReports([one, reportFromJson(JSON.parse(JSON.stringify(two)))]);

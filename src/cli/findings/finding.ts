@@ -1,48 +1,56 @@
-import type { ClusterView, GetChangeResponse, HistoryEvent } from '../../client/index.js';
+import type { ClusterView, GetChangeResponse, HistoryEvent, NodeStatus } from '../../client/index.js';
 import type { ClusterStatusData, NodeData } from '../cluster/cluster-data.js';
 
-/** What the causes are looked for in: two looks at the cluster shortly after each other, and what it remembers. */
-export interface Examination {
+/** Something that is wrong with a cluster, or worth knowing. */
+export interface Finding {
+  /** The stable name in `doctor --json`. */
+  readonly id: string;
+  /** The stable code in `status --json` and `cluster health --json`. */
+  readonly code: `W_${string}`;
+  /** `acts-now` does harm now, and a `warning` may do so later. A `note` is not a cause, so `doctor` omits it. */
+  readonly severity: 'acts-now' | 'warning' | 'note';
+  /** One sentence, without a period. */
+  readonly what: string;
+  readonly evidence?: readonly string[];
+  /** Commands or actions that help, in order. */
+  readonly next?: readonly string[];
+  readonly nodes?: readonly number[];
+  /** The checks of `cluster health` that do not pass because of this finding. */
+  readonly checks?: Readonly<Partial<Record<CheckId, 'warn' | 'fail'>>>;
+  /** How long this has been the case. */
+  readonly forMs?: number | null;
+}
+
+/** A check of `cluster health`. */
+export type CheckId = 'leader' | 'quorum' | 'members' | 'replication' | 'configuration' | 'storage' | 'versions' | 'tolerance';
+
+/** The input of the rules. */
+export interface Facts {
   readonly view: ClusterView;
   readonly data: ClusterStatusData;
-  /** The look before; what stood still between the two is worth a word. */
-  readonly before: ClusterStatusData | undefined;
-  /** The change that runs; undefined where none does, or nobody says. */
-  readonly change: GetChangeResponse | undefined;
-  /** What happened lately; undefined where nobody says. */
-  readonly events: readonly HistoryEvent[] | undefined;
+  /** The nodes of `data` that belong to the configuration. */
+  readonly members: readonly NodeData[];
   readonly now: Date;
-  /** Members that run, and do not answer at the address that the cluster has of them. */
-  readonly misplaced: readonly NodeData[];
+  /** The number of entries that a member may lag. */
+  readonly maxLag: number;
+  /** The number of voter failures that the cluster must tolerate. */
+  readonly requireTolerance?: number | undefined;
+  /** Facts that take more requests. Only `doctor` collects them. */
+  readonly extra?: {
+    /** An earlier view, to see what makes no progress. */
+    readonly earlier?: ClusterView | undefined;
+    readonly change?: GetChangeResponse | undefined;
+    readonly events?: readonly HistoryEvent[] | undefined;
+    /** Running members that do not answer at their address in the member list. */
+    readonly misplaced?: readonly NodeStatus[];
+  };
 }
 
-/** `acts-now` keeps the cluster from doing what it is for, or has taken its margin; a `warning` will, or may. */
-export type Severity = 'acts-now' | 'warning';
+/** Rules by name, in the order in which they run. Each rule yields any number of findings. */
+export type Rules = Readonly<Record<string, (facts: Facts) => Iterable<Finding>>>;
 
-/** One cause of trouble, before it is ranked. */
-export interface Finding {
-  /** Stable word for programs. */
-  readonly id: string;
-  readonly severity: Severity;
-  readonly what: string;
-  readonly evidence: readonly string[];
-  /** Commands or deeds that help, the first one first. */
-  readonly next: readonly string[];
-  readonly nodes: readonly number[];
-}
-
-/** Members, without nodes that only answered. */
-export function membersOf({ nodes }: ClusterStatusData): readonly NodeData[] {
-  return nodes.filter(({ set }) => set !== '-');
-}
-
-/** `n2  10.0.0.2:7400  connection refused`. */
+/** A node as a line of evidence: `n2  10.0.0.2:7400  refused the connection`. */
 export function nodeLine({ name, address, reachable, role, term, error }: NodeData): string {
   const state = reachable ? `up, term ${term ?? '?'}, ${role}` : (error?.message ?? 'no answer');
-  return `${name}  ${address}  ${state}`;
-}
-
-/** What a node is called. */
-export function nameOf(id: number, { nodes }: ClusterStatusData): string {
-  return nodes.find((node) => node.id === id)?.name ?? `n${id}`;
+  return `${name}  ${address}  ${state.startsWith(`${address} `) ? state.slice(address.length + 1) : state}`;
 }

@@ -1,120 +1,35 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import { STOPPED } from '../../membership/tolerance.js';
-import { judgeSituation, type Outcome, type Situation, smallLosses, without } from '../../membership/what-if.js';
+import { judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
 import { describeCuts } from '../../membership/words.js';
-import type { Style } from '../terminal/style.js';
+import { statusesOf } from '../cluster/cluster-data.js';
+import { situationOf } from '../cluster/configuration.js';
+import { escapeControl, type Style } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { counted, formatIds } from '../terminal/units.js';
-import { type Assumption, describeAssumption, phasesUnder, situationOf } from './assumption.js';
+import { counted } from '../terminal/units.js';
+import { type Assumption, applyAssumption, describeAssumption, requireNodes } from './assumption.js';
 
-/** One row: a phase, or one side of a partition in it. */
-export interface WhatIfPhase {
-  readonly name: string;
-  readonly sets: readonly { readonly size: number; readonly needed: number; readonly live: number }[];
-  readonly writes: boolean;
-  /** Whether a leader can be elected. */
-  readonly election: boolean;
-  /** Whether the leader of now goes on. */
-  readonly keepsLeader: boolean;
-  /** Who may win an election. */
-  readonly mayWin: readonly number[];
-  /** Null where writes have stopped. */
-  readonly tolerates: number | null;
-  readonly minimalCuts: readonly (readonly number[])[];
-}
+type WhatIfData = ReturnType<typeof toWhatIfData>;
 
-/** Losses that come to the same. */
-export interface LossGroup {
-  readonly failures: number;
-  readonly writes: boolean;
-  readonly tolerates: number | null;
-  readonly losses: readonly (readonly number[])[];
-}
-
-/** `data` of `what-if`. */
-export interface WhatIfData {
-  readonly assume: readonly string[];
-  readonly phases: readonly WhatIfPhase[];
-  /** With `--matrix`: every loss of one voter and of two. */
-  readonly matrix: readonly LossGroup[];
-  readonly verdict: 'safe' | 'no-margin' | 'too-little-margin' | 'writes-stop';
-  /** The least of all phases; null where writes stop. */
-  readonly tolerates: number | null;
-}
-
-/** How the answer is wanted. */
-export interface WhatIfWishes {
-  readonly matrix: boolean;
-  /** Failures that must still be tolerated. */
-  readonly requireTolerance: number;
-}
-
-/** What would be, as data. @throws RaftctlError E_NOT_FOUND for a node or zone that there is not, E_JOINT where no change can begin */
-export function toWhatIfData(view: ClusterView, assumption: Assumption, wishes: WhatIfWishes): WhatIfData {
-  const phases = phasesUnder(view, assumption);
-  // Of a partition the side that goes on counts: a majority can be on one side alone.
-  const best = phases.map(({ sides }) => sides.find(({ outcome }) => outcome.writes) ?? sides[0]);
-  const outcomes = best.flatMap((side) => (side === undefined ? [] : [side.outcome]));
-  const writes = outcomes.every((outcome) => outcome.writes);
-  const tolerates = writes ? Math.min(...outcomes.map((outcome) => outcome.tolerates)) : null;
+/** `data` of `what-if`. `tolerates` is null if writes stop. @throws RaftctlError as `applyAssumption` */
+export function toWhatIfData(view: ClusterView, assumption: Assumption, { matrix = false, requireTolerance = 0 } = {}) {
+  const phases = applyAssumption(view, assumption);
+  // At most one side of a partition has a quorum, and that side decides the result.
+  const deciding = phases.flatMap((sides) => sides.find((side) => judgeSituation(side).writes) ?? sides.slice(0, 1));
+  const tolerates = worstTolerance(deciding);
   return {
-    assume: describeAssumption(view, assumption),
-    phases: phases.flatMap(({ sides }) => sides.map(({ name, outcome }) => toPhase(name, outcome))),
-    matrix: wishes.matrix ? matrixOf(best.flatMap((side) => (side === undefined ? [] : [side.situation]))) : [],
-    verdict:
-      tolerates === null
-        ? 'writes-stop'
-        : tolerates < wishes.requireTolerance
-          ? 'too-little-margin'
-          : tolerates === 0
-            ? 'no-margin'
-            : 'safe',
+    assume: [...describeAssumption(view, assumption)],
+    phases: phases.flat().map((side) => ({ name: side.name, ...toOutcomeData(side) })),
+    matrix: matrix ? lossMatrix(deciding) : [],
+    verdict: verdictOf(tolerates, requireTolerance),
     tolerates,
   };
 }
 
-/** What the command ends with; undefined where the answer is yes. */
-export function whatIfError({ verdict, tolerates }: WhatIfData, required: number): RaftctlError | undefined {
-  if (verdict === 'writes-stop') return new RaftctlError('E_UNHEALTHY', 'writes would stop');
-  if (verdict !== 'too-little-margin') return undefined;
-  return new RaftctlError('E_UNHEALTHY', `would tolerate ${tolerates} more failures, ${required} required`);
-}
-
-/** The verdict, for people. */
-export function verdictWords({ verdict, tolerates }: Pick<WhatIfData, 'verdict' | 'tolerates'>): string {
-  switch (verdict) {
-    case 'safe':
-      return `SAFE, tolerates ${counted(tolerates ?? 0, 'more failure')}`;
-    case 'no-margin':
-      return 'SAFE, NO MARGIN';
-    case 'too-little-margin':
-      return `TOO LITTLE MARGIN, tolerates ${counted(tolerates ?? 0, 'more failure')}`;
-    case 'writes-stop':
-      return 'WRITES STOP';
-  }
-}
-
-function matrixOf(situations: readonly Situation[]): LossGroup[] {
-  const [first] = situations;
-  if (first === undefined) return [];
-  const groups = new Map<string, { failures: number; writes: boolean; tolerates: number | null; losses: number[][] }>();
-  for (const loss of smallLosses({ ...first, sets: situations.flatMap(({ sets }) => sets) })) {
-    const outcomes = situations.map((situation) => judgeSituation(without(situation, loss)));
-    const writes = outcomes.every((outcome) => outcome.writes);
-    const tolerates = writes ? Math.min(...outcomes.map((outcome) => outcome.tolerates)) : null;
-    const key = `${loss.length} ${tolerates}`;
-    const group = groups.get(key) ?? { failures: loss.length, writes, tolerates, losses: [] };
-    group.losses.push(loss);
-    groups.set(key, group);
-  }
-  return [...groups.values()].sort((a, b) => a.failures - b.failures || (b.tolerates ?? -1) - (a.tolerates ?? -1));
-}
-
-function toPhase(name: string, outcome: Outcome): WhatIfPhase {
-  const { quorums, writes, winners, keepsLeader, tolerates, minimalCuts } = outcome;
+function toOutcomeData(situation: Situation) {
+  const { quorums, writes, winners, keepsLeader, tolerates, minimalCuts } = judgeSituation(situation);
   return {
-    name,
     sets: quorums.map(({ voters, needed, live }) => ({ size: voters.length, needed, live })),
     writes,
     election: winners.length > 0,
@@ -125,136 +40,95 @@ function toPhase(name: string, outcome: Outcome): WhatIfPhase {
   };
 }
 
-/** How a supposition is shown. */
-export interface WhatIfTextOptions extends TableOptions {
-  readonly style: Style;
-  readonly exitCode: number;
-  /** When the cluster was looked at. */
-  readonly seenAt: Date;
+function worstTolerance(situations: readonly Situation[]): number | null {
+  const outcomes = situations.map(judgeSituation);
+  return outcomes.every(({ writes }) => writes) ? Math.min(...outcomes.map(({ tolerates }) => tolerates)) : null;
 }
 
-/** A supposition and what would come of it. */
-export async function whatIfText(data: WhatIfData, options: WhatIfTextOptions): Promise<string> {
-  const { assume, phases, matrix } = data;
-  const time = options.seenAt.toTimeString().slice(0, 8);
-  const supposed = assume.length === 0 ? 'ASSUME nothing' : `ASSUME ${assume.join('; ')}`;
-  const columns = ['', 'QUORUM', 'LIVE', 'WRITES', 'ELECTION', 'TOLERATES', 'THEN FATAL'].map((head) => ({ head }));
-  const blocks = [
-    `${supposed}; everything else as seen at ${time}`,
-    await renderTable(columns, phases.map(phaseRow), { ...options, indent: '  ' }),
-  ];
-  if (matrix.length > 0) {
-    const heads = ['LOSS', 'WRITES', 'TOLERATES', 'OF'].map((head) => ({ head }));
-    blocks.push('', await renderTable(heads, matrix.map(lossRow), { ...options, indent: '  ' }));
+function verdictOf(tolerates: number | null, required: number) {
+  if (tolerates === null) return 'writes-stop';
+  if (tolerates < required) return 'too-little-margin';
+  return tolerates === 0 ? 'no-margin' : 'safe';
+}
+
+/** Every loss of one or two voters, grouped by its result. */
+function lossMatrix(situations: readonly Situation[]) {
+  const groups: { failures: number; writes: boolean; tolerates: number | null; losses: number[][] }[] = [];
+  if (situations[0] === undefined) return groups;
+  for (const loss of smallLosses({ ...situations[0], sets: situations.flatMap(({ sets }) => sets) })) {
+    const tolerates = worstTolerance(situations.map((situation) => without(situation, loss)));
+    const group = groups.find((other) => other.failures === loss.length && other.tolerates === tolerates);
+    if (group !== undefined) group.losses.push(loss);
+    else groups.push({ failures: loss.length, writes: tolerates !== null, tolerates, losses: [loss] });
   }
-  const elections = phases.filter(({ writes, keepsLeader }) => writes && !keepsLeader);
-  const winners = [...new Set(elections.flatMap(({ mayWin }) => mayWin))].sort((a, b) => a - b);
-  if (winners.length > 0) blocks.push(`Writes go on after an election; ${winners.join(' or ')} may win it.`);
-  blocks.push(verdictText(data, options));
-  return blocks.join('\n');
+  return groups.sort((a, b) => a.failures - b.failures || (b.tolerates ?? -1) - (a.tolerates ?? -1));
 }
 
-function verdictText(data: WhatIfData, { style, exitCode }: WhatIfTextOptions): string {
-  const paint = {
-    safe: String,
-    'no-margin': style.yellow,
-    'too-little-margin': style.yellow,
-    'writes-stop': style.red,
-  };
-  return `${paint[data.verdict](verdictWords(data))} — exit ${exitCode}`;
+/** The error to exit with, if writes would stop or the margin is too small. */
+export function whatIfError({ verdict, tolerates }: WhatIfData, required: number): RaftctlError | undefined {
+  if (verdict === 'writes-stop') return new RaftctlError('E_UNHEALTHY', 'writes would stop');
+  if (verdict !== 'too-little-margin') return undefined;
+  return new RaftctlError('E_UNHEALTHY', `would tolerate ${tolerates} more failures, ${required} required`);
 }
 
-function phaseRow({ name, sets, writes, election, tolerates, minimalCuts }: WhatIfPhase): string[] {
-  return [
+/** The verdict in words. */
+export function verdictText({ verdict, tolerates }: WhatIfData): string {
+  if (tolerates === null) return 'WRITES STOP';
+  if (verdict === 'no-margin') return 'Writes continue; the next failure stops them';
+  const margin = `the cluster tolerates ${counted(tolerates, 'more failure')}`;
+  return verdict === 'safe' ? `Writes continue; ${margin}` : `TOO LITTLE MARGIN: ${margin}`;
+}
+
+/** The assumption, a row for each phase, the matrix, and the verdict. */
+export async function whatIfText(data: WhatIfData, options: TableOptions & { style: Style; exitCode: number; seenAt: Date }) {
+  const { style, exitCode, seenAt } = options;
+  const table = (heads: string[], rows: string[][]) => renderTable(heads, rows, { ...options, indent: '  ' });
+  const yesNo = (value: boolean) => (value ? 'yes' : 'NO');
+  const phases = data.phases.map(({ name, sets, writes, election, tolerates, minimalCuts: cuts }) => [
     name,
     sets.map(({ size, needed }) => `${needed}/${size}`).join(' and '),
     sets.map(({ live }) => live).join(' and '),
-    writes ? 'yes' : 'NO',
-    election ? 'yes' : 'NO',
-    tolerates === null ? '-' : String(tolerates),
-    minimalCuts.length === 0 ? '-' : fatalText(minimalCuts),
-  ];
-}
-
-/** `1 or 2`, `any 2 of 1,2,3`, `1+2, 2+3`. */
-function fatalText(cuts: readonly (readonly number[])[]): string {
-  return cuts.every(({ length }) => length === 1) ? cuts.flat().join(' or ') : describeCuts(cuts);
-}
-
-function lossRow({ failures, writes, tolerates, losses }: LossGroup): string[] {
+    yesNo(writes),
+    yesNo(election),
+    String(tolerates ?? '-'),
+    cuts.every(({ length }) => length === 1) ? cuts.join(' or ') || '-' : describeCuts(cuts),
+  ]);
+  const matrix = data.matrix.map(({ failures, writes, tolerates, losses }) => {
+    const nodes = losses.map((ids) => ids.join('+')).join(', ');
+    return [failures === 1 ? 'one' : 'two', yesNo(writes), String(tolerates ?? '-'), nodes];
+  });
+  const elections = data.phases.filter(({ writes, keepsLeader }) => writes && !keepsLeader);
+  const winners = [...new Set(elections.flatMap(({ mayWin }) => mayWin))].sort((a, b) => a - b);
+  const paint = data.verdict === 'safe' ? String : data.tolerates === null ? style.red : style.yellow;
+  const assumed = escapeControl(data.assume.join('; ') || 'nothing');
   return [
-    failures === 1 ? 'one' : 'two',
-    writes ? 'yes' : 'NO',
-    tolerates === null ? '-' : String(tolerates),
-    losses.map((ids) => ids.join('+')).join(', '),
-  ];
-}
-
-/** `data` of `node ok-to-stop`. */
-export interface OkToStopData {
-  readonly ok: boolean;
-  /** Why not; or what to know before. */
-  readonly reasons: readonly string[];
-  /** Failures that are tolerated now, and without the nodes; null where there is no majority. */
-  readonly toleratesNow: number | null;
-  readonly toleratesThen: number | null;
-  /** Whether one of them leads: it hands over before it stops, or there is an election. */
-  readonly movesLeader: boolean;
+    `ASSUME ${assumed}; everything else as seen at ${seenAt.toTimeString().slice(0, 8)}`,
+    await table(['', 'QUORUM', 'LIVE', 'WRITES', 'ELECTION', 'TOLERATES', 'STOPS IF LOST'], phases),
+    ...(matrix.length > 0 ? ['', await table(['LOSS', 'WRITES', 'TOLERATES', 'OF'], matrix)] : []),
+    ...(winners.length > 0 ? [`There is an election first; ${winners.join(' or ')} may win it.`] : []),
+    `${paint(verdictText(data))} — exit ${exitCode}`,
+  ].join('\n');
 }
 
 /**
- * Whether writes go on when these nodes stop.
- * @param requireTolerance failures that must be tolerated while they are down
- * @throws RaftctlError E_NOT_FOUND for a node that there is not
+ * `data` of `node ok-to-stop`: whether writes continue without these nodes, and with what margin.
+ * @throws RaftctlError E_NOT_FOUND for an unknown node
  */
-export function toOkToStopData(view: ClusterView, ids: readonly number[], requireTolerance = 0): OkToStopData {
-  const unknown = ids.find((id) => !view.nodes.some((node) => node.id === id));
-  if (unknown !== undefined) {
-    throw new RaftctlError('E_NOT_FOUND', `there is no node ${unknown}`, { hint: 'raftctl member list' });
-  }
+export function toOkToStopData(view: ClusterView, ids: readonly number[], requireTolerance = 0) {
+  requireNodes(view, ids);
   const now = situationOf(view);
-  const before = judgeSituation(now);
-  const after = judgeSituation(without(now, ids));
-  const movesLeader = view.ledBy !== undefined && ids.includes(view.ledBy.id);
-  const obstacles = obstaclesTo(view, ids, before.writes, after, requireTolerance);
-  const margin = (tolerates: number) => (tolerates === STOPPED ? null : tolerates);
-  const then = margin(after.tolerates);
-  const notes = [
-    `${counted(then ?? 0, 'more failure')} tolerated meanwhile${then === 0 ? ': no margin is left' : ''}`,
-    ...(movesLeader ? [`node ${view.ledBy?.id} leads: raftctl node drain ${view.ledBy?.id} hands over first`] : []),
-  ];
-  return {
-    ok: obstacles.length === 0,
-    reasons: obstacles.length === 0 ? notes : obstacles,
-    toleratesNow: margin(before.tolerates),
-    toleratesThen: then,
-    movesLeader,
-  };
-}
+  const [before, after] = [toOutcomeData(now), toOutcomeData(without(now, ids))];
+  const movesLeader = ids.includes(now.leader);
+  const margins = { toleratesNow: before.tolerates, toleratesThen: after.tolerates, movesLeader };
+  const no = (reason: string) => ({ ok: false, reasons: [reason], ...margins });
 
-function obstaclesTo(
-  view: ClusterView,
-  ids: readonly number[],
-  writesNow: boolean,
-  after: ReturnType<typeof judgeSituation>,
-  requireTolerance: number,
-): string[] {
-  const reachable = view.nodes.filter(({ status }) => status !== undefined).map(({ id }) => id);
-  const left = reachable.filter((id) => !ids.includes(id));
-  if (!writesNow) return ['writes have stopped already'];
-  if (left.length === 0) return ['nobody else is in reach'];
-  if (after.tolerates === STOPPED) return [`without ${formatIds(ids)} there is no majority`];
-  if (!after.writes) return ['no remaining node can lead: they are drained, or lack entries that others have'];
-  if (after.tolerates >= requireTolerance) return [];
-  return [`${counted(after.tolerates, 'more failure')} would be tolerated meanwhile, ${requireTolerance} required`];
-}
-
-/** The answer in words. */
-export function okToStopText({ ok, reasons }: OkToStopData): string {
-  return [ok ? 'ok to stop' : 'NOT ok to stop', ...reasons.map((reason) => `  ${reason}`)].join('\n');
-}
-
-/** What the command ends with; undefined where the answer is yes. */
-export function okToStopError({ ok, reasons }: OkToStopData): RaftctlError | undefined {
-  return ok ? undefined : new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: reasons });
+  if (!before.writes) return no('writes have stopped already');
+  if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
+  if (after.tolerates === null) return no(`without ${ids} there is no majority`);
+  if (!after.writes) return no('no remaining node can lead: they are drained, or lack entries that others have');
+  const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
+  if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);
+  const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];
+  if (movesLeader) reasons.push(`node ${now.leader} leads: raftctl node drain ${now.leader} hands over first`);
+  return { ok: true, reasons, ...margins };
 }

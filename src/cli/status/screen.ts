@@ -1,156 +1,106 @@
-import type { ClusterView } from '../../client/index.js';
-import { type ClusterStatusData, type NodeData, toStatusData } from '../cluster/cluster-data.js';
-import { configParts, quorumText } from '../cluster/configuration.js';
-import { type ClusterIdentity, identityOf, type Warning } from '../command/documents.js';
-import { nextCommands, statusWarnings } from '../findings/warnings.js';
+import { describeCuts } from '../../membership/words.js';
+import { type ClusterStatusData, type NodeData, nameOf } from '../cluster/cluster-data.js';
+import { configText } from '../cluster/configuration.js';
+import type { Assessment } from '../findings/assess.js';
+import type { Finding } from '../findings/finding.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { type Column, fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatBytes, formatDuration, orUnknown } from '../terminal/units.js';
-import type { Screen } from './watch-command.js';
+import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../terminal/table.js';
+import { counted, formatBytes, formatDuration, orUnknown } from '../terminal/units.js';
+import { logText } from './nodes.js';
 
-/** What `status` shows beside its data. */
-export interface StatusTextOptions extends TableOptions {
+interface ScreenOptions extends TableOptions {
   readonly style: Style;
   readonly wide: boolean;
-  readonly cluster: ClusterIdentity | undefined;
-  readonly warnings: readonly Warning[];
-  /** The next commands to try; none where nobody reads along. */
-  readonly next: readonly string[];
-}
-
-const indent = ' '.repeat(9);
-
-/** The cluster on one screen. */
-export async function statusText(data: ClusterStatusData, options: StatusTextOptions): Promise<string> {
-  const { style, warnings, next, width } = options;
-  const rows = data.nodes.map((node) => columnsOf(data, options.wide).map(({ cell }) => cell(node, data)));
-  const table = await renderTable(columnsOf(data, options.wide), rows, options);
-  const notes = warnings.map(
-    ({ message }) => `${style.yellow('!')} ${fitSentence(escapeControl(message), width && width - 2, '  ')}`,
-  );
-  const [first, ...others] = next.map(escapeControl);
-  if (notes.length > 0 && first !== undefined)
-    notes.push(fitParts([`  next: ${first}`, ...others], width, ' · ', '        '));
-  return [...headLines(data, options), '', table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n');
-}
-
-/** The lines above the table, each over more than one where the screen is narrow. */
-function headLines(data: ClusterStatusData, { style, cluster, width }: StatusTextOptions): string[] {
-  const { log, leader } = data;
-  const leaderText = leader === null ? style.red('none') : describeLeader(data, leader);
-  const name = escapeControl([cluster?.name, cluster?.id].filter(Boolean).join('  '));
-  const line = (parts: readonly string[]) => fitParts(parts, width, '   ', indent);
-  const top = fitParts([`CLUSTER  ${name}`, `HEALTH  ${healthText(data.health, style)}`], width, '   ', '');
-  const oneLine = fitParts([top, `LEADER  ${leaderText}`], width, '   ', '');
-  const running = data.change === null ? [] : [`change ${data.change} is running`];
-  const [config = '', ...sets] = configParts(data.config);
-  return [
-    // Where it does not fit beside the cluster, the leader gets a line like the others.
-    oneLine.includes('\n') ? `${top}\nLEADER   ${leaderText}` : oneLine,
-    line([`CONFIG   ${config}`, ...sets, ...running]),
-    fitSentence(`QUORUM   ${quorumText(data.quorum)}`, width, indent),
-    line([
-      `LOG      ${log.first}..${log.last}`,
-      `commit ${log.commit}`,
-      `applied ${log.applied}`,
-      formatBytes(log.bytes),
-    ]),
-  ];
-}
-
-function healthText(health: ClusterStatusData['health'], style: Style): string {
-  if (health === 'healthy') return health;
-  return health === 'degraded' ? style.yellow(health) : style.red(health);
-}
-
-function describeLeader(
-  data: ClusterStatusData,
-  { id, term, forMs }: NonNullable<ClusterStatusData['leader']>,
-): string {
-  const name = data.nodes.find((node) => node.id === id)?.name ?? `n${id}`;
-  const since = forMs === null ? 'does not answer here' : `for ${formatDuration(forMs)}`;
-  return `${escapeControl(name)}, term ${term}, ${since}`;
-}
-
-/** A column of the table, and what stands in it. */
-interface NodeColumn extends Column {
-  cell(node: NodeData, data: ClusterStatusData): string;
-}
-
-const leads = (node: NodeData, data: ClusterStatusData) => node.reachable && data.leader?.id === node.id;
-
-const setColumn: NodeColumn = { head: 'SET', cell: ({ set }) => set };
-
-const columns: readonly NodeColumn[] = [
-  { head: 'ID', cell: ({ id }) => String(id) },
-  { head: 'NAME', cell: ({ name }) => name },
-  { head: 'ROLE', cell: ({ role }) => role },
-  { head: 'STATE', optional: true, cell: ({ progress }) => progress?.state ?? '-' },
-  { head: 'ADDRESS', cell: ({ address }) => address },
-  {
-    head: 'MATCH',
-    optional: true,
-    cell: (node, data) => (leads(node, data) ? String(data.log.last) : orUnknown(node.progress?.match)),
-  },
-  { head: 'LAG', cell: (node, data) => (leads(node, data) ? '0' : orUnknown(node.progress?.lag)) },
-  {
-    head: 'LAST-SEEN',
-    optional: true,
-    cell: (node, data) => (leads(node, data) ? '-' : orUnknown(node.lastSeenMs, formatDuration)),
-  },
-  {
-    head: 'RTT',
-    optional: true,
-    cell: (node, data) => (leads(node, data) || !node.reachable ? '-' : orUnknown(node.rttMs, formatDuration)),
-  },
-  { head: 'DB', optional: true, cell: ({ dbBytes }) => orUnknown(dbBytes, formatBytes) },
-  { head: 'VERSION', optional: true, cell: ({ version }) => orUnknown(version) },
-];
-
-const wideColumns: readonly NodeColumn[] = [
-  ...columns.map(({ head, cell }) => ({ head, cell })),
-  { head: 'NEXT', cell: ({ progress }) => (progress === null ? '-' : String(progress.next)) },
-  {
-    head: 'INFLIGHT',
-    cell: ({ progress }) => (progress === null ? '-' : `${progress.inflight}/${progress.inflightMax}`),
-  },
-  { head: 'TERM', cell: ({ term }) => orUnknown(term) },
-  { head: 'COMMIT', cell: ({ commit }) => orUnknown(commit) },
-  { head: 'APPLIED', cell: ({ applied }) => orUnknown(applied) },
-  { head: 'SNAPSHOT', cell: ({ snapshotIndex }) => (snapshotIndex === null ? '-' : String(snapshotIndex)) },
-  { head: 'ZONE', cell: ({ zone }) => zone ?? '-' },
-  { head: 'UPTIME', cell: ({ uptimeMs }) => orUnknown(uptimeMs, formatDuration) },
-];
-
-/** Where every node is a voter or a learner, the role says so; while joint the set does. */
-function columnsOf({ config }: ClusterStatusData, wide: boolean): readonly NodeColumn[] {
-  const chosen = wide ? wideColumns : columns;
-  return config.joint ? [...chosen.slice(0, 3), setColumn, ...chosen.slice(3)] : chosen;
-}
-
-/** How `status` is shown. */
-export interface StatusScreenOptions extends TableOptions {
-  readonly style: Style;
-  readonly wide: boolean;
-  /** Whether somebody reads along who may want to know the next command. */
+  /** Whether to suggest the next commands. */
   readonly hints: boolean;
 }
 
-/** Characters of a line where no terminal says how many it has: what is piped is read on one, or mailed. */
-const pipeWidth = 80;
+const indent = ' '.repeat(9);
+const nextCommandsMax = 3;
 
-/** How wide the screen may be; undefined where all columns were asked for, and none may be left out. */
-export function screenWidth(width: number | undefined, wide: boolean): number | undefined {
-  return wide ? undefined : (width ?? pipeWidth);
+/** The output of `status`. Its warnings are the findings; `../findings/assess.ts` says how to add one. */
+export function statusScreen(cluster: Assessment, options: ScreenOptions) {
+  return {
+    data: { health: cluster.health, ...cluster.data },
+    warnings: cluster.findings.map(({ code, what, nodes = [] }) => ({ code, message: `${what}.`, nodes })),
+    names: cluster.data.nodes.map(({ id }) => `node/${id}`),
+    text: async () => {
+      const table = await nodeTable(cluster.data, options);
+      return [header(cluster, options), table, warningsText(cluster.findings, options)].filter(Boolean).join('\n\n');
+    },
+  };
 }
 
-/** A view as `status` shows it. */
-export async function statusScreen(view: ClusterView, options: StatusScreenOptions): Promise<Screen> {
-  const now = new Date();
-  const data = toStatusData(view, now);
-  const warnings = statusWarnings(data, now);
-  const next = options.hints ? nextCommands(data, warnings) : [];
-  const width = screenWidth(options.width, options.wide);
-  const text = await statusText(data, { ...options, width, cluster: identityOf(view), warnings, next });
-  return { data, warnings, text };
+function header({ view, data, health }: Assessment, { style, width, wide }: ScreenOptions): string {
+  const { leader, change } = data;
+  const wrap = (line: string) => fitParts(escapeControl(line).split('   '), width, '   ', indent);
+  const color = { healthy: String, degraded: style.yellow, unavailable: style.red }[health];
+  const name = escapeControl(`${view.name}  ${view.clusterId}`.trim());
+  const top = fitParts([`CLUSTER  ${name}`, `HEALTH  ${color(health)}`], width, '   ', '');
+  const since = view.leader ? `for ${formatDuration(view.leader.leaderForMs)}` : 'does not answer here';
+  const leads = leader ? `${escapeControl(nameOf(leader.id, view))}, term ${leader.term}, ${since}` : style.red('none');
+  const oneLine = fitParts([top, `LEADER  ${leads}`], width, '   ', '');
+  const timing = `election ${data.electionTimeoutMs}ms   heartbeat ${data.heartbeatIntervalMs}ms`;
+  return [
+    oneLine.includes('\n') ? `${top}\nLEADER   ${leads}` : oneLine,
+    wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
+    fitSentence(`QUORUM   ${quorumText(data.quorum)}`, width, indent),
+    wrap(`LOG      ${logText(data.log)}`),
+    ...(wide ? [wrap(`MACHINE  ${orUnknown(data.stateMachine)}   incarnation ${view.incarnation}   ${timing}`)] : []),
+  ].join('\n');
+}
+
+/** `needs 2 of 3, live 2 -> tolerates 0 more failures (1 when all are up)`. */
+function quorumText({ sets, available, tolerates, toleratesNominal, minimalCuts }: ClusterStatusData['quorum']) {
+  const isJoint = sets.length > 1;
+  const needs = sets
+    .map(({ name, size, needed, live }) => `${isJoint ? `${name} ` : ''}needs ${needed} of ${size}, live ${live}`)
+    .join(' and ');
+  if (!available) return `${needs} -> no majority: writes have stopped`;
+  const nominal = tolerates === toleratesNominal ? '' : ` (${toleratesNominal} when all are up)`;
+  const cuts = isJoint ? `   stops if lost: ${describeCuts(minimalCuts)}` : '';
+  return `${needs} -> tolerates ${counted(tolerates, 'more failure')}${nominal}${cuts}`;
+}
+
+function nodeTable({ nodes, config, log }: ClusterStatusData, options: ScreenOptions): Promise<string> {
+  const leads = ({ reachable, role }: NodeData) => reachable && role === 'leader';
+  const columns: Columns<NodeData> = {
+    ID: ({ id }) => id,
+    NAME: ({ name }) => name,
+    ROLE: ({ role }) => role,
+    ...(config.joint && { SET: ({ set }) => set }),
+    STATE: ({ progress }) => progress?.state ?? '-',
+    ADDRESS: ({ address }) => address,
+    MATCH: (node) => (leads(node) ? log.last : node.progress?.match),
+    LAG: (node) => (leads(node) ? 0 : node.progress?.lag),
+    'LAST-SEEN': (node) => (leads(node) ? '-' : orUnknown(node.lastSeenMs, formatDuration)),
+    RTT: (node) => (leads(node) || !node.reachable ? '-' : orUnknown(node.rttMs, formatDuration)),
+    DB: ({ dbBytes }) => orUnknown(dbBytes, formatBytes),
+    VERSION: ({ version }) => version,
+    ...(options.wide && {
+      NEXT: ({ progress }) => progress?.next ?? '-',
+      INFLIGHT: ({ progress }) => (progress ? `${progress.inflight}/${progress.inflightMax}` : '-'),
+      TERM: ({ term }) => term,
+      COMMIT: ({ commit }) => commit,
+      APPLIED: ({ applied }) => applied,
+      SNAPSHOT: ({ snapshotIndex }) => snapshotIndex ?? '-',
+      ZONE: ({ zone }) => zone ?? '-',
+      UPTIME: ({ uptimeMs }) => orUnknown(uptimeMs, formatDuration),
+    }),
+  };
+  return renderColumns(columns, nodes, options, ['STATE', 'MATCH', 'LAST-SEEN', 'RTT', 'DB', 'VERSION']);
+}
+
+function warningsText(findings: readonly Finding[], { style, width, hints }: ScreenOptions): string {
+  const lines = findings.map(({ what }) => fitSentence(`${style.yellow('!')} ${escapeControl(what)}.`, width, '  '));
+  const [first, ...others] = hints ? nextCommands(findings).map(escapeControl) : [];
+  if (first !== undefined) lines.push(fitParts([`  next: ${first}`, ...others], width, ' · ', '        '));
+  return lines.join('\n');
+}
+
+/** The first step of each finding. If that step is not a command, `doctor` explains it. */
+function nextCommands(findings: readonly Finding[]): string[] {
+  const steps = findings.flatMap(({ next }) => next?.[0] ?? []);
+  const commands = steps.map((step) => (step.startsWith('raftctl ') ? step : 'raftctl doctor'));
+  return [...new Set(commands)].slice(0, nextCommandsMax);
 }

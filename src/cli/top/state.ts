@@ -1,153 +1,118 @@
 import { RaftctlError } from '../../base/errors.js';
-import type { ClusterSight, ClusterView } from '../../client/index.js';
-import { type ClusterStatusData, type NodeData, toStatusData } from '../cluster/cluster-data.js';
+import type { ClusterView } from '../../client/index.js';
+import type { NodeData } from '../cluster/cluster-data.js';
+import { type Assessment, assess } from '../findings/assess.js';
 import type { EventData } from '../status/events.js';
 
-/** In which order the nodes stand. */
-export const sortOrders = ['id', 'lag', 'role'] as const;
-/** Which nodes are shown. */
-export const filters = ['all', 'voters', 'trouble'] as const;
+const nextSort = { id: 'lag', lag: 'role', role: 'id' } as const;
+const nextFilter = { all: 'voters', voters: 'trouble', trouble: 'all' } as const;
+const lagSamplesMax = 5;
+const rateWindowMs = 5000;
+/** The number of events that are kept. */
+export const eventsMax = 50;
 
-/** Samples of the lag that are shown of a node. */
-export const lagSamplesMax = 5;
-/** Events that are kept for the screen. */
-const eventsMax = 50;
-/** Time over which the rate of writes is taken. */
-const rateMs = 5000;
-
-/** All that a frame is drawn from; a new one for each thing that happens. */
+/** Everything that a frame is drawn from. Each input produces a new state. */
 export interface TopState {
-  /** The last sight of the cluster; undefined before the first. */
-  readonly view: ClusterView | undefined;
-  readonly data: ClusterStatusData | undefined;
-  /** Why there is no newer sight; undefined where there is. */
-  readonly problem: RaftctlError | undefined;
-  /** Oldest first. */
+  readonly cluster?: Assessment;
+  /** Why `cluster` is out of date. */
+  readonly problem?: RaftctlError | undefined;
+  /** Oldest first, like the samples below. */
   readonly events: readonly EventData[];
-  /** Lag of each node, oldest first, one sample a second. */
   readonly lags: ReadonlyMap<number, readonly number[]>;
-  /** Commit index over the last seconds, by the clock of this machine. */
   readonly commits: readonly { readonly atMs: number; readonly commit: number }[];
-  readonly sort: (typeof sortOrders)[number];
-  readonly filter: (typeof filters)[number];
-  readonly paused: boolean;
-  /** Whether the lower part shows events alone, as many as there is room for. */
-  readonly moreEvents: boolean;
-  readonly showConfig: boolean;
-  /** Node that the keys are about; undefined before somebody chose one: the first that is shown. */
-  readonly selected: number | undefined;
-  /** What the lower part shows of the selected node instead of the events. */
-  readonly panel: 'node' | 'what-if' | undefined;
+  readonly sort: keyof typeof nextSort;
+  readonly filter: keyof typeof nextFilter;
+  readonly paused?: boolean;
+  readonly showConfig?: boolean;
+  readonly selected?: number | undefined;
+  /** What the lower part shows instead of the latest events. `events` takes the whole screen. */
+  readonly panel?: 'node' | 'what-if' | 'events' | undefined;
 }
 
-/** Before anything is known. */
-export const emptyState: TopState = {
-  view: undefined,
-  data: undefined,
-  problem: undefined,
-  events: [],
-  lags: new Map(),
-  commits: [],
-  sort: 'id',
-  filter: 'all',
-  paused: false,
-  moreEvents: false,
-  showConfig: false,
-  selected: undefined,
-  panel: undefined,
-};
+/** The state before the first answer. */
+export const emptyState: TopState = { events: [], lags: new Map(), commits: [], sort: 'id', filter: 'all' };
 
-/** A new sight of the cluster; while paused the screen stays as it is. */
-export function seeCluster(state: TopState, sight: ClusterSight, now: Date): TopState {
+/** Takes a new view of the cluster, unless the screen is paused. */
+export function seeCluster(state: TopState, view: ClusterView | RaftctlError, now: Date): TopState {
   if (state.paused) return state;
-  if (sight instanceof RaftctlError) return { ...state, problem: sight };
-  return { ...state, view: sight, data: toStatusData(sight, now), problem: undefined };
+  if (view instanceof RaftctlError) return { ...state, problem: view };
+  return { ...state, cluster: assess(view, { now }), problem: undefined };
 }
 
-/** Something that happened. */
+/** Takes a new event. */
 export function seeEvent(state: TopState, event: EventData): TopState {
   return { ...state, events: [...state.events, event].slice(-eventsMax) };
 }
 
-/** A second has passed: samples are taken. */
+/** Samples the lags and the commit index. Called once a second. */
 export function sample(state: TopState, nowMs: number): TopState {
-  const { data, paused } = state;
-  if (data === undefined || paused) return state;
-  const lags = new Map(
-    data.nodes.map(({ id, progress }) => {
-      const before = state.lags.get(id) ?? [];
-      return [id, typeof progress?.lag !== 'number' ? before : [...before, progress.lag].slice(-lagSamplesMax)];
-    }),
-  );
-  const recent = state.commits.filter(({ atMs }) => atMs > nowMs - rateMs);
-  return { ...state, lags, commits: [...recent, { atMs: nowMs, commit: data.log.commit }] };
+  if (state.cluster === undefined || state.paused) return state;
+  const { nodes, log } = state.cluster.data;
+  const lags = nodes.map(({ id, progress }) => {
+    return [id, (state.lags.get(id) ?? []).concat(progress?.lag ?? []).slice(-lagSamplesMax)] as const;
+  });
+  const recent = state.commits.filter(({ atMs }) => atMs > nowMs - rateWindowMs);
+  return { ...state, lags: new Map(lags), commits: [...recent, { atMs: nowMs, commit: log.commit }] };
 }
 
-/** What a key does; undefined for one that ends it. */
+/** Handles a key. Returns undefined to quit. */
 export function press(state: TopState, key: string): TopState | undefined {
+  const toggle = (panel: TopState['panel']) => ({ ...state, panel: state.panel === panel ? undefined : panel });
   if (key === 'q' || key === '\u0003' || key === '\u0004') return undefined;
-  if (key === 's') return { ...state, sort: following(sortOrders, state.sort) };
-  if (key === 'f') return { ...state, filter: following(filters, state.filter) };
+  if (key === 's') return { ...state, sort: nextSort[state.sort] };
+  if (key === 'f') return { ...state, filter: nextFilter[state.filter] };
   if (key === 'p' || key === ' ') return { ...state, paused: !state.paused };
-  if (key === 'e') return { ...state, moreEvents: !state.moreEvents, panel: undefined };
-  if (key === 'enter') return open(state, 'node');
-  if (key === 'w') return open(state, 'what-if');
-  if (key === 'escape') return { ...state, panel: undefined };
-  if (key === 'up' || key === 'k') return select(state, -1);
-  if (key === 'down' || key === 'j') return select(state, 1);
   if (key === 'c') return { ...state, showConfig: !state.showConfig };
+  if (key === 'e') return toggle('events');
+  if (key === 'enter') return toggle('node');
+  if (key === 'w') return toggle('what-if');
+  if (key === 'escape') return { ...state, panel: undefined };
+  if (key === 'up' || key === 'k') return moveSelection(state, -1);
+  if (key === 'down' || key === 'j') return moveSelection(state, 1);
   return state;
 }
 
-/** Shows a panel of the selected node, or closes it where it is open. */
-function open(state: TopState, panel: NonNullable<TopState['panel']>): TopState {
-  return { ...state, moreEvents: false, panel: state.panel === panel ? undefined : panel };
-}
-
-/** Another node, so many rows away, as far as there are any. */
-function select(state: TopState, by: number): TopState {
+function moveSelection(state: TopState, rows: number): TopState {
   const nodes = shownNodes(state);
-  const place = nodes.findIndex(({ id }) => id === selectedNode(state)?.id);
-  const next = nodes[Math.min(nodes.length - 1, Math.max(0, place + by))];
-  return { ...state, selected: next?.id };
+  const at = nodes.findIndex(({ id }) => id === selectedNode(state)?.id);
+  return { ...state, selected: (nodes[at + rows] ?? nodes[at])?.id };
 }
 
-/** The node that the keys are about: the first one where the one that was chosen is not shown any more. */
+/** The selected node, or the first one if the selected node is filtered out. */
 export function selectedNode(state: TopState): NodeData | undefined {
   const nodes = shownNodes(state);
   return nodes.find(({ id }) => id === state.selected) ?? nodes[0];
 }
 
-function following<Value>(values: readonly Value[], value: Value): Value {
-  return values[(values.indexOf(value) + 1) % values.length] ?? value;
+/** The nodes, filtered and sorted. */
+export function shownNodes(state: TopState): readonly NodeData[] {
+  const { cluster, sort, filter } = state;
+  const nodes = (cluster?.data.nodes ?? []).filter((node) =>
+    filter === 'voters' ? node.set.startsWith('voter') : filter === 'all' || flagsOf(node, state).length > 0,
+  );
+  if (sort === 'lag') nodes.sort((a, b) => (b.progress?.lag ?? 0) - (a.progress?.lag ?? 0));
+  if (sort === 'role') nodes.sort((a, b) => a.role.localeCompare(b.role));
+  return nodes;
 }
 
-/** The nodes in the order and choice of the state. */
-export function shownNodes({ data, sort, filter }: TopState): readonly NodeData[] {
-  const chosen = (data?.nodes ?? []).filter((node) => {
-    if (filter === 'voters') return node.set.startsWith('voter');
-    return filter === 'all' || flagsOf(node).length > 0;
-  });
-  if (sort === 'lag') return chosen.toSorted((a, b) => lagOf(b) - lagOf(a) || a.id - b.id);
-  if (sort === 'role') return chosen.toSorted((a, b) => (a.role < b.role ? -1 : a.role > b.role ? 1 : a.id - b.id));
-  return chosen;
+const flagsByFinding: Readonly<Record<string, string>> = {
+  'removed-node-running': 'REMOVED',
+  'unreachable-node': 'DOWN',
+  'unserved-here': 'DOWN',
+  'silent-node': 'SILENT',
+  'snapshot-running': 'CATCHING-UP',
+  'needs-snapshot': 'NEED-SNAP',
+  drained: 'DRAINED',
+  'elections-paused': 'NO-ELECTION',
+};
+
+/** The findings about a node, one word each. */
+export function flagsOf(node: NodeData, { cluster }: TopState): string[] {
+  const findings = cluster?.findings.filter(({ nodes }) => nodes?.includes(node.id)) ?? [];
+  return findings.flatMap(({ id }) => flagsByFinding[id] ?? []);
 }
 
-function lagOf({ progress }: NodeData): number {
-  return progress?.lag ?? 0;
-}
-
-/** Words for what is not as it should be with a node. */
-export function flagsOf({ set, reachable, progress, drained, electionsPaused }: NodeData): string[] {
-  return [
-    ...(set === '-' ? ['REMOVED'] : reachable ? [] : ['DOWN']),
-    ...(reachable && progress?.recentActive === false ? ['SILENT'] : []),
-    ...(progress?.state === 'snapshot' ? ['CATCHING-UP'] : progress?.needsSnapshot ? ['NEED-SNAP'] : []),
-    ...(drained ? ['DRAINED'] : electionsPaused ? ['NO-ELECTION'] : []),
-  ];
-}
-
-/** Entries committed a second lately; undefined before there are two samples. */
+/** Entries committed per second; undefined until there are two samples. */
 export function commitRate({ commits }: TopState): number | undefined {
   const [first, last] = [commits[0], commits.at(-1)];
   if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined;

@@ -1,0 +1,40 @@
+import type { ClusterView } from '../../client/index.js';
+import { membersIn } from './configuration.js';
+
+/** One clock, compared with the reference clock. */
+export interface ClockData {
+  /** Null for the machine that runs the command. */
+  readonly node: number | null;
+  readonly name: string;
+  /** Negative if the clock is behind; null if it could not be read. */
+  readonly aheadMs: number | null;
+  /** The possible error from reading it over the network. Null if the leader measured it when the two connected. */
+  readonly uncertainMs: number | null;
+}
+
+/**
+ * Compares the clocks of the members and of this machine with the leader's, or without a leader with the median.
+ * @param earlier another view. The faster of a node's two answers is the more exact one.
+ */
+export function compareClocks(view: ClusterView, earlier = view): { reference: number | null; clocks: ClockData[] } {
+  const members = membersIn(view);
+  const samples = [...view.nodes, ...earlier.nodes]
+    .flatMap(({ id, rttMs = 0, clockAheadMs }) => (clockAheadMs === undefined ? [] : { id, rttMs, clockAheadMs }))
+    .sort((a, b) => a.rttMs - b.rttMs);
+  const readings = members
+    .flatMap(({ id }) => samples.find((sample) => sample.id === id) ?? [])
+    .sort((a, b) => a.clockAheadMs - b.clockAheadMs);
+  const reference = readings.find(({ id }) => id === view.ledBy?.id) ?? readings[Math.floor(readings.length / 2)];
+
+  const clocks = [...members, { id: null, name: 'this machine' }].map(({ id: node, name }) => {
+    const reading = node === null ? { clockAheadMs: 0, rttMs: 0 } : readings.find(({ id }) => id === node);
+    if (reading === undefined || reference === undefined) {
+      const link = view.leader?.links.find(({ id }) => id === node);
+      return { node, name, aheadMs: link?.clockOffsetMs ?? null, uncertainMs: null };
+    }
+    // A reading is off by at most half of its round trip.
+    const uncertainMs = reading === reference ? 0 : Math.ceil((reading.rttMs + reference.rttMs) / 2);
+    return { node, name, aheadMs: reading.clockAheadMs - reference.clockAheadMs, uncertainMs };
+  });
+  return { reference: reference?.id ?? null, clocks };
+}

@@ -1,0 +1,52 @@
+/**
+ * The one list of findings. `status` and `top` show it as warnings, `doctor` adds evidence and advice,
+ * `cluster health` sorts it into checks, and `wait` and `check perf` act on it.
+ *
+ * To add a warning, add one function to one of the four sets of rules imported below. Nothing else has to change.
+ */
+import type { ClusterView } from '../../client/index.js';
+import { toStatusData } from '../cluster/cluster-data.js';
+import { clusterRules } from './cluster-rules.js';
+import type { Facts, Finding } from './finding.js';
+import { identityRules } from './identity-rules.js';
+import { networkRules } from './network-rules.js';
+import { nodeRules } from './node-rules.js';
+
+/** Causes come before effects: an earlier finding often explains later ones. */
+const rules = [clusterRules, identityRules, networkRules, nodeRules].flatMap((set) => Object.values(set));
+const severities = ['acts-now', 'warning', 'note'] as const;
+
+/** The number of entries that a member may lag without a finding. */
+export const maxLagDefault = 1000;
+
+/** The facts about a cluster, and what the rules found in them. */
+export interface Assessment extends Facts {
+  /** The most severe first. */
+  readonly findings: readonly Finding[];
+  readonly health: 'healthy' | 'degraded' | 'unavailable';
+}
+
+type AssessOptions = Partial<Omit<Facts, 'view' | 'data' | 'members'>>;
+
+/** Runs all rules on a view of the cluster. */
+export function assess(view: ClusterView, { now = new Date(), ...options }: AssessOptions = {}): Assessment {
+  const data = toStatusData(view, now);
+  const members = data.nodes.filter(({ set }) => set !== '-');
+  const facts = { view, data, members, now, maxLag: maxLagDefault, ...options };
+  const found = rules.flatMap((rule) => [...rule(facts)]);
+  const findings = severities.flatMap((severity) => found.filter((finding) => finding.severity === severity));
+  return { ...facts, findings, health: healthOf(findings, facts) };
+}
+
+function healthOf(findings: readonly Finding[], { data: { quorum } }: Facts): Assessment['health'] {
+  if (findings.some(({ code }) => code === 'W_NO_LEADER')) return 'unavailable';
+  return findings.some(degrades) || quorum.tolerates < quorum.toleratesNominal ? 'degraded' : 'healthy';
+}
+
+/**
+ * Whether a finding means that some member does not replicate the log. `cluster health` is stricter, but
+ * `wait healthy` must also succeed under load and in the middle of an upgrade.
+ */
+export function degrades({ id, checks = {} }: Finding): boolean {
+  return id !== 'lag' && (checks.leader ?? checks.quorum ?? checks.members ?? checks.replication) !== undefined;
+}

@@ -1,0 +1,183 @@
+import type { GetChangeResponse } from '../../client/index.js';
+import { joinHint, movedNodes, movedText } from '../../client/survey.js';
+import { judgeSituation } from '../../membership/what-if.js';
+import { nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { situationOf } from '../cluster/configuration.js';
+import { counted, formatDuration, formatIds } from '../terminal/units.js';
+import { type Facts, type Finding, nodeLine, type Rules } from './finding.js';
+
+/** A change that takes no step for this long is reported as stuck. */
+const changeIdleMsMax = 30_000;
+
+/** Findings about the cluster as a whole: leader, quorum, membership changes, versions. */
+export const clusterRules: Rules = {
+  *unavailable(facts) {
+    const { leader, quorum } = facts.data;
+    if (leader !== null && quorum.available) return;
+    const cause = laterIncarnation(facts) ?? changedAddresses(facts) ?? missingVoters(facts) ?? failedElection(facts);
+    yield {
+      id: 'no-leader',
+      code: 'W_NO_LEADER',
+      severity: 'acts-now',
+      ...cause,
+      what: `${leader === null ? 'there is no leader' : 'writes have stopped'}: ${cause.what}`,
+      checks: { ...(leader === null && { leader: 'fail' }), ...(!quorum.available && { quorum: 'fail' }) },
+    };
+  },
+
+  *noMargin({ view, data: { quorum } }) {
+    if (!quorum.available || quorum.tolerates > 0 || quorum.toleratesNominal === 0) return;
+    const nodes = quorum.minimalCuts.filter(({ length }) => length === 1).flat();
+    yield {
+      id: 'no-margin',
+      code: 'W_NO_MARGIN',
+      severity: 'note',
+      what: `one more voter failure (${nodes.map((id) => nameOf(id, view)).join(' or ')}) stops writes`,
+      next: [`raftctl what-if --down ${nodes[0]}`],
+      nodes,
+      checks: { quorum: 'warn' },
+    };
+  },
+
+  *tolerance({ data: { quorum }, requireTolerance }) {
+    if (requireTolerance === undefined || (quorum.available && quorum.tolerates >= requireTolerance)) return;
+    const what = `tolerates ${counted(quorum.tolerates, 'failure')}, ${requireTolerance} required`;
+    yield { id: 'tolerance', code: 'W_TOLERANCE', severity: 'note', what, checks: { tolerance: 'fail' } };
+  },
+
+  *runningChange({ data: { change, changeState, config, quorum }, extra }) {
+    if (change === null) return;
+    const { phase = '', text = '', runsMs = null, stillMs = 0 } = changeState ?? {};
+    // A spare may wait for its promotion for months.
+    const isStandby = phase === 'ready' && !config.joint;
+    const isStuck = extra?.change?.stuck || phase === 'stuck' || phase === 'in-doubt';
+    const seemsStuck = isStuck || !quorum.available || (stillMs > changeIdleMsMax && !isStandby);
+    const step = [text.startsWith(phase) ? '' : phase, text].filter(Boolean).join(', ');
+    const short = quorum.sets.filter(({ live, needed }) => live < needed).map(({ name }) => name);
+
+    let what = `change ${change} ${runsMs === null ? 'is running' : `has been running for ${formatDuration(runsMs)}`}`;
+    if (seemsStuck && stillMs > 0) what += `, without a step for ${formatDuration(stillMs)}`;
+    if (step !== '') what += `: ${step}`;
+    if (short.length > 0) what += `. It cannot finish or be aborted: no majority of ${short.join(' or ')}`;
+    yield {
+      id: isStuck ? 'change-stuck' : 'change-running',
+      code: seemsStuck ? 'W_CHANGE_STUCK' : 'W_CHANGE',
+      severity: isStuck ? 'acts-now' : 'note',
+      what,
+      evidence: extra?.change ? changeEvidence(extra.change) : [],
+      next: ['raftctl member change status', ...(extra?.change?.canAbort ? ['raftctl member change abort'] : [])],
+      nodes: [...new Set(extra?.change?.quorums.flatMap(({ missing }) => missing))],
+      checks: isStandby ? {} : { configuration: 'warn' },
+      forMs: runsMs,
+    };
+  },
+
+  *jointConfiguration({ data: { config, change, quorum } }) {
+    const { joint, index, autoLeave, voters, votersOutgoing } = config;
+    if (!joint || (change !== null && (autoLeave || !quorum.available))) return;
+    const leave = 'raftctl member change leave';
+    yield {
+      id: 'joint-left-open',
+      code: 'W_JOINT',
+      severity: autoLeave ? 'note' : 'warning',
+      what: `the configuration ${autoLeave ? 'is joint' : `stays joint until it is left: ${leave}`}`,
+      evidence: [`since @${index}, writes need a majority of {${voters}} and of {${votersOutgoing}}`],
+      next: autoLeave ? [] : [leave],
+      checks: { configuration: 'warn' },
+    };
+  },
+
+  *versionSkew({ members }) {
+    const known = members.filter(({ version }) => version !== null);
+    const versions = [...new Set(known.map(({ version }) => version))].sort();
+    if (versions.length < 2) return;
+    yield {
+      id: 'version-skew',
+      code: 'W_VERSIONS',
+      severity: 'warning',
+      what: `the nodes run different versions: ${versions.join(', ')}`,
+      evidence: known.map(({ name, version }) => `${name} ${version}`),
+      next: ['bring all nodes to the same version, one at a time'],
+      checks: { versions: 'warn' },
+    };
+  },
+};
+
+/** Why the cluster is unavailable. */
+type Cause = Pick<Finding, 'what'> & Partial<Finding>;
+
+/** This is only a note, because `identityRules` reports the fenced nodes or the copy. */
+function laterIncarnation({ data: { leader, nodes, copies } }: Facts): Cause | undefined {
+  const hasMetOne = nodes.some((node) => node.role === 'fenced' || copies.some((copy) => copy.address === node.address));
+  if (leader !== null || !hasMetOne) return undefined;
+  return { severity: 'note', what: 'the nodes have heard of a later incarnation' };
+}
+
+function changedAddresses({ view, data }: Facts): Cause | undefined {
+  const moved = movedNodes(statusesOf(view));
+  if (data.leader !== null || moved[0] === undefined) return undefined;
+  return {
+    id: 'moved-node',
+    what: `the cluster has other addresses for ${moved.map(({ name }) => name).join(', ')}`,
+    evidence: moved.map(movedText),
+    next: [joinHint(moved[0]), 'no restore is needed: all data is still on their disks'],
+    nodes: moved.map(({ id }) => id),
+  };
+}
+
+function missingVoters({ view, members, data: { quorum, config } }: Facts): Cause | undefined {
+  if (quorum.available) return undefined;
+  const situation = situationOf(view);
+  const short = judgeSituation(situation).quorums.filter(({ live, needed }) => live < needed);
+  const missing = members.filter(({ id }) => !situation.live.has(id) && short.some((set) => set.voters.includes(id)));
+  const counts = short.map(({ voters, live, needed }) => {
+    const set = config.joint ? ` of {${voters.toSorted((a, b) => a - b)}}` : '';
+    return `${live} of ${voters.length} voters${set} ${live === 1 ? 'is' : 'are'} reachable, ${needed} are needed`;
+  });
+  const startable = missing.filter(({ lost }) => lost === null).map(({ name }) => name);
+  const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
+  return {
+    id: config.joint ? 'joint-without-majorities' : 'no-quorum',
+    what: counts.join('; '),
+    evidence: [...joint, ...missing.map(nodeLine)],
+    next: [...(startable.length === 0 ? [] : [`start ${startable.join(' or ')}`]), 'raftctl recover --help'],
+    nodes: missing.map(({ id }) => id),
+  };
+}
+
+/** A majority is running, but has not elected a leader. */
+function failedElection({ view, members }: Facts): Cause {
+  const voters = members.filter(({ set, reachable }) => set.startsWith('voter') && reachable);
+  const nodes = voters.map(({ id }) => id);
+  const declining = voters.filter(({ drained, electionsPaused }) => drained || electionsPaused);
+  if (declining[0] !== undefined && judgeSituation(situationOf(view)).winners.length === 0) {
+    return {
+      what: 'no reachable voter with an up-to-date log may campaign',
+      evidence: declining.map(({ name, drained }) => `${name} ${drained ? 'is drained' : 'has elections paused'}`),
+      next: [`raftctl node ${declining[0].drained ? 'undrain' : 'election resume'} ${declining[0].id}`],
+      nodes,
+    };
+  }
+  const wait = 'raftctl wait leader --timeout 30s';
+  const brokenLinks = view.nodes.flatMap(({ name, status }) =>
+    (status?.links ?? [])
+      .filter(({ id, connected }) => !connected && nodes.includes(id))
+      .map(({ id, error }) => `${name} does not reach node ${id}${error && `: ${error}`}`),
+  );
+  if (brokenLinks.length > 0) {
+    const what = 'the voters answer this client, but do not reach each other';
+    return { what, evidence: brokenLinks, next: ['repair the network between them', wait], nodes };
+  }
+  const isSplit = voters.filter(({ role }) => role.endsWith('candidate')).length > 1;
+  const what = isSplit ? 'candidates split the votes' : 'an election is running, or about to begin';
+  return { what, evidence: voters.map(nodeLine), next: [wait], nodes };
+}
+
+function changeEvidence({ quorums, fromLeader, advice }: GetChangeResponse): string[] {
+  const sets = quorums.map(({ set, voters, needed, acked, missing }) => {
+    // Only the leader knows which nodes have acknowledged.
+    const count = `${fromLeader ? `${acked.length} of ` : ''}${needed} needed`;
+    return `${set} {${formatIds(voters)}}: ${count}, ${missing.length === 0 ? 'all reachable' : `missing ${missing}`}`;
+  });
+  return [...sets, ...advice];
+}

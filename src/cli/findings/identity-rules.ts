@@ -1,0 +1,122 @@
+import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
+import { nameOf } from '../cluster/cluster-data.js';
+import { membersIn } from '../cluster/configuration.js';
+import type { Rules } from './finding.js';
+
+/** Findings about nodes that are not what the cluster expects: fenced, copied, foreign, wiped or removed. */
+export const identityRules: Rules = {
+  *fenced({ view }) {
+    const fenced = view.nodes.filter(({ status }) => status?.supersededBy !== undefined);
+    if (fenced.length === 0) return;
+    const names = fenced.map(({ name }) => name).join(', ');
+    yield {
+      id: 'fenced-node',
+      code: 'W_FENCED',
+      severity: 'acts-now',
+      what: `${names} ${fenced.length === 1 ? 'is' : 'are'} fenced off by a later incarnation of the cluster`,
+      evidence: fenced.map(({ name, status }) => `${name} has ${status?.incarnation}, heard of ${status?.supersededBy}`),
+      next: [
+        `if that is only a copy: stop the copy and ${names}, then raftctl node unfence --data-dir DIR for each`,
+        'if the cluster was recovered or restored without them: raftctl node reset --help',
+      ],
+      nodes: fenced.map(({ id }) => id),
+    };
+  },
+
+  /** A copy is urgent without a leader: after a while the nodes believe it and fence themselves off. */
+  *copies({ view, data: { copies, leader } }) {
+    for (const { id, address, incarnation } of copies) {
+      const node = `a node that says it is ${nameOf(id, view)}${address && `, at ${address},`}`;
+      const stop = `stop the node${address && ` at ${address}`}`;
+      yield {
+        id: 'copy-running',
+        code: 'W_COPY',
+        severity: leader ? 'warning' : 'acts-now',
+        what: `${node} belongs to a restored or recovered copy of this cluster`,
+        evidence: [`it has incarnation ${incarnation}, this cluster has ${view.incarnation}; it was refused`],
+        next: leader
+          ? [stop, 'for an independent copy: raftctl snapshot restore plan, without --same-cluster']
+          : [`if it is a copy, ${stop}`, 'if these nodes missed a recovery or restore: raftctl node reset --help'],
+        nodes: [id],
+      };
+    }
+  },
+
+  *strangers({ view, data }) {
+    for (const { address, id, clusterId, incarnation } of view.strangers) {
+      if (data.copies.some((copy) => copy.address === address)) continue;
+      const member = data.nodes.find((node) => node.address === address || node.id === id);
+      const finding = { severity: 'acts-now', nodes: member ? [member.id] : [] } as const;
+      const belongs = `node ${id} at ${address} belongs to`;
+      const correct = ['correct --endpoints, or stop that node'];
+      if (clusterId === '') {
+        const what = `${belongs} no cluster${member ? ', but is a member of this one: its data is gone' : ''}`;
+        const evidence = ['it was started with an empty data directory'];
+        const next = [member ? replaceCommand(member.id) : 'raftctl member add --help'];
+        yield { ...finding, id: 'wiped-node', code: 'W_WIPED', what, evidence, next };
+      } else if (clusterId !== view.clusterId) {
+        const what = `${belongs} cluster ${clusterId}, not ${view.clusterId}`;
+        yield { ...finding, id: 'other-cluster', code: 'W_WRONG_CLUSTER', what, next: correct };
+      } else {
+        const what = `${belongs} incarnation ${incarnation}, not ${view.incarnation}`;
+        const catchUp = [
+          'if it missed a recovery or restore: stop it and apply the plan to it, or see raftctl node reset --help',
+          `if incarnation ${view.incarnation} is only a copy: stop the copy, and see raftctl node unfence --help`,
+        ];
+        const next = incarnation < view.incarnation ? catchUp : correct;
+        yield { ...finding, id: 'other-incarnation', code: 'W_INCARNATION', what, next };
+      }
+    }
+  },
+
+  *otherDataDirectory({ view }) {
+    for (const { id, name, member, status } of membersIn(view)) {
+      const evidence = view.nodes.flatMap((peer) =>
+        (peer.status?.links ?? [])
+          .filter((link) => link.id === id && link.error.includes('data directory'))
+          .map(({ error }) => `${peer.name}: ${error}`),
+      );
+      if (member?.instance && status?.instance !== undefined && member.instance !== status.instance) {
+        evidence.unshift(`expected ${member.instance}, found ${status.instance}`);
+      }
+      if (evidence.length === 0) continue;
+      const what = `${name} has a different data directory than before`;
+      const next = [replaceCommand(id), 'or start it with its old directory'];
+      yield { id: 'wiped-node', code: 'W_WIPED', severity: 'acts-now', what, evidence, next, nodes: [id] };
+    }
+  },
+
+  *lostEntries({ members }) {
+    for (const { id, name, lost, log, lastSeenMs } of members) {
+      if (lost === null) continue;
+      const cause = lost.byOthers
+        ? 'other voters came back with older disks: this node may have the last copy of these entries'
+        : 'its disk was replaced by an older copy, or has lost writes';
+      yield {
+        id: 'lost-entries',
+        code: 'W_LOST_ENTRIES',
+        severity: 'acts-now',
+        what: `${describeLoss(name, lost)}: replace it`,
+        evidence: [cause, `its log ends at ${log?.last ?? 0}; it no longer votes or replicates`],
+        next: [...(lost.byOthers ? ['raftctl offline copy --help'] : []), replaceCommand(id)],
+        nodes: [id],
+        checks: { members: 'fail' },
+        forMs: lastSeenMs,
+      };
+    }
+  },
+
+  *removed({ data }) {
+    for (const { id, name, address } of data.nodes.filter(({ set, reachable }) => set === '-' && reachable)) {
+      yield {
+        id: 'removed-node-running',
+        code: 'W_REMOVED',
+        severity: 'warning',
+        what: `${name} at ${address} is not a member, but still runs`,
+        evidence: ['it holds a copy of the data that is no longer updated'],
+        next: [`stop ${name}`],
+        nodes: [id],
+      };
+    }
+  },
+};

@@ -1,0 +1,97 @@
+import type { NodeStatus } from '../../client/index.js';
+import { movedNodes, movedText } from '../../client/survey.js';
+import { compareClocks } from '../cluster/clocks.js';
+import { nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { formatDuration } from '../terminal/units.js';
+import type { Rules } from './finding.js';
+
+const electionsPerHourMax = 3;
+const hourMs = 3_600_000;
+/** A link counts as broken after this many election timeouts of silence. */
+const silentTimeoutsMax = 2;
+/** Raft does not depend on clocks, but history and certificates do. */
+const clockSkewMsMax = 500;
+
+/** Findings about what lies between the nodes: addresses, links, repeated elections, clock skew. */
+export const networkRules: Rules = {
+  /** Without a leader the member list cannot be changed. `clusterRules` has the advice for that case. */
+  *addresses({ view, data, extra }) {
+    if (data.leader === null) return;
+    const cutOff = movedNodes(statusesOf(view));
+    for (const { id, address: listed, saysAddress: address = '' } of statusesOf(view)) {
+      const isCutOff = cutOff.some((node) => node.id === id);
+      if (!isCutOff && !extra?.misplaced?.some((node) => node.id === id)) continue;
+      yield {
+        id: isCutOff ? 'moved-node' : 'wrong-address',
+        code: 'W_MOVED',
+        severity: isCutOff ? 'acts-now' : 'warning',
+        what: movedText({ id, name: nameOf(id, view), address, listed }),
+        evidence: [isCutOff ? 'the other nodes do not find it' : 'the other nodes may not find it after a restart'],
+        next: [`raftctl member update ${id} --address ${address}`],
+        nodes: [id],
+      };
+    }
+  },
+
+  /** Nodes that are down, removed or moved, or have lost entries, have findings of their own. */
+  *brokenLinks({ view, members }) {
+    const peers = statusesOf(view).filter(
+      (status) => members.some(({ id }) => id === status.id) && !status.lost && movedNodes([status]).length === 0,
+    );
+    for (const node of peers) {
+      for (const peer of peers) {
+        const [problem, reverse] = [linkProblem(node, peer), linkProblem(peer, node)];
+        // A link that is broken in both directions is reported once.
+        if (problem === undefined || (reverse !== undefined && node.id > peer.id)) continue;
+        const isOneWay = reverse === undefined && peer.links.some(({ id }) => id === node.id);
+        const [a, b] = [nameOf(node.id, view), nameOf(peer.id, view)];
+        yield {
+          id: isOneWay ? 'one-way-partition' : 'broken-link',
+          code: 'W_LINK',
+          severity: 'acts-now',
+          what: isOneWay ? `${b} hears ${a}, but ${a} does not hear ${b}` : `${a} and ${b} do not hear each other`,
+          evidence: [`${a} to ${b}: ${problem}`, ...(reverse === undefined ? [] : [`${b} to ${a}: ${reverse}`])],
+          next: [`raftctl node show ${node.id}`, `raftctl node show ${peer.id}`],
+          nodes: [node.id, peer.id],
+        };
+      }
+    }
+  },
+
+  *manyElections({ extra, now, data }) {
+    const recent = extra?.events?.filter(({ cause, atMs }) => cause === 'elected' && now.getTime() - atMs < hourMs);
+    if (recent === undefined || recent.length <= electionsPerHourMax) return;
+    yield {
+      id: 'many-elections',
+      code: 'W_ELECTIONS',
+      severity: 'warning',
+      what: `${recent.length} elections in the last hour: the cluster keeps losing its leader`,
+      evidence: recent.slice(-3).map(({ atMs, text }) => `${formatDuration(now.getTime() - atMs)} ago: ${text}`),
+      next: ['raftctl cluster history --type health,leader'],
+      nodes: data.leader === null ? [] : [data.leader.id],
+    };
+  },
+
+  *clockSkew({ view, extra }) {
+    const { reference, clocks } = compareClocks(view, extra?.earlier);
+    const others = reference === view.ledBy?.id ? 'the leader’s' : 'the others';
+    for (const { node, name, aheadMs, uncertainMs } of clocks) {
+      // The clock of this machine is not part of the cluster, so only `doctor` reports it.
+      if (node === null && extra === undefined) continue;
+      if (aheadMs === null || Math.abs(aheadMs) - (uncertainMs ?? 0) <= clockSkewMsMax) continue;
+      const skew = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
+      const what = `the clock of ${name} is ${skew} ${others}`;
+      const next = [`let NTP set the clock of ${name}`];
+      yield { id: 'clock', code: 'W_CLOCK', severity: 'warning', what, next, nodes: node === null ? [] : [node] };
+    }
+  },
+};
+
+/** Why a node does not hear a peer. Undefined if it does, or has no link to it. */
+function linkProblem(node: NodeStatus, peer: NodeStatus): string | undefined {
+  const link = node.links.find(({ id }) => id === peer.id);
+  if (link === undefined) return undefined;
+  const { connected, lastSeenMs, error } = link;
+  if (connected && (lastSeenMs ?? 0) <= silentTimeoutsMax * (node.electionTimeoutMs || 1000)) return undefined;
+  return error || (lastSeenMs === undefined ? 'never connected' : `silent for ${formatDuration(lastSeenMs)}`);
+}

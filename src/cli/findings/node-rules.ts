@@ -1,0 +1,162 @@
+import { type ProgressData, toStatusData } from '../cluster/cluster-data.js';
+import { formatBytes, formatDuration, formatTime, orUnknown } from '../terminal/units.js';
+import { type Finding, nodeLine, type Rules } from './finding.js';
+
+/** The free space that the disk of a node should have. */
+export const diskFreeBytesMin = 1024 ** 3;
+/** A certificate is reported this long before it expires. */
+const certificateNoticeMs = 14 * 24 * 3_600_000;
+
+/** Findings about single members: down, lagging, disk full, drained, certificates. */
+export const nodeRules: Rules = {
+  *unreachable({ view, members }) {
+    for (const { id, name, role, reachable, running, progress, lastSeenMs, error } of members) {
+      if (reachable) continue;
+      const checks: Finding['checks'] = { members: 'warn', ...(role === 'leader' && { leader: 'warn' }) };
+      const finding = { code: 'W_UNREACHABLE', nodes: [id], checks, forMs: lastSeenMs } as const;
+      const reason = error === null ? '' : ` (${error.message})`;
+      if (running && progress?.recentActive !== false) {
+        const what = `${name} runs, but does not serve this client${reason}`;
+        const next = [view.nodes.find((node) => node.id === id)?.error?.hint ?? `raftctl node show ${id}`];
+        yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
+      } else {
+        const what = `${name} is unreachable${lastSeenMs === null ? '' : ` for ${formatDuration(lastSeenMs)}`}${reason}`;
+        const start = error?.code === 'E_CONN_TIMEOUT' ? `start ${name}, or resume it if it hangs` : `start ${name}`;
+        const next = [start, `raftctl wait node=${id}:caught-up`];
+        const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
+        yield { ...finding, id: 'unreachable-node', severity: 'acts-now', what, evidence, next };
+      }
+    }
+  },
+
+  *silent({ members }) {
+    for (const node of members.filter(({ reachable, progress }) => reachable && progress?.recentActive === false)) {
+      yield {
+        id: 'silent-node',
+        code: 'W_SILENT',
+        severity: 'acts-now',
+        what: `${node.name} answers this client, but not the leader`,
+        evidence: [nodeLine(node), `last seen by the leader: ${orUnknown(node.lastSeenMs, formatDuration)}`],
+        next: [`raftctl node show ${node.id}`],
+        nodes: [node.id],
+        checks: { members: 'warn' },
+        forMs: node.lastSeenMs,
+      };
+    }
+  },
+
+  *replication({ members, data, maxLag, extra, now }) {
+    const earlier = extra?.earlier && toStatusData(extra.earlier, now);
+    for (const { id, name, reachable, progress } of members) {
+      if (progress === null) continue;
+      const problem = replicationProblem(progress, earlier?.nodes.find((node) => node.id === id)?.progress, maxLag);
+      if (problem === undefined) continue;
+      const { match, next, rate, paused } = progress;
+      // A node that is down falls behind as a consequence.
+      const isUp = reachable && progress.recentActive;
+      yield {
+        id: problem.id,
+        code: progress.needsSnapshot ? 'W_NEEDS_SNAPSHOT' : 'W_LAG',
+        severity: isUp ? problem.severity : 'note',
+        what: `${name} ${problem.what}`,
+        evidence: [
+          `match ${orUnknown(match)}, next ${next}, ${rate} entries/s${paused ? ', paused' : ''}`,
+          `the leader has entries ${data.log.first}..${data.log.last}`,
+        ],
+        next: isUp ? ['raftctl progress -o wide', `raftctl node show ${id}`] : [],
+        nodes: [id],
+        checks: { replication: 'warn' },
+        forMs: progress.caughtUpAgoMs,
+      };
+    }
+  },
+
+  /** The only judge of "disk full" in the CLI. W_NO_SPACE is the node's own alarm, W_DISK an early warning. */
+  *diskSpace({ view, members, now }) {
+    for (const { id, name, space, spaceSince, diskFreeBytes, dbBytes } of members) {
+      const dataDir = view.nodes.find((node) => node.id === id)?.status?.storage?.dataDir;
+      const free = `the disk of ${name} has ${orUnknown(diskFreeBytes, formatBytes)} free`;
+      const finding = { id: 'disk', nodes: [id], evidence: [`the database takes ${orUnknown(dbBytes, formatBytes)}`] };
+      if (space === 'low' || space === 'full') {
+        const effect = space === 'low' ? 'takes no writes as a leader' : 'acknowledges no more entries';
+        yield {
+          ...finding,
+          code: 'W_NO_SPACE',
+          severity: 'acts-now',
+          what: `${free}: it ${effect}${spaceSince === null ? '' : ` (since ${formatTime(spaceSince)})`}`,
+          next: [`free some space in ${dataDir} on ${name}: the node resumes automatically`],
+          checks: { storage: 'fail' },
+          forMs: spaceSince === null ? null : now.getTime() - Date.parse(spaceSince),
+        };
+      } else if (diskFreeBytes !== null && diskFreeBytes < diskFreeBytesMin) {
+        const severity = diskFreeBytes < diskFreeBytesMin / 8 ? 'acts-now' : 'warning';
+        const next = [`free some space in ${dataDir} on ${name}`, 'raftctl snapshot trigger --all'];
+        yield { ...finding, code: 'W_DISK', severity, what: free, next, checks: { storage: 'warn' } };
+      }
+    }
+  },
+
+  *outOfService({ members }) {
+    for (const { id, name, role, drained, electionsPaused } of members) {
+      if (drained) {
+        const what = `${name} is drained: it ${role === 'leader' ? 'leads only until another voter can' : 'does not lead'}`;
+        const next = [`raftctl node undrain ${id}`];
+        yield { id: 'drained', code: 'W_DRAINED', severity: 'warning', what, next, nodes: [id] };
+      } else if (electionsPaused) {
+        const what = `elections are paused on ${name}: it does not lead`;
+        const next = [`raftctl node election resume ${id}`];
+        yield { id: 'elections-paused', code: 'W_ELECTIONS_PAUSED', severity: 'warning', what, next, nodes: [id] };
+      }
+    }
+  },
+
+  *unusableCredentials({ members }) {
+    for (const { id, name, credentialsProblem } of members) {
+      if (credentialsProblem === null) continue;
+      const what = `${name} cannot use its new certificate or tokens: ${credentialsProblem}`;
+      const next = ['fix the files: the node reloads them automatically'];
+      yield { id: 'credentials', code: 'W_CREDENTIALS', severity: 'warning', what, next, nodes: [id] };
+    }
+  },
+
+  *expiringCertificate({ members, now }) {
+    for (const { id, name, certificateEndsAt } of members) {
+      if (certificateEndsAt === null) continue;
+      const leftMs = Date.parse(certificateEndsAt) - now.getTime();
+      if (leftMs > certificateNoticeMs) continue;
+      const time = formatDuration(Math.abs(leftMs));
+      yield {
+        id: 'certificate',
+        code: 'W_CERTIFICATE',
+        severity: leftMs > 0 ? 'warning' : 'acts-now',
+        what: `the certificate of ${name} ${leftMs > 0 ? `expires in ${time}` : `expired ${time} ago`}`,
+        next: ['replace the certificate files: the node reloads them automatically'],
+        nodes: [id],
+      };
+    }
+  },
+};
+
+/** Why a node is behind the leader. An `earlier` tracker shows whether it makes progress. */
+function replicationProblem(
+  { state, lag, match, needsSnapshot, snapshotBytesSent, snapshotBytesTotal }: ProgressData,
+  earlier: ProgressData | null | undefined,
+  maxLag: number,
+): Pick<Finding, 'id' | 'severity' | 'what'> | undefined {
+  if (state === 'snapshot') {
+    const sent = `${formatBytes(snapshotBytesSent ?? 0)} of ${formatBytes(snapshotBytesTotal ?? 0)}`;
+    return earlier?.state === 'snapshot' && earlier.snapshotBytesSent === snapshotBytesSent
+      ? { id: 'snapshot-standing-still', severity: 'acts-now', what: `has a snapshot transfer stalled at ${sent}` }
+      : { id: 'snapshot-running', severity: 'warning', what: `is receiving a snapshot: ${sent}` };
+  }
+  if (needsSnapshot) {
+    return { id: 'needs-snapshot', severity: 'warning', what: 'is behind the compacted log and needs a snapshot' };
+  }
+  if (state === 'probe' && earlier?.state === 'probe' && earlier.match === match) {
+    return { id: 'probe', severity: 'warning', what: 'is still being probed for the last entry that matches the leader' };
+  }
+  if (lag === null || lag <= maxLag) return undefined;
+  return typeof earlier?.lag === 'number' && lag >= earlier.lag
+    ? { id: 'lag', severity: 'warning', what: `lags ${lag} entries and is not catching up` }
+    : { id: 'lag', severity: 'note', what: `lags ${lag} entries (${state})` };
+}
