@@ -1,6 +1,6 @@
+import { RaftctlError } from '../src/base/errors.js';
 import { progressOf, progressText, toProgressListData } from '../src/cli/status/progress.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
-import { RaftctlError } from '../src/client/index.js';
 
 export default class Progress extends WatchCommand<typeof Progress> {
   static override summary = 'show the replication progress of each node';

@@ -1,7 +1,7 @@
+import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { toOkToStopData } from '../../src/cli/health/what-if.js';
-import { RaftctlError } from '../../src/client/index.js';
 
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override summary = 'check that writes would continue without these nodes';

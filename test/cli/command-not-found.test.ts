@@ -33,6 +33,20 @@ describe('a command that does not exist', () => {
     );
   });
 
+  test.each([
+    ['alarm:list', ['-e', 'a:1'], 'status -e a:1'],
+    ['check:clock', [], 'doctor'],
+    ['cluster:doctor', [], 'doctor'],
+    ['cluster:info', [], 'status'],
+    ['cluster:what-if', ['--zone', 'eu west'], "what-if --zone 'eu west'"],
+    ['leader:history', ['--limit', '5'], 'cluster history --type leader --limit 5'],
+    ['log:info', ['--node', '2'], 'node show 2'],
+    ['member:ok-to-add:2', [], 'member add HOST:PORT --voter --dry-run'],
+    ['member:ok-to-remove:2:4', [], 'member remove --dry-run 2 4'],
+  ])('answers with the new command line for the old name %s', async (id, argv, hint) => {
+    expect(await ask(id, argv)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(`raftctl ${hint}\n`) });
+  });
+
   test('has its document in JSON mode', async () => {
     const run = await ask('frobnicate', ['--json']);
     expect(documentOf(run)).toMatchObject({ ok: false, exitCode: 2, errors: [{ code: 'E_USAGE' }] });

@@ -4,6 +4,7 @@ import KvPut from '../../commands/kv/put.js';
 import LeaderShow from '../../commands/leader/show.js';
 import MemberChange from '../../commands/member/change.js';
 import MemberPromote from '../../commands/member/promote.js';
+import NodeOkToStop from '../../commands/node/ok-to-stop.js';
 import NodeShow from '../../commands/node/show.js';
 import Status from '../../commands/status.js';
 import Version from '../../commands/version.js';
@@ -37,7 +38,7 @@ describe('every command that fails ends the same in text and in JSON', () => {
     ['an unknown form of output', Status, 'status', ['--color', 'pink'], 2, 'E_USAGE'],
     ['no endpoints', Status, 'status', [], 2, 'E_USAGE'],
     ['an unknown context', Status, 'status', ['--context', 'nowhere'], 2, 'E_USAGE'],
-    ['an argument that is missing', NodeShow, 'node:show', nobody, 2, 'E_USAGE'],
+    ['an argument that is missing', NodeOkToStop, 'node:ok-to-stop', nobody, 2, 'E_USAGE'],
     ['an argument too many', Status, 'status', ['now', ...nobody], 2, 'E_USAGE'],
     ['an argument that is no id', NodeShow, 'node:show', ['three', ...nobody], 2, 'E_USAGE'],
     ['a hole in a set', MemberChange, 'member:change', ['--voters', '1,,3', ...nobody], 2, 'E_USAGE'],

@@ -25,6 +25,7 @@ import { Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { HistoryServiceService } from '../../src/gen/raftctl/v1/history.js';
 import { KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { LeaderServiceService } from '../../src/gen/raftctl/v1/leader.js';
+import { LogServiceService } from '../../src/gen/raftctl/v1/log.js';
 import { MemberServiceService } from '../../src/gen/raftctl/v1/member.js';
 import { NodeServiceService } from '../../src/gen/raftctl/v1/node.js';
 import {
@@ -48,6 +49,7 @@ const services = [
   HistoryServiceService,
   KvServiceService,
   LeaderServiceService,
+  LogServiceService,
   MemberServiceService,
   NodeServiceService,
   ProposalServiceService,

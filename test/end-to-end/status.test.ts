@@ -39,7 +39,6 @@ describe('status', () => {
     expect(widest, terminal).toBeLessThanOrEqual(80);
     expect(Math.max(...piped.stdout.split('\n').map(({ length }) => length)), piped.stdout).toBeLessThanOrEqual(80);
     saveExample(`${name}, on a terminal`, 'raftctl status', terminal);
-    saveExample(`${name}, through a pipe`, 'raftctl status | cat', piped.stdout);
     return { pipe: piped.stdout, terminal };
   }
 
@@ -89,7 +88,7 @@ describe('status', () => {
     expect(pipe).toMatch(/^! there is no leader/m);
     const doctor = await cluster.runText(['doctor'], [1]);
     expect(doctor.exitCode).toBe(5);
-    expect(doctor.stdout).toMatch(/^1 {2}ACTS NOW {2}nothing is written: 1 of 3 voters is in reach, 2 are needed$/m);
+    expect(doctor.stdout).toMatch(/^1 {2}CRITICAL {2}there is no leader: 1 of 3 voters is reachable, 2 are needed$/m);
   });
 
   test('of a joint configuration shows both halves and their members', async () => {
@@ -103,7 +102,7 @@ describe('status', () => {
       ({ config }) => config.joint,
     );
     const { pipe } = await look('joint', 0);
-    expect(pipe).toMatch(/CONFIG {3}joint @\d+ {3}voters 1,4,5 {3}and of before 1,2,3/);
+    expect(pipe).toMatch(/CONFIG {3}joint @\d+ {3}voters 1,4,5 {3}old voters 1,2,3/);
     expect(pipe).toMatch(/^ID {2}NAME {2}ROLE +SET +STATE/m);
     expect(pipe).toMatch(/^2 +n2 .*voter\(out\)/m);
     expect(pipe).toMatch(/^4 +n4 .*voter\(in\)/m);
@@ -122,9 +121,9 @@ describe('status', () => {
     expect(words).toMatch(
       /incoming needs 2 of 3, live 1 and outgoing needs 2 of 3, live 3 -> no majority: writes have stopped/,
     );
-    expect(words).toMatch(/It can go neither on nor back: no majority of incoming/);
+    expect(words).toMatch(/It cannot finish or be aborted: no majority of incoming/);
     const doctor = await cluster.runText(['doctor'], [1]);
-    expect(doctor.stdout).toContain('1 of 3 voters of {1,4,5} is in reach, 2 are needed');
+    expect(doctor.stdout).toContain('1 of 3 voters of {1,4,5} is reachable, 2 are needed');
     saveExample('stuck, what the doctor says', 'raftctl doctor', doctor.stdout);
   });
 });

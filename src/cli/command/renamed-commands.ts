@@ -8,7 +8,7 @@ interface Replacement {
 }
 
 /** Commands that were renamed or folded into another command, by their old names. */
-export const renamedCommands: Readonly<Record<string, Replacement>> = {
+const renamedCommands: Readonly<Record<string, Replacement>> = {
   'alarm list': { command: 'status' },
   'check clock': { command: 'doctor' },
   'cluster doctor': { command: 'doctor' },

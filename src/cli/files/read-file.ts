@@ -71,6 +71,16 @@ export async function readInputText(path: string, rules: InputFileRules = { byte
   return decodeText(await readInputFile(path, rules), path);
 }
 
+/** Reads a JSON file. @throws RaftctlError as `readInputText`, and E_USAGE for invalid JSON */
+export async function readJsonFile(path: string): Promise<unknown> {
+  const text = await readInputText(path);
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new RaftctlError('E_USAGE', `${path} is not JSON, or is truncated`, { cause });
+  }
+}
+
 /** Decodes UTF-8, and drops a byte order mark. @throws RaftctlError E_USAGE if the bytes are invalid */
 export function decodeText(bytes: Uint8Array, name: string): string {
   try {

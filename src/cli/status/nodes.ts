@@ -143,7 +143,7 @@ export function sortRows<Row extends { id: number }>(rows: readonly Row[], key: 
   });
 }
 
-function compare<Value>(a: Value | null, b: Value | null): number {
+function compare<Value extends NonNullable<unknown>>(a: Value | null, b: Value | null): number {
   if (a === b) return 0;
   return b === null || (a !== null && a < b) ? -1 : 1;
 }

@@ -47,6 +47,23 @@ export async function renderTable(
     .join('\n');
 }
 
+/** The columns of a table, by head. Each function returns the cell of an item. */
+export type Columns<Item> = Readonly<Record<string, (item: Item) => string | number | null | undefined>>;
+
+/** Renders a row for each item, with `?` for missing values. @param optional heads of the optional columns */
+export function renderColumns<Item>(
+  columns: Columns<Item>,
+  items: readonly Item[],
+  options: TableOptions,
+  optional: readonly string[] = [],
+): Promise<string> {
+  const heads = Object.keys(columns).map((head) =>
+    optional.includes(head) ? { head, optional: true as const } : head,
+  );
+  const rows = items.map((item) => Object.values(columns).map((cellOf) => String(cellOf(item) ?? '?')));
+  return renderTable(heads, rows, options);
+}
+
 function columnsThatFit(
   columns: readonly Column[],
   rows: readonly (readonly string[])[],

@@ -36,6 +36,11 @@ export function formatShare(share: number): string {
   return `${Math.round(share * 100)}%`;
 }
 
+/** `+3.1ms`, `-2.0s`. */
+export function formatOffset(ms: number): string {
+  return `${ms < 0 ? '-' : '+'}${formatLatency(Math.abs(ms))}`;
+}
+
 /** `1,2,3`, or `-` for none. */
 export function formatIds(ids: readonly number[]): string {
   return ids.length === 0 ? '-' : ids.join(',');
