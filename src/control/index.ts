@@ -15,7 +15,7 @@
  *
  * Read next: server/dispatcher.ts, then services/kv-service.ts as an example of a service.
  */
-export { AuditTrail } from './callers/audit-trail.js';
+export { AuditTrail, instanceKey } from './callers/audit-trail.js';
 export { Callers } from './callers/callers.js';
 export { TokenTable } from './callers/tokens.js';
 export { addControlServices, type ControlServices } from './control-services.js';

@@ -115,7 +115,8 @@ class RunningDaemon implements Daemon {
     this.store.serve?.(this.address);
     // No `await` until the services are registered, so that no call arrives before them.
     const node = this.#makeNode(advertise ?? this.address, stateMachine);
-    const forward = (leader: string, event: HistoryEvent) => forwardAudit(leader, event, this.#channelCredentials());
+    const forward = (leader: string, event: HistoryEvent) =>
+      forwardAudit(leader, event, this.store.identity.instance, this.#channelCredentials());
     const trail = new AuditTrail({ node, logger, wallClock: Date.now, forward });
     this.#transport.addTo(dispatcher);
     this.#control = addControlServices(dispatcher, node, trail, credentials.tls?.identity.clusterId);

@@ -2,7 +2,7 @@ import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type ChannelCredentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { identityIn } from '../base/certificate-identity.js';
 import type { Logger } from '../base/logger.js';
-import { errorDetailKey } from '../control/index.js';
+import { errorDetailKey, instanceKey } from '../control/index.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import { type HistoryEvent, HistoryServiceClient } from '../gen/raftctl/v1/history.js';
 import {
@@ -146,10 +146,17 @@ function checkNode(
 const auditTimeoutMs = 5000;
 
 /** Has the leader at `address` write an audit record down; resolves when it is applied there, and rejects where it is not known to be. */
-export function forwardAudit(address: string, event: HistoryEvent, credentials: ChannelCredentials): Promise<void> {
+export function forwardAudit(
+  address: string,
+  event: HistoryEvent,
+  instance: string,
+  credentials: ChannelCredentials,
+): Promise<void> {
   const client = new HistoryServiceClient(address, credentials, nodeChannelOptions);
+  const metadata = new Metadata();
+  metadata.set(instanceKey, instance);
   return new Promise<void>((resolve, reject) => {
     const deadline = Date.now() + auditTimeoutMs;
-    client.recordAudit({ event }, new Metadata(), { deadline }, (error) => (error ? reject(error) : resolve()));
+    client.recordAudit({ event }, metadata, { deadline }, (error) => (error ? reject(error) : resolve()));
   }).finally(() => client.close());
 }

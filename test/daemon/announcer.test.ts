@@ -113,6 +113,6 @@ test('nodes talk directly to each other, whatever HTTP proxy the environment nam
   expect(log.lines[0]).toEqual({ message: 'is a member of the cluster', fields: { by: address } });
 
   const audit = { identity: 'ops', target: 'node 4' };
-  await forwardAudit(address, HistoryEvent.fromPartial({ audit }), ChannelCredentials.createInsecure());
+  await forwardAudit(address, HistoryEvent.fromPartial({ audit }), 'a'.repeat(32), ChannelCredentials.createInsecure());
   expect(recorded).toMatchObject([{ audit }]);
 });

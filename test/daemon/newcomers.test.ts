@@ -1,9 +1,16 @@
 import { join } from 'node:path';
 import { ChannelCredentials } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
+import { forwardAudit } from '../../src/daemon/peers.js';
 import { type ConfState, MessageType } from '../../src/gen/raft/v1/raft.js';
+import {
+  EventType,
+  HistoryEvent,
+  HistoryServiceClient,
+  HistoryServiceService,
+} from '../../src/gen/raftctl/v1/history.js';
 import {
   AnnounceRequest,
   ChangeMembersRequest,
@@ -140,11 +147,14 @@ describe('an announcement', () => {
     await cluster(1);
     const leading = await leaderOf(1);
     const client = running.clientOf(MemberServiceClient, leading, nodeCredentials(9));
-    const announce = (id: number) =>
+    const announce = (id: number, more: object = { instance: 'a'.repeat(32) }) =>
       unary(
         client,
         MemberServiceService.announce,
-        AnnounceRequest.fromPartial({ member: { id, name: `n${id}`, address: '127.0.0.1:1' }, version: '0.1.0' }),
+        AnnounceRequest.fromPartial({
+          member: { id, name: `n${id}`, address: '127.0.0.1:1', ...more },
+          version: '0.1.0',
+        }),
       );
     for (const id of [1, 4]) {
       const { detail } = await failure(announce(id));
@@ -153,6 +163,30 @@ describe('an announcement', () => {
         message: `node 9 cannot announce node ${id}, only itself`,
       });
     }
+    expect((await failure(announce(9, {}))).error.details).toBe('member.instance: must be given');
     expect(await announce(9)).toMatchObject({ isMember: false, members: { members: [{ id: 1 }] } });
   });
+});
+
+test('an audit record needs the certificate and the data directory of a member, and is attributed to it', async () => {
+  await cluster(1);
+  const leader = await leaderOf(1);
+  const members = running.clientOf(MemberServiceClient, leader, admin);
+  const instance = await vi.waitUntil(
+    async () => (await unary(members, MemberServiceService.listMembers, {})).members[0]?.instance,
+    20_000,
+  );
+  const forged = HistoryEvent.fromPartial({ node: 7, cause: 'forged', audit: { identity: 'admin' } });
+  const send = (nodeId: number, claimed: string) =>
+    forwardAudit(leader.address, forged, claimed, nodeCredentials(nodeId));
+  await expect(send(9, instance)).rejects.toThrow('node 9 is not a member');
+  await expect(send(1, 'a'.repeat(32))).rejects.toThrow('node 1 has another data directory');
+  await send(1, instance);
+  const history = running.clientOf(HistoryServiceClient, leader, admin);
+  const { events } = await unary(history, HistoryServiceService.listEvents, {
+    since: 0,
+    types: [EventType.AUDIT],
+    limit: 0,
+  });
+  expect(events.filter(({ cause }) => cause === 'forged')).toMatchObject([{ node: 1 }]);
 });

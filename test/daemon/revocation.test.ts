@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChannelCredentials, Metadata, type StatusObject, status } from '@grpc/grpc-js';
@@ -5,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient } from '../../src/gen/raftctl/v1/cluster.js';
+import { CommandKind, ProposalServiceClient } from '../../src/gen/raftctl/v1/proposal.js';
 import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
@@ -25,6 +27,16 @@ async function watchStatus(daemon: Daemon, credentials: ChannelCredentials, meta
   return { ended };
 }
 
+/** Opens a stream of proposals and waits for its first response. */
+async function openProposals(daemon: Daemon, credentials: ChannelCredentials, metadata: Metadata) {
+  const stream = running.clientOf(ProposalServiceClient, daemon, credentials).proposeStream(metadata);
+  stream.on('error', () => undefined);
+  const ended = new Promise<StatusObject>((resolve) => stream.once('status', resolve));
+  stream.write({ firstTag: 1, commands: [{ kind: CommandKind.RAW, payload: Buffer.of(1) }] });
+  await once(stream, 'data');
+  return { ended };
+}
+
 /** What a viewer shows. @param validDays until the certificate ends */
 function viewer(validDays?: number): ChannelCredentials {
   const { cert, key } = authority.certify(
@@ -34,16 +46,19 @@ function viewer(validDays?: number): ChannelCredentials {
   return ChannelCredentials.createSsl(Buffer.from(authority.cert), Buffer.from(key), Buffer.from(cert));
 }
 
-test('a stream ends when its token is taken out of the file', async () => {
+test.each([
+  ['watch', watchStatus],
+  ['proposal stream', openProposals],
+])('a %s ends when its token is removed', async (_, open) => {
   const clientTokens = join(running.folder, 'tokens');
   const token = newToken();
   const others = tokenLine('admin', 'ops', newToken());
-  writeFileSync(clientTokens, `${others}\n${tokenLine('viewer', 'v', token)}\n`, { mode: 0o600 });
+  writeFileSync(clientTokens, `${others}\n${tokenLine('operator', 'v', token)}\n`, { mode: 0o600 });
   const tls = authority.issueNode(join(running.folder, 'tls'), 1);
   const daemon = await running.start(1, { tls, clientTokens, credentialsPollMs: 20 });
   const shown = new Metadata();
   shown.set('authorization', `Bearer ${token}`);
-  const { ended } = await watchStatus(daemon, ChannelCredentials.createSsl(Buffer.from(authority.cert)), shown);
+  const { ended } = await open(daemon, ChannelCredentials.createSsl(Buffer.from(authority.cert)), shown);
   writeFileSync(clientTokens, `${others}\n`);
   expect(await ended).toMatchObject({
     code: status.PERMISSION_DENIED,

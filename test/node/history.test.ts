@@ -120,3 +120,12 @@ describe('the history of a cluster', () => {
     expect([...eventsAfter(keyspace, 0, [])]).toMatchObject([{ seq: 12, node: 4, cause: 'elected' }]);
   });
 });
+
+it('a node that makes up callers cannot push out the audit records of other nodes', () => {
+  const keyspace = new MemoryKeyspace();
+  for (let index = 1; index <= HISTORY_EVENTS_MAX + 300; index++) {
+    const audit = AuditRecord.create({ identity: `caller ${index}` });
+    appendEvent(keyspace, index, { type: EventType.AUDIT, cause: 'member change', node: index <= 5 ? 1 : 2, audit });
+  }
+  expect([...allEventsAfter(keyspace, 0)].filter(({ node }) => node === 1)).toHaveLength(5);
+}, 30_000);

@@ -7,6 +7,8 @@ import type { NodeApi } from '../../node/api.js';
 import type { Call } from '../server/call.js';
 import type { Caller } from './callers.js';
 
+/** Metadata key under which a node names its data directory when it forwards a record. */
+export const instanceKey = 'raftctl-instance';
 /** Records of one caller that wait for a leader. */
 export const pendingAuditMax = 256;
 /** Between two attempts to have a record written down, in milliseconds. */

@@ -7,11 +7,11 @@ import type {
   ClusterServiceService,
   WatchStatusResponse,
 } from '../../gen/raftctl/v1/cluster.js';
-import { HistoryEvent, type HistoryServiceService } from '../../gen/raftctl/v1/history.js';
+import { EventType, HistoryEvent, type HistoryServiceService } from '../../gen/raftctl/v1/history.js';
 import type { NodeApi } from '../../node/api.js';
-import type { AuditTrail } from '../callers/audit-trail.js';
-import type { Caller } from '../callers/callers.js';
+import { type AuditTrail, instanceKey } from '../callers/audit-trail.js';
 import { badField, checkMembers, checkName, checkNodeId, checkNodeIds, requirePresent } from '../request-checks.js';
+import type { Call } from '../server/call.js';
 import { type Handlers, read, unary, watch } from '../server/handler.js';
 
 /**
@@ -127,20 +127,24 @@ export function historyService(node: NodeApi): Handlers<HistoryServiceService> {
     watchEvents: watch(async (request, call) => {
       for await (const event of node.watchEvents(request, call)) await call.send({ event });
     }),
-    recordAudit: unary('changes', async (request, { signal, caller }) => {
-      const event = attributed(requirePresent('event', request.event), caller, node);
+    recordAudit: unary('changes', async (request, call) => {
+      const event = attributed(requirePresent('event', request.event), call, node);
       if (event.audit === undefined || HistoryEvent.encode(event).finish().length > auditBytesMax) {
         throw badField('event', `must be an audit record of at most ${auditBytesMax} bytes`);
       }
-      await node.recordAudit(event, { signal });
+      await node.recordAudit({ ...event, type: EventType.AUDIT }, call);
       return {};
     }),
   };
 }
 
 /** Attributes a forwarded record to the node in the caller's certificate, which must be a member. */
-function attributed(event: HistoryEvent, { nodeId = 0, via }: Caller, node: NodeApi): HistoryEvent {
-  if (via === 'nothing') return event;
-  if (node.listMembers().members.some(({ id }) => id === nodeId)) return { ...event, node: nodeId };
-  throw new RaftctlError('E_PERMISSION', `node ${nodeId} is not a member: its audit records are refused`);
+function attributed(event: HistoryEvent, { caller, stream }: Call, node: NodeApi): HistoryEvent {
+  if (caller.via === 'nothing') return event;
+  const member = node.listMembers().members.find(({ id }) => id === caller.nodeId);
+  const refusal = (why: string) => new RaftctlError('E_PERMISSION', `audit record refused: ${caller.name} ${why}`);
+  if (member === undefined) throw refusal('is not a member');
+  const [instance] = stream.metadata.get(instanceKey);
+  if (member.instance !== undefined && member.instance !== instance) throw refusal('has another data directory');
+  return { ...event, node: member.id };
 }

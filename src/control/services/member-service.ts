@@ -74,6 +74,8 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
       if (caller.via === 'certificate' && caller.nodeId !== member.id) {
         throw new RaftctlError('E_PERMISSION', `${caller.name} cannot announce node ${member.id}, only itself`);
       }
+      // Without it the node could not compare it with the known one.
+      if (caller.via === 'certificate') requirePresent('member.instance', member.instance);
       checkAbilities(request.abilities);
       return node.announce(request);
     }),

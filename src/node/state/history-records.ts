@@ -50,29 +50,38 @@ export function appendEvent(txn: StateTxn, index: number, event: NewEvent): numb
 }
 
 /**
- * Deletes what is too much: always the oldest event of the largest group. So nobody can have the trace of another one's deed forgotten, nor that of his own, by
- * doing something else often.
- * @returns sequence numbers of what was deleted
+ * Deletes the events over the limit: always the oldest event in the largest group of the largest source. Each node is
+ * the source of its audit records. So neither a caller nor a node can push out the records of others by making many.
+ * @returns sequence numbers of the deleted events
  */
 function cutBack(table: StateTxn): number[] {
-  const groups = new Map<number, number[]>();
+  const sources = new Map<string, { length: number; groups: Map<number, number[]> }>();
   let count = 0;
   for (const { key, value } of table.range({ start: FIRST_EVENT })) {
+    const name = value[0] === EventType.AUDIT ? `node ${decodeEvent(value).node}` : `type ${value[0]}`;
+    const source = sources.get(name) ?? { length: 0, groups: new Map<number, number[]>() };
     const group = readU64(value, 1);
-    const seqs = groups.get(group) ?? [];
+    const seqs = source.groups.get(group) ?? [];
     seqs.push(seqOf(key));
-    groups.set(group, seqs);
+    source.groups.set(group, seqs);
+    sources.set(name, source);
+    source.length++;
     count++;
   }
   const deleted: number[] = [];
   for (; count > HISTORY_EVENTS_MAX; count--) {
-    // Of several that are as large, the one that came first: the same on all nodes.
-    const largest = [...groups.values()].reduce((most, seqs) => (seqs.length > most.length ? seqs : most));
-    const seq = largest.shift() ?? 0;
+    const source = longest(sources.values());
+    const seq = longest(source.groups.values()).shift() ?? 0;
+    source.length--;
     table.delete(eventKey(seq));
     deleted.push(seq);
   }
   return deleted;
+}
+
+/** In a tie the first one wins, which is the same on all nodes. */
+function longest<T extends { length: number }>(all: Iterable<T>): T {
+  return [...all].reduce((most, next) => (next.length > most.length ? next : most));
 }
 
 function encodeEvent(event: HistoryEvent): Uint8Array {
