@@ -14,7 +14,7 @@ import {
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-/** What becomes of a proposal. `unknown`: its node lost the leadership before it was committed; it may be committed all the same. */
+/** The outcome of a proposal. `unknown`: its node lost leadership first, but it may still be committed. */
 export type Outcome = 'applied' | 'unknown';
 
 /** One node: a core, its storage, and a table as its state machine. */
@@ -29,19 +29,19 @@ class Member {
     readonly storage: MemStorage,
     private readonly send: (message: Message) => void,
   ) {
-    // A seed of its own for each node, so that their time-outs differ. The table begins empty, so the log is applied from its beginning.
+    // Each node has its own seed, so that timeouts differ. The table starts empty, so the whole log is applied.
     const config = { ...defaultConfig(id, seededRandom(id), silentLogger), preVote: true, checkQuorum: true };
     this.node = new RawNode(config, storage);
   }
 
-  /** @throws ProposalDroppedError where this node does not lead */
+  /** @throws ProposalDroppedError if this node does not lead */
   put(key: string, value: string, done: (outcome: Outcome) => void): void {
     const id = `${this.id}/${++this.#proposals}`;
     this.node.propose(toBytes(id), toBytes(JSON.stringify([key, value])));
     this.#waiting.set(id, done);
   }
 
-  /** Carries every Ready. */
+  /** Handles every Ready. */
   work(): void {
     while (this.node.hasReady()) {
       const ready = this.node.ready();
@@ -51,7 +51,7 @@ class Member {
       if (ready.snapshot !== undefined) this.storage.applySnapshot(ready.snapshot);
       this.storage.append(ready.entries);
       if (ready.hs !== undefined) this.storage.setHardState(ready.hs);
-      // Votes and acknowledgements must: they go out now that what they promise is written.
+      // Votes and acknowledgements must wait until the write is durable.
       ready.persistedMessages.forEach(this.send);
       const light = this.node.advanceAppend(ready);
       light.messages.forEach(this.send);
@@ -72,14 +72,14 @@ class Member {
     }
   }
 
-  /** Whoever proposed here must ask the next leader. */
+  /** Callers must ask the next leader. */
   #giveUp(): void {
     for (const done of this.#waiting.values()) done('unknown');
     this.#waiting.clear();
   }
 }
 
-/** Five nodes in one process, and the network between them, which loses what is meant for a node that is down. */
+/** Five nodes in one process. The network drops messages to a node that is down. */
 export class FiveNodeCluster {
   readonly #members = new Map<number, Member>();
   readonly #storages = new Map<number, MemStorage>();
@@ -105,26 +105,26 @@ export class FiveNodeCluster {
     this.#members.delete(id);
   }
 
-  /** Id of the node that leads the newest term; undefined where nobody does. */
+  /** The id of the leader of the newest term, if there is one. */
   get leader(): number | undefined {
     const leaders = [...this.#members.values()].filter(({ node }) => node.raft.role === 'leader');
     return leaders.sort((left, right) => right.node.raft.term - left.node.raft.term)[0]?.id;
   }
 
-  /** One tick passes for everybody, and all that follows from it happens. */
+  /** Ticks every node and delivers the resulting messages. */
   tick(): void {
     for (const { node } of this.#members.values()) node.tick();
     this.#settle();
   }
 
-  /** Ticks until somebody leads. */
+  /** Ticks until there is a leader. */
   elect(ticksMax = 1000): number {
     for (let ticks = 0; ticks < ticksMax; ticks++) {
       const { leader } = this;
       if (leader !== undefined) return leader;
       this.tick();
     }
-    throw new Error(`nobody leads after ${ticksMax} ticks`);
+    throw new Error(`no leader after ${ticksMax} ticks`);
   }
 
   /** Puts a value through the leader. */
@@ -133,7 +133,7 @@ export class FiveNodeCluster {
     this.#settle();
   }
 
-  /** What a node's table holds. */
+  /** The contents of a node's table. */
   table(id: number): ReadonlyMap<string, string> {
     return this.#member(id).table;
   }
@@ -144,7 +144,7 @@ export class FiveNodeCluster {
     return member;
   }
 
-  /** Delivers messages until there are none. */
+  /** Delivers messages until the queue is empty. */
   #settle(): void {
     for (;;) {
       for (const member of this.#members.values()) member.work();
@@ -159,7 +159,7 @@ export class FiveNodeCluster {
     try {
       this.#members.get(message.to)?.node.step(message);
     } catch (error) {
-      // A message that is refused changes nothing; the sender will learn more.
+      // A refused message changes nothing, and the sender retries.
       if (!(error instanceof RaftError) || error.kind === 'fatal') throw error;
     }
   }

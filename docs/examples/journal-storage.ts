@@ -21,11 +21,10 @@ export type JournalRecord =
   | { readonly kind: 'compacted'; readonly index: number };
 
 /**
- * A `Storage` of one's own: a journal that is only ever appended to, and beside it what its records come to. Nothing is changed in the
- * journal but its end, so a restart reads it from the beginning and knows again what the node knew.
+ * A custom `Storage`: an append-only journal, and the state that results from it. A restart replays the journal.
  *
- * What the core relies on: indexes are contiguous; the term before the first entry is known; what was written by one Ready is all there or
- * not at all, which here is one `push`, and in a file one write and one flush.
+ * The core needs contiguous indexes and the term before the first entry. The write of one Ready must be atomic. Here
+ * that is one `push`; in a file it is one write and one flush.
  */
 export class JournalStorage implements Storage {
   readonly #journal: JournalRecord[];
@@ -36,13 +35,13 @@ export class JournalStorage implements Storage {
   #before = { index: 0, term: 0 };
   #entries: Entry[] = [];
 
-  /** @param journal what an earlier life has written; it goes on being written */
+  /** @param journal the records from before a restart; new ones are appended to it */
   constructor(journal: JournalRecord[] = []) {
     this.#journal = journal;
     for (const record of journal) this.#take(record);
   }
 
-  // --- what the core reads ----------------------------------------------------------------------------------------------------
+  // Reads by the core.
 
   initialState(): RaftState {
     return { hardState: this.#hardState, confState: this.#confState };
@@ -77,9 +76,9 @@ export class JournalStorage implements Storage {
     return this.#snapshot;
   }
 
-  // --- what the application writes --------------------------------------------------------------------------------------------
+  // Writes by the application.
 
-  /** All that a Ready wants written, in the order that it wants it: the snapshot replaces the log, entries follow on it. */
+  /** Writes a Ready in order: the snapshot replaces the log, then the entries follow. */
   write({ snapshot, entries, hs }: Pick<Ready, 'snapshot' | 'entries' | 'hs'>): void {
     const records: JournalRecord[] = [];
     if (snapshot !== undefined) records.push({ kind: 'snapshot', snapshot, keepsLog: false });
@@ -88,7 +87,7 @@ export class JournalStorage implements Storage {
     this.#append(records);
   }
 
-  /** What `RawNode.applyConfChange` has returned, or the configuration that the group begins with. */
+  /** Stores the result of `RawNode.applyConfChange`, or the initial configuration. */
   setConfState(confState: ConfState): void {
     this.#append([{ kind: 'configuration', confState }]);
   }
@@ -99,7 +98,7 @@ export class JournalStorage implements Storage {
     this.#append([{ kind: 'snapshot', snapshot, keepsLog: true }]);
   }
 
-  /** Gives up entries up to and including `index`. */
+  /** Discards entries up to and including `index`. */
   compact(index: number): void {
     this.#append([{ kind: 'compacted', index }]);
   }
@@ -109,11 +108,11 @@ export class JournalStorage implements Storage {
     for (const record of records) this.#take(record);
   }
 
-  /** What a record comes to: the same whether it was just written or is read again after a restart. */
+  /** Applies a record, either just written or replayed after a restart. */
   #take(record: JournalRecord): void {
     switch (record.kind) {
       case 'entry': {
-        // An entry replaces what stood at its index, and all behind it.
+        // An entry truncates the log at its index.
         this.#entries.length = record.entry.index - this.firstIndex();
         this.#entries.push(record.entry);
         return;
@@ -142,7 +141,7 @@ export class JournalStorage implements Storage {
     this.#entries = [];
     this.#before = { index, term };
     this.#confState = confState;
-    // The core hands out the hard state of a snapshot as well; until then at least this much is so.
+    // A lower bound, until the core hands out the hard state that belongs to the snapshot.
     const { vote, commit } = this.#hardState;
     this.#hardState = { term: Math.max(this.#hardState.term, term), vote, commit: Math.max(commit, index) };
   }

@@ -3,20 +3,17 @@ import { defaultConfig, type Entry, EntryType, MemStorage, RawNode, seededRandom
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-/**
- * The smallest group there is: one voter, in memory, with a table as its state machine. Everything that a real node does is here but
- * what has to do with others: see `five-node-cluster.ts`.
- */
+/** The smallest group: one voter, in memory, with a table as its state machine. `five-node-cluster.ts` adds peers. */
 export class SingleNode {
   readonly table = new Map<string, string>();
   readonly #storage = MemStorage.withConfState({ voters: [1] });
   readonly #node = new RawNode(defaultConfig(1, seededRandom(1), silentLogger), this.#storage);
-  /** Who waits for which proposal. The id travels with the entry: results are found by it, never by their order. */
+  /** Callbacks by proposal id. The id is part of the entry: match results by id, never by order. */
   readonly #waiting = new Map<string, () => void>();
   #proposals = 0;
 
   constructor() {
-    // Nobody else can be elected, so there is no need to wait for a time-out.
+    // There is no other candidate, so there is no need to wait for a timeout.
     this.#node.campaign();
     this.#work();
   }
@@ -29,7 +26,7 @@ export class SingleNode {
     this.#work();
   }
 
-  /** Carries every Ready, in this order: write, then say that it is durable, then apply. */
+  /** Handles every Ready in this order: write, report it durable, apply. */
   #work(): void {
     while (this.#node.hasReady()) {
       const ready = this.#node.ready();
@@ -42,7 +39,7 @@ export class SingleNode {
   }
 
   #apply({ entryType, data, context }: Entry): void {
-    // A new leader's empty entry means nothing to the table.
+    // Skip a new leader's empty entry.
     if (entryType !== EntryType.NORMAL || data.length === 0) return;
     const [key, value] = JSON.parse(toText(data)) as [string, string];
     this.table.set(key, value);

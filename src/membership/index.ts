@@ -3,7 +3,7 @@
  *
  * ```
  *   PlanningFacts ──┐                                  ┌─► steps          in words
- *                   ├─► target ─► transition ─► phases ┼─► safety         quorums, tolerance, minimal cuts of each phase
+ *                   ├─► target ─► transition ─► phases ┼─► safety         quorums, tolerance, minimal cuts
  *   the request ────┘    sets     changes      voters  ├─► checks         ok, warn or fail, by stable ids
  *                                                      └─► instead        a target that tolerates more
  *
@@ -12,7 +12,7 @@
  *           for each new node
  * ```
  *
- * A configuration takes effect when its entry is applied. The old voters alone commit the joint configuration, and every
+ * A configuration takes effect when its entry is applied. The old voters alone commit the joint configuration. Every
  * later commit needs both majorities (Thesis §4.3). So a change can start and then block all writes. The checks predict
  * that, for a dry run and a real one alike.
  *

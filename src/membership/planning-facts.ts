@@ -20,7 +20,7 @@ export interface SaidFacts {
   readonly abilities?: NodeAbilities | undefined;
   /** Estimate of how far its wall clock is ahead of the leader's. */
   readonly clockOffsetMs?: number | undefined;
-  /** It does not campaign, because it is drained, paused, or has just stepped down. */
+  /** The node does not campaign, because it is drained, paused, or has just stepped down. */
   readonly declinesLeadership?: boolean | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface PlanningFacts {
   readonly members: readonly Member[];
   /** Non-members that have announced their address. */
   readonly announced: readonly Member[];
-  /** 0: there is none. */
+  /** 0: no leader. */
   readonly leader: number;
   readonly leaderForMs: number;
   readonly electionTimeoutMs: number;

@@ -13,7 +13,7 @@ export interface Situation {
   readonly sets: VoterSets;
   /** The nodes that run and can reach each other. */
   readonly live: ReadonlySet<number>;
-  /** 0: there is none. */
+  /** 0: no leader. */
   readonly leader: number;
   /** A voter whose log is unknown is assumed not to vote. */
   readonly logs: ReadonlyMap<number, LogEnd>;

@@ -66,7 +66,7 @@ function checkContent(raft: Readonly<Raft>, message: Message): void {
       return;
     case MessageType.REQUEST_VOTE:
     case MessageType.REQUEST_PRE_VOTE:
-      // They are equal if the candidate started from a snapshot of a term in which it took no part.
+      // The terms are equal if the candidate started from a snapshot of a term in which it took no part.
       if (message.logTerm > message.term) refuse(`last term ${message.logTerm} in a campaign for ${message.term}`);
       return;
     case MessageType.READ_INDEX_RESP:

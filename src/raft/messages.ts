@@ -54,7 +54,7 @@ export function emptyConfState(): ConfState {
   return { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 }
 
-/** Index of a snapshot; 0 if it has no metadata, which means that there is none. */
+/** Index of a snapshot; 0 for an empty snapshot. */
 export function snapshotIndex(snapshot: Snapshot): number {
   return snapshot.metadata?.index ?? 0;
 }

@@ -27,8 +27,8 @@ export interface ProposedEntry {
 }
 
 /**
- * A node of a Raft group (raft-rs `RawNode`). It takes one input at a time and returns its output as a `Ready`. It reads
- * only its storage. The application does all sending, writing and applying.
+ * A node of a Raft group (raft-rs `RawNode`). It takes one input at a time and returns its output as a `Ready`. It
+ * reads only its storage. The application does all sending, writing and applying.
  *
  * ```
  *   tick · step · propose · readIndex · … ──► ready() ──► send, write, apply

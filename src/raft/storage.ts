@@ -41,11 +41,11 @@ export interface Storage {
   term(index: number): number;
   /** One more than the last compacted index; 1 for a new log. */
   firstIndex(): number;
-  /** Index of the last entry; firstIndex() - 1 if there is none. */
+  /** Index of the last entry; firstIndex() - 1 if the log is empty. */
   lastIndex(): number;
   /**
    * The most recent snapshot, of an index >= requestIndex, for peer `to`.
-   * @throws SnapshotTemporarilyUnavailableError if there is none yet: the core tries again later
+   * @throws SnapshotTemporarilyUnavailableError if it is not ready: the core tries again later
    */
   snapshot(requestIndex: number, to: number): Snapshot;
 }

@@ -23,7 +23,7 @@ const overTls: Partial<PlanningFacts> = {
 };
 const shows = (...certificateNames: string[]): SaidFacts => ({ abilities: { features: all, certificateNames } });
 
-/** Verdicts on what nodes can do: understand the log, and be dialled. */
+/** Cases for the checks of features and certificates. */
 export const abilityCheckRows: CheckRow[] = [
   ['feature-compat', three, {}, fourth, 'ok: 4 said nothing of it yet'],
   ['feature-compat', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, with the 6 features that the cluster uses'],
@@ -41,7 +41,7 @@ export const abilityCheckRows: CheckRow[] = [
     fourth,
     'fail: n4 (0.2.0) does not understand election-votes, which the cluster uses; n4 (0.2.0) does not understand taken-addresses, which the cluster uses: upgrade first',
   ],
-  // In the middle of a rolling upgrade nobody writes what one of the old ones would not understand, and another old one may come.
+  // During a rolling upgrade new features are not in use yet, so another old node may join.
   [
     'feature-compat',
     three,
@@ -95,7 +95,7 @@ export const abilityCheckRows: CheckRow[] = [
     fourth,
     'fail: the certificate of n4 has no names, not for 10.0.0.4:7400',
   ],
-  // A member that stays where it is was dialled there before.
+  // An unchanged address is not checked again.
   [
     'tls-identity',
     three,

@@ -270,7 +270,7 @@ describe('a check', () => {
     expect(verdictOf(plan(healthy(sets, differs), wanted), id)).toBe(verdict);
   });
 
-  it('is made of every plan: each of them once, each with an id of its own', () => {
+  it('runs once for every plan, and has a unique id', () => {
     const ids = plan(healthy(three), { voters: [1, 3] }).plan.checks.map(({ id }) => id);
     expect(new Set(ids).size).toBe(ids.length);
     expect(new Set(everyRow.map(([id]) => id))).toEqual(new Set(ids));
@@ -294,7 +294,7 @@ describe('a plan is refused', () => {
     expect(risked).toThrow('the check feature-compat cannot be accepted as a risk');
   });
 
-  it('with the code of what stands in the way', () => {
+  it('with the error code of the failed check', () => {
     expect(codeOf({ leader: 0 }, { voters: [1, 3] })).toBe('E_NO_LEADER');
     expect(codeOf({}, { voters: [1, 3], ifConfigIndex: 5 })).toBe('E_CONFLICT');
     expect(codeOf({ runningChange: 'c' }, { voters: [1, 3] })).toBe('E_CHANGE_RUNNING');
@@ -303,12 +303,12 @@ describe('a plan is refused', () => {
     expect(codeOf(live(1, 2), { voters: [1, 3] })).toBe('E_REFUSED');
   });
 
-  it('where it was made for another configuration, also when that has come to be the target', () => {
+  it('if it was made for another configuration, even if the target is already reached', () => {
     expect(codeOf(live(1), { voters: [1, 2, 3], ifConfigIndex: 90 })).toBe('E_CONFLICT');
     expect(codeOf(live(1), { voters: [1, 2, 3], ifConfigIndex: 118 })).toBeUndefined();
   });
 
-  it('as stale, not as a slip, where it was made for another configuration and does not fit this one', () => {
+  it('as a conflict, if it was made for another configuration and does not fit this one', () => {
     const stranger = { voters: [1, 2, 3], learners: [9] };
     expect(() => plan(healthy(three), stranger)).toThrow(expect.objectContaining({ code: 'E_USAGE' }));
     expect(() => plan(healthy(three), { ...stranger, ifConfigIndex: 118 })).toThrow(
@@ -343,51 +343,43 @@ describe('a plan is refused', () => {
     ['no-such-check', 'no check has the id no-such-check'],
     ['config-index', 'the check config-index cannot be accepted'],
     ['learner-ready', 'there is no risk learner-ready to accept'],
-  ])('or never made, where a stale script accepts %s', (id, why) => {
+  ])('or never made, if a stale script accepts %s', (id, why) => {
     const attempt = () => plan(healthy(three), { voters: [1, 3], acceptRisks: [id] });
     expect(attempt).toThrow(why);
     expect(attempt).toThrow(expect.objectContaining({ code: 'E_USAGE' }));
   });
 
   // A new leader does not know where its log and that of a silent learner meet.
-  it.each([0, undefined])(
-    'but not that a learner votes that has never had anything (%s): it would be refused for good',
-    (match) => {
-      const wanted = { voters: [1, 2, 3, 4], acceptRisks: ['learner-ready'] };
-      const learner = { voters: [1, 2, 3], learners: [4] };
-      const silent = { ...live(1, 2, 3), ...behind(4, match, 'probe') };
-      const planned = plan(healthy(learner, silent), wanted);
-      expect(verdictOf(planned, 'learner-ready')).toBe(
-        'fail: n4 has never had anything of the log, and cannot vote without',
-      );
-      expect(planned.refusal).toMatchObject({ code: 'E_REFUSED', hint: 'put it right: this cannot be accepted' });
-      // A new leader has heard nothing of it either; but the cluster knows its data directory.
-      const members = healthy(learner).members.map((one) =>
-        one.id === 4 ? { ...one, instance: directory('4') } : one,
-      );
-      const dead = plan(healthy(learner, { ...silent, members }), wanted);
-      expect(verdictOf(dead, 'learner-ready')).toBe('fail: n4 is not live');
-      expect(dead.refusal).toBeUndefined();
-    },
-  );
+  it.each([0, undefined])('if it promotes an empty learner (%s), even with the risk accepted', (match) => {
+    const wanted = { voters: [1, 2, 3, 4], acceptRisks: ['learner-ready'] };
+    const learner = { voters: [1, 2, 3], learners: [4] };
+    const silent = { ...live(1, 2, 3), ...behind(4, match, 'probe') };
+    const planned = plan(healthy(learner, silent), wanted);
+    expect(verdictOf(planned, 'learner-ready')).toBe(
+      'fail: n4 has never had anything of the log, and cannot vote without',
+    );
+    expect(planned.refusal).toMatchObject({ code: 'E_REFUSED', hint: 'put it right: this cannot be accepted' });
+    // A new leader has heard nothing of it either; but the cluster knows its data directory.
+    const members = healthy(learner).members.map((one) => (one.id === 4 ? { ...one, instance: directory('4') } : one));
+    const dead = plan(healthy(learner, { ...silent, members }), wanted);
+    expect(verdictOf(dead, 'learner-ready')).toBe('fail: n4 is not live');
+    expect(dead.refusal).toBeUndefined();
+  });
 
-  it.each([directory('4'), undefined])(
-    'not where a voter comes back: its row says with which data directory',
-    (known) => {
-      const facts = healthy(three, left(4, known));
-      const wanted = { learners: [4], peers: [4] };
-      const planned = plan(facts, wanted);
-      expect(planned.refusal?.code).toBe(known === undefined ? 'E_REFUSED' : undefined);
-      expect(planned.target.members.map(({ id, instance }) => [id, instance])).toEqual([[4, known]]);
-      const other = { ...left(4, known), ...says(4, { instance: directory('f') }) };
-      expect(plan(healthy(three, other), wanted).refusal?.message).toContain('id-reuse');
-      const risked = plan(healthy(three, other), { ...wanted, acceptRisks: ['id-reuse'] });
-      expect(risked.refusal).toBeUndefined();
-      expect(risked.target.members[0]?.instance).toBeUndefined();
-    },
-  );
+  it.each([directory('4'), undefined])('not if a voter returns: its record names the data directory', (known) => {
+    const facts = healthy(three, left(4, known));
+    const wanted = { learners: [4], peers: [4] };
+    const planned = plan(facts, wanted);
+    expect(planned.refusal?.code).toBe(known === undefined ? 'E_REFUSED' : undefined);
+    expect(planned.target.members.map(({ id, instance }) => [id, instance])).toEqual([[4, known]]);
+    const other = { ...left(4, known), ...says(4, { instance: directory('f') }) };
+    expect(plan(healthy(three, other), wanted).refusal?.message).toContain('id-reuse');
+    const risked = plan(healthy(three, other), { ...wanted, acceptRisks: ['id-reuse'] });
+    expect(risked.refusal).toBeUndefined();
+    expect(risked.target.members[0]?.instance).toBeUndefined();
+  });
 
-  it('but a repeated request may accept again what is done by now', () => {
+  it('but a repeated request may accept the same risks again', () => {
     const planned = plan(healthy({ voters: [1, 3] }), { voters: [1, 3], acceptRisks: ['tolerance-loss'] });
     expect(planned.unchanged).toBe(true);
   });

@@ -8,7 +8,7 @@ import { JointConfig, MajorityConfig } from '../../src/raft/quorum.js';
 import { Configuration } from '../../src/raft/tracker/configuration.js';
 import { healthy, plan, request, type Wanted } from './facts.js';
 
-/** A change on its way, carried out on the core's own arithmetic by nothing but `nextStep`. */
+/** A running change, driven only by `nextStep` and applied by the core's `Changer`. */
 class Journey {
   record: ChangeRecord;
   conf: Configuration;
@@ -87,7 +87,7 @@ class Journey {
 }
 
 describe('the next step of a change', () => {
-  it('leads new voters in as learners, then through a joint configuration, and hands over inside it', () => {
+  it('adds new voters as learners, then enters a joint configuration and transfers leadership in it', () => {
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [3, 4, 5], peers: [4, 5] });
     expect(journey.run()).toEqual([
       'adding learner 4',
@@ -108,7 +108,7 @@ describe('the next step of a change', () => {
     expect(journey.confState).toMatchObject({ voters: [1, 3, 4], votersOutgoing: [] });
   });
 
-  it('waits for those that are to vote, and for both majorities', () => {
+  it('waits for the new voters, and for both majorities', () => {
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [1, 3, 4], peers: [4] });
     journey.step();
     journey.isReady = false;
@@ -119,7 +119,7 @@ describe('the next step of a change', () => {
     expect(journey.step()).toMatchObject({ kind: 'wait', for: 'acknowledgements', phase: ChangePhase.JOINT });
   });
 
-  it('is to wait, once all are ready, for what promotes them; not to look at them again before; and then to go on', () => {
+  it('waits for the promotion once all are ready, without checking them again, and then continues', () => {
     const promotion = { when: PromoteWhen.MANUAL, voterDownMs: 0 };
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [1, 2, 4], peers: [4], promotion });
     journey.step();
@@ -137,7 +137,7 @@ describe('the next step of a change', () => {
     expect(journey.run().at(-1)).toBe('done');
   });
 
-  it('is to wait for what promotes them even where they become ready in the midst of the look', () => {
+  it('waits for the promotion even if the learners catch up during the call', () => {
     const promotion = { when: PromoteWhen.VOTER_DOWN, voterDownMs: 5000 };
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [1, 2, 4], peers: [4], promotion });
     journey.step();
@@ -147,7 +147,7 @@ describe('the next step of a change', () => {
     expect(nextStep({ ...journey.situation, isCaughtUp })).toMatchObject({ kind: 'wait', for: 'promotion' });
   });
 
-  it('ends a change that keeps a spare when that is ready, and takes back what only waits for it', () => {
+  it('ends a change when its spare is ready, and can abort it until then', () => {
     const journey = new Journey({ voters: [1, 2, 3] }, { learners: [4], peers: [4], keepSpare: true });
     journey.step();
     journey.isAcknowledged = true;
@@ -162,7 +162,7 @@ describe('the next step of a change', () => {
     expect(journey.run()).toEqual(['adding learner 4', 'done']);
   });
 
-  it('is to roll back where a joint change is to be taken back, and then to remove what was added', () => {
+  it('aborts a joint change by rolling back and removing the added nodes', () => {
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [3, 4, 5], peers: [4, 5], explicitLeave: true });
     expect(journey.run().at(-1)).toBe('entering the joint configuration');
     journey.record = { ...journey.record, abortRequested: true, phase: ChangePhase.ABORTING };
@@ -174,7 +174,7 @@ describe('the next step of a change', () => {
     ]);
   });
 
-  it('is the end where the voters are others already and it is too late to take them back', () => {
+  it('ends the change if the voters have changed and it is too late to abort', () => {
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [1, 3] });
     journey.step();
     journey.record = { ...journey.record, abortRequested: true };
@@ -182,13 +182,13 @@ describe('the next step of a change', () => {
     expect(journey.log.at(-1)).toBe('done: the abort came too late');
   });
 
-  it('is the end where somebody else has changed the configuration', () => {
+  it('ends the change if the configuration was changed from outside', () => {
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [1, 3] });
     journey.configIndex = 200;
     expect(journey.step()).toMatchObject({ kind: 'end', result: ChangeResult.FAILED, errorCode: 'E_CONFLICT' });
   });
 
-  it('goes on without a successor after it was tried in vain', () => {
+  it('continues without a successor after transfers have failed', () => {
     const journey = new Journey({ voters: [1, 2, 3] }, { voters: [2, 3] });
     for (const tries of [0, 1, 2, 3]) {
       journey.failedHandOvers = tries;
@@ -209,7 +209,7 @@ describe('steps from any configuration to any other', () => {
       learners: everybody.filter((id) => all[id - 1] === 'learner'),
     }));
 
-  it('end at the target; taken back at any moment, at the beginning, or where that was too late at the target', () => {
+  it('end at the target; an abort ends at the start, or at the target if it is too late', () => {
     fc.assert(
       fc.property(places, places, fc.nat(12), fc.boolean(), (now, target, abortAfter, staysJoint) => {
         fc.pre(JSON.stringify(now) !== JSON.stringify(target));

@@ -12,13 +12,13 @@ export const directory = (digit: string) => digit.repeat(32);
 export const left = (id: number, instance?: string): Partial<PlanningFacts> => ({
   removed: [{ member: { ...member(id), instance, hasVoted: true }, removedIndex: 90, removedMs: 0 }],
 });
-/** What node `id` says of itself. */
+/** The facts that node `id` reports. */
 export const says = (id: number, said: SaidFacts): Partial<PlanningFacts> => ({ said: new Map([[id, said]]) });
 const zones = (byId: Record<number, string>): Partial<PlanningFacts> => ({
   members: Object.entries(byId).map(([id, zone]) => ({ ...member(Number(id)), zone })),
 });
 
-/** Verdicts on the nodes themselves: who they are, and what they have. */
+/** Cases for the checks of identity and resources. */
 export const nodeCheckRows: CheckRow[] = [
   ['id-reuse', three, left(9), { learners: [4], peers: [4] }, 'ok: 1 id added, none of which was a voter before'],
   ['id-reuse', three, left(3), { voters: [1, 3] }, 'ok: 0 ids added, none of which was a voter before'],
@@ -89,7 +89,7 @@ export const nodeCheckRows: CheckRow[] = [
     { learners: [4], peers: [4] },
     'fail: n4 runs 1.0.0, the leader 0.3.1: another major version',
   ],
-  // Who is a member is one whatever it runs.
+  // The version of an existing member is not checked.
   [
     'version-compat',
     three,

@@ -26,7 +26,7 @@ describe('the plan of --voters 1,3 --learners 4,5', () => {
     ]);
   });
 
-  it('says what each phase needs and stands', () => {
+  it('gives the quorums and tolerance of each phase', () => {
     expect(safetyOf(planned)).toEqual([
       'now: 2/3 of 123, 3 live; 1; 12 13 23',
       'joint: 2/3 of 123, 3 live and 2/2 of 13, 2 live; 0; 1 3',
@@ -70,7 +70,7 @@ describe('the steps of a plan', () => {
     ]);
   });
 
-  it('hand leadership over while joint where new voters are there to take it, to whom it is asked for', () => {
+  it('transfer leadership to the requested new voter while joint', () => {
     const wanted = { voters: [4, 5, 6], peers: [4, 5, 6] };
     const handsOver = (planned: PlannedChange) => stepsOf(planned).slice(3, 5);
     expect(handsOver(plan(healthy(three), wanted))).toEqual([
@@ -90,13 +90,13 @@ describe('the steps of a plan', () => {
     ]);
   });
 
-  it('let nobody lead afterwards who is no voter then', () => {
+  it('refuse a successor that will not be a voter', () => {
     expect(() => plan(healthy(three), { voters: [1, 3], leaderAfter: 2 })).toThrow(
       'node 2 is to lead afterwards, but is no voter of the target: those are 1, 3',
     );
   });
 
-  it('are no way out of a joint configuration that nobody is changing', () => {
+  it('do not leave a joint configuration that has no running change', () => {
     const planned = plan(healthy({ voters: [1, 3], votersOutgoing: [1, 2, 3] }), { voters: [1, 3] });
     expect(planned.refusal).toMatchObject({
       code: 'E_CHANGE_RUNNING',
@@ -104,7 +104,7 @@ describe('the steps of a plan', () => {
     });
   });
 
-  it('wait to be asked where that is wanted', () => {
+  it('wait for an explicit leave if requested', () => {
     const planned = plan(healthy(three), { voters: [1, 3], explicitLeave: true });
     expect(stepsOf(planned)[2]).toBe(
       'LEAVING_JOINT leave joint (when it is asked for: raftctl member change leave): committed by both',
@@ -113,11 +113,11 @@ describe('the steps of a plan', () => {
 });
 
 describe('a better target', () => {
-  it('is none where nothing is lost', () => {
+  it('is not suggested if no tolerance is lost', () => {
     expect(plan(healthy(three), { voters: [1, 2, 4], peers: [4] }).plan.instead).toBe('');
   });
 
-  it('is none where the nodes of the target have no more to give, or it would be to do nothing', () => {
+  it('is not suggested if no promotion helps, or if it equals the current configuration', () => {
     expect(plan(healthy(three), { voters: [1, 3] }).plan.instead).toBe('');
     expect(plan(healthy(three), { voters: [1, 3], learners: [2] }).plan.instead).toBe('');
   });

@@ -13,7 +13,7 @@ const targetOf = (wanted: Wanted, facts: PlanningFacts = cluster) => {
 
 describe('the target of a change', () => {
   it.each<[string, Wanted, string]>([
-    ['a set that is given is the whole target: who is not named leaves', { voters: [1, 3] }, '1,3 / 4'],
+    ['a set that is given is the whole target: omitted members leave', { voters: [1, 3] }, '1,3 / 4'],
     ['both sets', { voters: [1, 3], learners: [4, 5], peers: [5] }, '1,3 / 4,5'],
     ['a set left out stays, less the ids that the voters take', { voters: [1, 2, 3, 4] }, '1,2,3,4 / '],
     ['a set left out stays, less the ids that the learners take', { learners: [3] }, '1,2 / 3'],
@@ -38,15 +38,15 @@ describe('the target of a change', () => {
       'node 8 is given the address 10.0.0.8:7400, but is in neither set',
     ],
     ['an address given twice', { learners: [5], peers: [5, 5] }, 'node 5 is given two addresses'],
-    ['somebody to promote where nobody is new', { voters: [1, 2], promotion: manual }, 'makes no new voter'],
+    ['a promotion without a new voter', { voters: [1, 2], promotion: manual }, 'makes no new voter'],
     ['a spare that is to vote', { voters: [1, 2, 3, 5], peers: [5], keepSpare: true }, 'node 5 would become a voter'],
-    ['a spare where nobody is new', { learners: [], keepSpare: true }, 'there is no spare to keep'],
+    ['a spare without a new learner', { learners: [], keepSpare: true }, 'there is no spare to keep'],
     [
       'very many nodes',
       { learners: Array.from({ length: 1000 }, (_, at) => at + 10) },
       '1003 nodes are more than the 64',
     ],
-  ])('is no target: %s', (_, wanted, why) => {
+  ])('is invalid: %s', (_, wanted, why) => {
     const attempt = () => plan(cluster, wanted);
     expect(attempt).toThrow(RaftctlError);
     expect(attempt).toThrow(why);

@@ -7,7 +7,7 @@ import { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets 
 const ids = (digits: string) => Array.from(digits, Number);
 const cutsOf = (sets: VoterSets, live: Iterable<number>) => minimalCuts(sets, new Set(live)).map((cut) => cut.join(''));
 
-describe('what configurations stand', () => {
+describe('the tolerance of a configuration', () => {
   it.each([
     [['123'], '123', 1, '12 13 23'],
     [['123', '13'], '123', 0, '1 3'],
@@ -50,7 +50,7 @@ describe('what configurations stand', () => {
   });
 });
 
-/** Sets of nodes as bits of a number, and the definition taken at its word. */
+/** A brute-force model, with sets of nodes as bit masks. */
 const bitsOf = (set: readonly number[]) => set.reduce((bits, id) => bits | (1 << (id - 1)), 0);
 const idsOf = (bits: number) => [1, 2, 3, 4, 5, 6, 7].filter((id) => bits & (1 << (id - 1)));
 const countOf = (bits: number) => idsOf(bits).length;
@@ -74,7 +74,7 @@ function bruteForce(halves: readonly number[], live: number): { tolerates: numbe
   };
 }
 
-/** Compares without the cost of a matcher where nothing differs. */
+/** Compares without the cost of a matcher if nothing differs. */
 function agrees(halves: readonly number[], live: number): void {
   const sets = halves.map(idsOf);
   const liveIds = idsOf(live);
@@ -83,7 +83,7 @@ function agrees(halves: readonly number[], live: number): void {
   if (JSON.stringify(actual) !== JSON.stringify(expected)) expect({ sets, liveIds, ...actual }).toEqual(expected);
 }
 
-describe('against every way to lose nodes', () => {
+describe('compared with brute force', () => {
   it('all configurations of up to 7 voters, with every subset of the nodes live', () => {
     let compared = 0;
     for (let voters = 1; voters < 2 ** 7; voters += 1) {
@@ -126,7 +126,7 @@ describe('against every way to lose nodes', () => {
     expect(compared).toBe(6914);
   });
 
-  it('joint configurations of up to 7 nodes, named by chance', () => {
+  it('joint configurations of up to 7 nodes, named at random', () => {
     const half = fc.integer({ min: 1, max: 127 });
     const property = fc.property(half, half, fc.integer({ min: 0, max: 127 }), (outgoing, incoming, live) => {
       agrees([outgoing, incoming], live);

@@ -24,7 +24,7 @@ const wayOf = ({ learnersFirst, catchUp, final, joint }: PlannedChange) => ({
   joint,
 });
 
-describe('the way to a target', () => {
+describe('the transition to a target', () => {
   it.each<[string, Partial<ConfState>, Wanted, ReturnType<typeof way>]>([
     ['one voter less', { voters: [1, 2, 3] }, { voters: [1, 3] }, way([], [], 'r2')],
     ['a voter for a voter', { voters: [1, 2, 3] }, { voters: [1, 3, 4], peers: [4] }, way(['l4'], [4], 'v4 r2')],
@@ -61,7 +61,7 @@ describe('the way to a target', () => {
     });
   });
 
-  it('stays joint where that is asked for, even for a single node', () => {
+  it('stays joint if that is asked for, even for a single node', () => {
     const planned = plan(healthy({ voters: [1, 2, 3] }), { voters: [1, 3], explicitLeave: true });
     expect(planned.joint).toBe(true);
     expect(planned.final?.transition).toBe(ConfChangeTransition.EXPLICIT);
@@ -69,7 +69,7 @@ describe('the way to a target', () => {
     expect(wayOf(learner)).toEqual({ learnersFirst: [], catchUp: [], final: 'l5', joint: true });
   });
 
-  it('is empty where the target is there', () => {
+  it('is empty if the target is already reached', () => {
     const planned = plan(healthy({ voters: [1, 2, 3], learners: [4] }), { voters: [3, 2, 1] });
     expect(planned.unchanged).toBe(true);
     expect(planned.plan.steps).toEqual([]);
@@ -87,7 +87,7 @@ function allPlaces(count: number): Places[] {
   return allPlaces(count - 1).flatMap((rest) => (['voter', 'learner', 'nowhere'] as const).map((is) => [...rest, is]));
 }
 
-/** Carries a plan out on the core's own arithmetic, and holds it to the rules of changing members. */
+/** Applies a plan with the core's `Changer`, and checks the rules of membership changes. */
 function carryOut(from: Places, to: Places, explicitLeave: boolean): void {
   const [now, target] = [setsOf(from), setsOf(to)];
   const everybody = from.map((_, at) => at + 1);
@@ -110,7 +110,7 @@ function carryOut(from: Places, to: Places, explicitLeave: boolean): void {
   if (planned.final !== undefined) apply(planned.final);
   const isJoint = conf.isJoint();
   if (isJoint) {
-    if (conf.autoLeave) throw new Error('left by the core, and not by whoever carries out the change');
+    if (conf.autoLeave) throw new Error('left by the core, and not by the executor');
     apply({ transition: ConfChangeTransition.AUTO, changes: [], context: new Uint8Array() });
   }
 
@@ -141,7 +141,7 @@ describe('carried out by the core', () => {
     expect(carriedOut).toBe(65 * 65);
   });
 
-  it('so do plans of up to 7 nodes drawn by chance, and those that stay joint', () => {
+  it('so do plans of up to 7 nodes drawn at random, and those that stay joint', () => {
     const place = fc.constantFrom('voter' as const, 'learner' as const, 'nowhere' as const);
     const places = fc.array(place, { minLength: 7, maxLength: 7 }).filter(hasVoter);
     fc.assert(

@@ -9,7 +9,7 @@ function situation(sets: number[][], live: number[], more: Partial<Situation> = 
   return { sets, live: new Set(live), leader: 0, logs, declining: new Set(), ...more };
 }
 
-describe('what a situation allows', () => {
+describe('the outcome of a situation', () => {
   test('three voters lose one, and then have no margin', () => {
     const now = situation([[1, 2, 3]], [1, 2, 3], { leader: 1 });
     expect(judgeSituation(now)).toMatchObject({ writes: true, keepsLeader: true, tolerates: 1 });
@@ -17,7 +17,7 @@ describe('what a situation allows', () => {
     expect(judgeSituation(without(now, [2, 3]))).toMatchObject({ writes: false, tolerates: STOPPED, winners: [] });
   });
 
-  test('who may win is who has what a majority has: the one that lags cannot', () => {
+  test('a voter that lags the majority cannot win', () => {
     const logs = new Map([
       [1, { term: 7, index: 100 }],
       [2, { term: 7, index: 100 }],
@@ -36,7 +36,7 @@ describe('what a situation allows', () => {
     expect(judgeSituation(situation([[1, 2]], [1, 2], { logs })).winners).toEqual([2]);
   });
 
-  test('a majority of voters that all decline has nobody to lead it', () => {
+  test('there is no leader if all live voters decline', () => {
     const now = situation([[1, 2, 3]], [1, 2, 3], { leader: 1, declining: new Set([2, 3]) });
     expect(judgeSituation(without(now, [1]))).toMatchObject({ writes: false, winners: [], tolerates: 0 });
   });
@@ -55,12 +55,12 @@ describe('what a situation allows', () => {
     expect(judgeSituation(without(now, [1])).winners).toEqual([2, 3, 4, 5]);
   });
 
-  test('small losses are all singles and all pairs of the living', () => {
+  test('small losses are all sets of one or two live voters', () => {
     expect(smallLosses(situation([[1, 2, 3]], [1, 3]))).toEqual([[1], [3], [1, 3]]);
   });
 });
 
-/** Where a node may stand: in neither half, in one, or in both; dead or alive. */
+/** The states of a node: in neither half, in one, or in both; down or live. */
 const places = ['in', 'out', 'both'].flatMap((half) => [true, false].map((alive) => ({ half, alive })));
 
 /** All configurations of up to `count` nodes, up to the names of the nodes: those of one kind are alike. */
@@ -74,7 +74,7 @@ function* configurations(count: number, from = 0): Iterable<{ half: string; aliv
   }
 }
 
-describe('against counting it out, every configuration of up to seven nodes, joint ones too', () => {
+describe('compared with brute force, for every configuration of up to seven nodes', () => {
   const majority = (voters: readonly number[], alive: (id: number) => boolean) =>
     voters.filter(alive).length * 2 > voters.length;
 
@@ -101,7 +101,7 @@ describe('against counting it out, every configuration of up to seven nodes, joi
     expect(looked).toBe(1715);
   });
 
-  /** Those of which nobody can be left out. */
+  /** Only the minimal ones. */
   function leastOf(fatal: readonly number[][]): number[][] {
     return fatal.filter(
       (lost) => !fatal.some((other) => other.length < lost.length && other.every((id) => lost.includes(id))),

@@ -34,7 +34,7 @@ describe('a group that begins with its members in the log', () => {
     expect(String(peer.node.raft.tracker.conf)).toBe('voters=(1 2 3)');
   });
 
-  test('elects a leader, and goes on after a crash as if it had always been there', () => {
+  test('elects a leader, and continues after a crash', () => {
     const network = begun();
     network.campaign(2);
     network.propose(2, 'x');
@@ -46,7 +46,7 @@ describe('a group that begins with its members in the log', () => {
     }
   });
 
-  test('tells whoever joins later who the others are, without a snapshot', () => {
+  test('lets a later member learn the others without a snapshot', () => {
     const network = begun();
     network.campaign(1);
     network.node(1).proposeConfChange(EMPTY, { id: 0, changeType: 0, nodeId: 4, context: EMPTY });
@@ -68,7 +68,7 @@ describe('a group that begins with its members in the log', () => {
     expect(stateOf(node)).toEqual(before);
   });
 
-  test('is begun once', () => {
+  test('can be bootstrapped only once', () => {
     const network = begun();
     expect(() => network.node(1).bootstrap(peers)).toThrow('nonempty Storage');
     network.campaign(1);

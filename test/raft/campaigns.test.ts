@@ -42,7 +42,7 @@ describe('a node that cannot campaign', () => {
 });
 
 describe('a node that may not campaign (setCampaigns)', () => {
-  test.each([true, false])('does not stand for election when its leader is gone (pre-vote: %s)', (preVote) => {
+  test.each([true, false])('does not campaign when its leader is gone (pre-vote: %s)', (preVote) => {
     const network = Network.ofVoters(3, { preVote });
     network.campaign(1);
     network.node(2).knobs.setCampaigns(false);
@@ -53,7 +53,7 @@ describe('a node that may not campaign (setCampaigns)', () => {
     expect(network.sent.some(({ from, msgType }) => from === 2 && msgType === MessageType.REQUEST_VOTE)).toBe(false);
   });
 
-  test('gives others its vote, so that the group goes on', () => {
+  test('gives others its vote, so that the group continues', () => {
     const network = Network.ofVoters(3, { preVote: true, checkQuorum: true });
     network.campaign(1);
     network.node(2).knobs.setCampaigns(false);
@@ -65,7 +65,7 @@ describe('a node that may not campaign (setCampaigns)', () => {
     expect(network.peer(2).commands).toEqual(['x']);
   });
 
-  test('holds nobody back by a priority of its own: it will not lead instead', () => {
+  test('does not withhold its vote because of its priority', () => {
     const network = Network.ofVoters(3, { preVote: true, checkQuorum: true });
     network.campaign(1);
     network.node(2).knobs.setPriority(10);
@@ -76,7 +76,7 @@ describe('a node that may not campaign (setCampaigns)', () => {
     expect(network.leader.raft.id).toBe(3);
   });
 
-  test('does not take over when its leader asks it to, which leads on after an election timeout', () => {
+  test('ignores a leadership transfer, which expires after an election timeout', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.node(2).knobs.setCampaigns(false);
@@ -100,25 +100,22 @@ describe('a node that may not campaign (setCampaigns)', () => {
     expect(network.leader.raft.id).toBe(1);
   });
 
-  test.each([true, false])(
-    'gives a campaign up that is under way: late votes make no leader of it (pre-vote: %s)',
-    (preVote) => {
-      const network = Network.ofVoters(3, { preVote });
-      const { node } = network.peer(1);
-      node.campaign();
-      network.peer(1).work();
-      expect(node.raft.role).toBe(preVote ? 'pre-candidate' : 'candidate');
-      const { term } = node.raft;
-      node.knobs.setCampaigns(false);
-      expect(node.raft).toMatchObject({ role: 'follower', term, leaderId: 0 });
-      const msgType = preVote ? MessageType.REQUEST_PRE_VOTE_RESPONSE : MessageType.REQUEST_VOTE_RESPONSE;
-      for (const from of [2, 3]) node.step(message(msgType, { from, to: 1, term: preVote ? term + 1 : term }));
-      network.peer(1).work();
-      expect(node.raft).toMatchObject({ role: 'follower', term });
-    },
-  );
+  test.each([true, false])('abandons a campaign in progress and ignores late votes (pre-vote: %s)', (preVote) => {
+    const network = Network.ofVoters(3, { preVote });
+    const { node } = network.peer(1);
+    node.campaign();
+    network.peer(1).work();
+    expect(node.raft.role).toBe(preVote ? 'pre-candidate' : 'candidate');
+    const { term } = node.raft;
+    node.knobs.setCampaigns(false);
+    expect(node.raft).toMatchObject({ role: 'follower', term, leaderId: 0 });
+    const msgType = preVote ? MessageType.REQUEST_PRE_VOTE_RESPONSE : MessageType.REQUEST_VOTE_RESPONSE;
+    for (const from of [2, 3]) node.step(message(msgType, { from, to: 1, term: preVote ? term + 1 : term }));
+    network.peer(1).work();
+    expect(node.raft).toMatchObject({ role: 'follower', term });
+  });
 
-  test('leads on where it leads, and hands over when it is told to', () => {
+  test('stays leader, and can transfer leadership', () => {
     const network = Network.ofVoters(3, { checkQuorum: true });
     network.campaign(1);
     network.node(1).knobs.setCampaigns(false);
@@ -138,11 +135,11 @@ describe('a node that may not campaign (setCampaigns)', () => {
     );
   });
 
-  test('forgets that it was to take over, and is not reminded when it may campaign again', () => {
+  test('drops a postponed transfer, even if it may campaign again later', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     const { node } = network.peer(2);
-    // A change of the configuration that is committed and not applied stands in the way of a campaign.
+    // A committed but unapplied configuration change blocks the campaign.
     network
       .node(1)
       .proposeConfChange(EMPTY, { transition: 0, changes: [{ changeType: 2, nodeId: 3 }], context: EMPTY });
@@ -159,7 +156,7 @@ describe('a node that may not campaign (setCampaigns)', () => {
   });
 });
 
-test('storage is told why the log is looked at: before a campaign, and by a candidate that learns a commit index', () => {
+test('storage gets the reason for a log scan: a campaign, or a commit index from a vote', () => {
   const asked: string[] = [];
   class ListeningStorage extends MemStorage {
     override entries(low: number, high: number, maxBytes: number, context: GetEntriesContext): Entry[] {

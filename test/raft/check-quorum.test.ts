@@ -10,7 +10,7 @@ function wait(network: Network, id: number, ticks: number): void {
   for (let i = 0; i < ticks; i++) network.node(id).tick();
 }
 
-/** Three voters; 1 leads, and all of them just heard from it. The time-outs of 2 and 3 are as long as they can be. */
+/** Three voters; 1 leads, and all of them just heard from it. The timeouts of 2 and 3 are as long as they can be. */
 function led(settings = {}): Network {
   const network = Network.ofVoters(3, { ...checkQuorum, ...settings });
   network.campaign(1);
@@ -19,8 +19,8 @@ function led(settings = {}): Network {
   return network;
 }
 
-describe('a leader that looks whether it is still followed', () => {
-  test('stays with a majority, learners and strangers not counted', () => {
+describe('a leader with check-quorum', () => {
+  test('stays with a majority, learners and non-members not counted', () => {
     const network = Network.of({ voters: [1, 2, 3], learners: [4, 5] }, checkQuorum);
     network.campaign(1);
     network.isolate(2);
@@ -50,12 +50,12 @@ describe('a leader that looks whether it is still followed', () => {
       .peer(1)
       .work()
       .filter(({ msgType }) => msgType === MessageType.HEARTBEAT);
-    // To both peers in each of nine ticks, and to nobody in the tenth.
+    // Heartbeats to both peers in each of nine ticks, but not in the tenth.
     expect(heartbeats).toHaveLength(2 * 9);
     expect(network.node(1).raft.term).toBe(1);
   });
 
-  test('can be told to look, or not to, while it leads', () => {
+  test('can switch it on and off while it leads', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(1);
@@ -66,7 +66,7 @@ describe('a leader that looks whether it is still followed', () => {
     expect(network.node(1).raft.role).toBe('follower');
   });
 
-  test('stepping down, it takes back what it allowed itself as a leader: applying ahead of its disk', () => {
+  test('stops applying unpersisted entries when it steps down', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
     network.node(1).knobs.setMaxApplyUnpersistedLogLimit(10);
@@ -96,7 +96,7 @@ describe('the lease that followers keep', () => {
     expect(network.node(3).raft.role).toBe('leader');
   });
 
-  test('outlives a restart of those who have granted it, where that is asked for', () => {
+  test('survives a restart with leaseOutlivesRestart', () => {
     for (const leaseOutlivesRestart of [true, false]) {
       const network = led({ leaseOutlivesRestart });
       // 2 has just answered 1, which may read by its lease; 3 does not hear from 1 any more.
@@ -110,26 +110,27 @@ describe('the lease that followers keep', () => {
     }
   });
 
-  test('an election goes as ever where there is no leader, or where its lease has run out', () => {
+  test('an election proceeds if there is no leader or its lease has expired', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
     expect(network.leader.raft.id).toBe(1);
     network.node(2).knobs.setRandomizedElectionTimeout(19);
     wait(network, 2, 10);
     network.campaign(3);
-    // The old leader counts its own lease from its last look at its quorum: it takes no notice, and is told by the new one.
+    // The old leader counts its lease from its last quorum check. It ignores the request, and hears from the new
+    // leader.
     expect(network.leader.raft.id).toBe(3);
     network.tick(3);
     expect(network.node(1).raft.leaderId).toBe(3);
   });
 
-  test('a candidate that is stuck at a higher term is freed by the leader’s next word to it', () => {
+  test('a candidate stuck at a higher term is freed by the leader’s next message', () => {
     const network = led();
     network.isolate(3);
     for (let round = 0; round < 2; round++) network.campaign(3);
     network.recover();
     network.campaign(3);
-    // Nobody listens to it, while its term is ahead of all others.
+    // Its requests are ignored, although its term is the highest.
     expect([1, 2, 3].map((id) => network.node(id).raft.term)).toEqual([1, 1, 4]);
     network.deliver(message(MessageType.HEARTBEAT, { from: 1, to: 3, term: 1 }));
     expect([network.node(1).raft.role, network.node(1).raft.term]).toEqual(['follower', 4]);
@@ -147,7 +148,7 @@ describe('the lease that followers keep', () => {
     expect([network.leader.raft.id, network.node(2).raft.leaderId]).toEqual([1, 1]);
   });
 
-  test('a disruptive follower: without pre-vote it drags the leader down to let it in', () => {
+  test('without pre-vote, a disruptive follower deposes the leader', () => {
     const network = led();
     network.node(3).knobs.setRandomizedElectionTimeout(12);
     wait(network, 3, 12);
@@ -161,7 +162,7 @@ describe('the lease that followers keep', () => {
     ]);
   });
 
-  test('with pre-vote it stays at its term, and the leader leads on', () => {
+  test('with pre-vote it stays at its term, and the leader keeps leading', () => {
     const network = led({ preVote: true });
     network.node(3).knobs.setRandomizedElectionTimeout(12);
     wait(network, 3, 12);
@@ -174,7 +175,7 @@ describe('the lease that followers keep', () => {
     ]);
   });
 
-  test('pre-votes are refused within the lease as well; who has lost its leader may give one', () => {
+  test('pre-votes are refused within the lease too, but a leaderless node grants them', () => {
     const network = led({ preVote: true });
     network.isolate(1);
     network.campaign(3);
@@ -185,7 +186,7 @@ describe('the lease that followers keep', () => {
     expect(network.leader.raft.id).toBe(3);
   });
 
-  test('an old leader of a lower term learns of the new one by an empty answer, and only where one of the two options is on', () => {
+  test('an old leader of a lower term learns of the new one by an empty answer, and only if one of the two options is on', () => {
     for (const [settings, answers] of [
       [{}, 0],
       [checkQuorum, 1],

@@ -4,7 +4,7 @@ import type { Config } from '../../src/raft/config.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { bytes, message, Network, Peer, storageWith, testConfig } from './network.js';
 
-/** A leader of a new term behind this log, its own no-op not acknowledged by anybody yet; peers have acknowledged `matches`. */
+/** A new leader with this log, whose no-op is unacknowledged. Peers have acknowledged `matches`. */
 function committedAfter(log: readonly number[], matches: readonly number[]): number {
   const voters = matches.map((_, i) => i + 1);
   const peer = new Peer(testConfig(1), storageWith({ voters }, log));
@@ -20,7 +20,7 @@ function committedAfter(log: readonly number[], matches: readonly number[]): num
   return peer.node.raft.raftLog.committed;
 }
 
-describe('what is committed', () => {
+describe('committing', () => {
   test.each([
     // log before; last index acknowledged by each voter, the leader first, whose no-op is the entry behind the log
     ['alone', [], [1], 1],
@@ -37,7 +37,7 @@ describe('what is committed', () => {
     expect(committedAfter(log, matches)).toBe(committed);
   });
 
-  test('entries of a term that is over wait for one of the leader’s own', () => {
+  test('entries of an old term wait for one of the leader’s term', () => {
     const network = Network.ofVoters(5);
     network.campaign(1);
     for (const id of [3, 4, 5]) network.cut(1, id);
@@ -75,7 +75,7 @@ describe('what is committed', () => {
     peer.node.propose(EMPTY, bytes('waits'));
     peer.work();
     expect(peer.commands).toEqual([]);
-    // The acknowledgement covers the change only: as it takes effect, the entry behind it needs nobody else.
+    // The acknowledgement covers only the change. Once that is applied, the leader commits the next entry alone.
     peer.node.step(message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 1, index: 2 }));
     peer.work();
     expect(peer.commands).toEqual(['waits']);
@@ -86,7 +86,7 @@ describe('what is committed', () => {
     expect(peer.node.raft.raftLog.committed).toBe(before);
   });
 
-  test('what waited for the leader’s own disk is committed without it once the leader is removed, though no peer has more to say', () => {
+  test('an entry that waited for the leader’s disk commits when the leader is removed', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     const { node, storage } = network.peer(1);
@@ -94,7 +94,7 @@ describe('what is committed', () => {
     const change = node.ready();
     storage.append(change.entries);
     node.advanceAppendAsync(change);
-    // The disk is slow: the entry behind the change is on its way to it, and at node 2 already.
+    // The leader is still writing the entry after the change. Node 2 already has it.
     node.propose(EMPTY, bytes('behind'));
     const behind = node.ready();
     storage.append(behind.entries);
@@ -129,7 +129,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     network.isolate(3);
     network.propose(1, 'x');
     network.recover();
-    // The entry reaches 3; of the commit index nobody tells it.
+    // Node 3 gets the entry, but not the commit index.
     const append = message(MessageType.APPEND, {
       from: 1,
       to: 3,
@@ -151,7 +151,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     ['a request of pre-vote', true],
   ])('%s tells a voter that lags', (_, preVote) => {
     const network = lagging({ preVote });
-    // Its vote cannot be had, as it has given it to somebody else in a higher term: the index is taken all the same.
+    // The node has voted for another candidate in a higher term, but still adopts the commit index.
     const request = message(preVote ? MessageType.REQUEST_PRE_VOTE : MessageType.REQUEST_VOTE, {
       from: 2,
       to: 3,
@@ -178,7 +178,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     expect(network.peer(3).commands).toEqual(['x']);
   });
 
-  test('an index whose entry is of another term there says nothing', () => {
+  test('an index is ignored if the local entry has another term', () => {
     const peer = new Peer(testConfig(3, piggyback), storageWith({ voters: [1, 2, 3] }, [1, 2]));
     peer.node.step(
       message(MessageType.REQUEST_VOTE, { from: 1, to: 3, term: 3, index: 1, logTerm: 1, commit: 2, commitTerm: 1 }),
@@ -193,7 +193,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     expect(peer.node.raft.raftLog.committed).toBe(2);
   });
 
-  test('a candidate that so learns of a committed change of the configuration gives up: it may be the wrong one to run', () => {
+  test('a candidate gives up if that commits a configuration change', () => {
     const network = Network.ofVoters(3, piggyback);
     network.campaign(1);
     network.ignore(MessageType.HEARTBEAT);
@@ -221,7 +221,7 @@ describe('commit indexes that travel on votes (raft-rs)', () => {
     ]);
   });
 
-  test('the answer to a passed-on read tells the index as well', () => {
+  test('the answer to a forwarded read tells the index as well', () => {
     const network = Network.ofVoters(3, { ...piggyback, skipBcastCommit: true });
     network.campaign(1);
     network.tick(1);
@@ -272,7 +272,7 @@ describe('group commit (raft-rs)', () => {
     ['only one group has it', [2, 2, 1], [1, 1, 2], false],
     ['all are of one group', [2, 2, 2], [1, 1, 1], false],
     ['nobody is of any group', [2, 2, 2], [0, 0, 0], false],
-  ])('a leader knows whether what is committed stands on two groups: %s', (_, acknowledged, groups, consistent) => {
+  ])('a leader knows whether two groups have the committed entries: %s', (_, acknowledged, groups, consistent) => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     if (acknowledged[2] === 1) network.isolate(3);

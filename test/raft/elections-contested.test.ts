@@ -25,12 +25,12 @@ describe.each([
     expect(standing(network)[0]).toBe(`${role} of ${term}`);
   });
 
-  test('a candidate whose log is behind loses; without pre-vote it has raised the term all the same', () => {
+  test('a candidate whose log is behind loses; without pre-vote it has raised the term anyway', () => {
     const network = withLogs([[], [1], [1, 1], [1], []], { preVote });
     network.campaign(1);
     expect(network.node(1).raft.role).toBe('follower');
     expect(network.node(1).raft.term).toBe(1);
-    // With the highest log on one node only, any other with a majority behind it wins.
+    // If only one node has the newest log, any other node with a majority can win.
     network.campaign(2);
     expect(network.leader.raft.id).toBe(2);
   });
@@ -46,15 +46,15 @@ describe.each([
   });
 
   test('a new leader overwrites newer entries that were never committed', () => {
-    // 1 won the first election, and brought its entry to nobody but 2; 3 won the second with 4 and 5, and its entry stayed with it; 4 and 5
-    // have voted in that election, and know its term.
+    // Node 1 won term 1 and replicated its entry only to 2. Node 3 won term 2 with the votes of 4 and 5, and did not
+    // replicate its entry.
     const network = withLogs([[1], [1], [2], [], []], { preVote });
     for (const id of [4, 5]) {
       network.peer(id).storage.setHardState({ term: 2, vote: 3, commit: 0 });
       network.peers.set(id, network.peer(id).restarted());
     }
     network.campaign(1);
-    // The first attempt fails for want of a term: with pre-vote it is told of it, without it finds out.
+    // The first attempt fails because of a stale term, and teaches it the current one.
     expect(network.node(1).raft.role).toBe('follower');
     expect(network.node(1).raft.term).toBe(2);
     network.campaign(1);
@@ -78,14 +78,14 @@ describe.each([
         .step(message(msgType, { from: 2, to: 1, term: before + 1, index: 42, logTerm: before + 1, priority: 0 }));
       const answer = network.peer(1).work().at(-1);
       expect([answer?.to, answer?.reject, answer?.term]).toEqual([2, false, before + 1]);
-      // A real vote is a promise, a pre-vote is an opinion.
+      // A vote is binding, a pre-vote is not.
       expect([raft.role, raft.term]).toEqual(preVote ? [role, before] : ['follower', before + 1]);
       expect(raft.vote === 2).toBe(!preVote);
     },
   );
 });
 
-describe('candidates in each other’s way', () => {
+describe('competing candidates', () => {
   test('two candidates: the one that reached a majority leads, the other follows once it hears of a higher term', () => {
     const network = Network.ofVoters(3);
     network.cut(1, 3);
@@ -99,7 +99,7 @@ describe('candidates in each other’s way', () => {
     expect([1, 2, 3].map((id) => network.node(id).raft.raftLog.lastIndex())).toEqual([1, 1, 0]);
   });
 
-  test('two pre-candidates: the loser disturbs nobody', () => {
+  test('two pre-candidates: the loser disturbs no node', () => {
     const network = Network.ofVoters(3, { preVote: true });
     network.cut(1, 3);
     network.campaign(1);
@@ -143,7 +143,7 @@ describe('candidates in each other’s way', () => {
     ]);
   });
 
-  test('a split vote with pre-vote: nobody wins the term, and the next attempt decides', () => {
+  test('a split vote with pre-vote has no winner, and the next attempt decides', () => {
     const network = Network.ofVoters(3, { preVote: true });
     network.campaign(1);
     network.isolate(1);
@@ -155,7 +155,7 @@ describe('candidates in each other’s way', () => {
     expect(standing(network).slice(1)).toEqual(['leader of 3', 'follower of 3']);
   });
 
-  test('a node of a smaller term can still be elected where pre-vote is on', () => {
+  test('a node of a smaller term can still be elected if pre-vote is on', () => {
     const network = Network.ofVoters(3, { preVote: true });
     network.campaign(1);
     network.isolate(3);
@@ -251,7 +251,7 @@ describe('asking for a vote', () => {
   });
 
   test.each<StateRole>(['follower', 'pre-candidate', 'candidate', 'leader'])(
-    'a %s that hears of a higher term follows in it, knowing a leader only where one spoke',
+    'a %s that hears of a higher term follows in it, knowing a leader only if one spoke',
     (role) => {
       for (const msgType of [MessageType.REQUEST_VOTE, MessageType.APPEND]) {
         const network = Network.ofVoters(3, { preVote: role === 'pre-candidate' });
@@ -283,7 +283,7 @@ describe('priority', () => {
     expect(network.node(1).raft.role === 'leader').toBe(wins);
   });
 
-  test('holds back nobody whom the leader asks to take over: else a transfer would leave the group without a leader', () => {
+  test('does not block a leadership transfer', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     for (const id of [1, 2, 3]) network.node(id).knobs.setPriority(id === 3 ? -1 : 0);
@@ -292,7 +292,7 @@ describe('priority', () => {
     expect([network.leader.raft.id, network.leader.raft.term]).toEqual([3, 2]);
   });
 
-  test('holds back from the first pre-vote of a group, which has no term yet', () => {
+  test('applies to the first pre-vote of a group, which has no term yet', () => {
     const network = Network.ofVoters(3, { preVote: true });
     for (const id of [2, 3]) network.node(id).knobs.setPriority(1);
     network.campaign(1);
@@ -300,7 +300,7 @@ describe('priority', () => {
     expect([network.leader.raft.id, network.leader.raft.term]).toEqual([2, 1]);
   });
 
-  test('can be changed at any time, and an old candidate still tells it in the old field', () => {
+  test('can be changed at any time, and is also read from the deprecated field', () => {
     const network = Network.ofVoters(3);
     for (const id of [1, 2, 3]) network.node(id).knobs.setPriority(id);
     network.campaign(1);

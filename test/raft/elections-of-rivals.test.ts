@@ -4,7 +4,7 @@ import { message, Network, standing, withLogs } from './network.js';
 
 const settings = { preVote: true, checkQuorum: true, settleRivals: true };
 
-test('of two that ask for pre-votes at the same time one gives up, before they share the votes', () => {
+test('one of two simultaneous pre-candidates gives up before they split the vote', () => {
   for (const settleRivals of [true, false]) {
     const network = Network.ofVoters(3, { preVote: true, checkQuorum: true, settleRivals });
     network.isolate(3);
@@ -16,7 +16,7 @@ test('of two that ask for pre-votes at the same time one gives up, before they s
   }
 });
 
-describe('a node that waits for pre-votes and cannot win holds up nobody', () => {
+describe('a pre-candidate that cannot win does not block a rival', () => {
   test('of a higher priority', () => {
     const network = withLogs([[1], [1], [1]], settings);
     network.isolate(2);
@@ -42,7 +42,7 @@ describe('a node that waits for pre-votes and cannot win holds up nobody', () =>
 });
 
 describe('a node that is asked for its pre-vote by one with an older log', () => {
-  test('campaigns at once where there is no leader: of the two that are left nobody else can win', () => {
+  test('campaigns at once if there is no leader', () => {
     for (const settleRivals of [true, false]) {
       const network = withLogs([[1], [1, 1]], { ...settings, settleRivals }, 3);
       network.campaign(1);
@@ -51,7 +51,7 @@ describe('a node that is asked for its pre-vote by one with an older log', () =>
     }
   });
 
-  test('campaigns again where its own pre-vote came too early for the other', () => {
+  test('campaigns again if its own pre-vote came too early for the other', () => {
     const network = withLogs([[1], [1, 1]], settings, 3);
     network.isolate(2);
     network.campaign(2);
@@ -62,7 +62,7 @@ describe('a node that is asked for its pre-vote by one with an older log', () =>
     expect(network.leader.raft.id).toBe(2);
   });
 
-  test('stays where it is while it hears from a leader', () => {
+  test('does not campaign while it hears from a leader', () => {
     const network = Network.ofVoters(3, settings);
     network.campaign(1);
     network.isolate(3);

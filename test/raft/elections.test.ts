@@ -14,7 +14,7 @@ describe('campaigning', () => {
     expect(peer.node.raft.role).toBe('leader');
   });
 
-  test('a leader remembers whose votes elected it: those that had come by then, of voters alone, and as long as it leads', () => {
+  test('a leader records the voters that elected it, without late votes, until it steps down', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3, 5], learners: [4] }));
     const { raft } = peer.node;
     peer.node.campaign();
@@ -31,7 +31,7 @@ describe('campaigning', () => {
     expect([raft.role, raft.electedBy]).toEqual(['follower', []]);
   });
 
-  test('learners, strangers and nodes with a snapshot to install do not campaign', () => {
+  test('learners, non-members and nodes with a snapshot to install do not campaign', () => {
     const learner = new Peer(testConfig(2), storageWith({ voters: [1], learners: [2] }));
     const stranger = new Peer(testConfig(3), storageWith({ voters: [1] }));
     const installing = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
@@ -46,7 +46,7 @@ describe('campaigning', () => {
     }
   });
 
-  test('nobody campaigns while a committed change of the configuration waits to be applied', () => {
+  test('no node campaigns while a committed configuration change waits to be applied', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const { node } = network.peer(2);
@@ -93,7 +93,7 @@ describe('campaigning', () => {
     expect(network.node(1).raft.role).toBe('candidate');
   });
 
-  test('a stale vote for oneself, of an election that is over, counts for nothing', () => {
+  test('a stale vote for oneself, of an election that is over, is ignored', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
     peer.node.campaign();
     const first = peer.node.ready();
@@ -136,7 +136,7 @@ describe('pre-vote (thesis §9.6)', () => {
     expect(network.peer(3).commands).toEqual(['x']);
   });
 
-  test('a granted pre-vote binds nobody, and may be given to several', () => {
+  test('a granted pre-vote binds no node, and may be given to several', () => {
     const peer = new Peer(testConfig(1, preVote), storageWith({ voters: [1, 2, 3] }));
     for (const from of [2, 3]) peer.node.step(message(MessageType.REQUEST_PRE_VOTE, { from, to: 1, term: 1 }));
     expect(peer.work().map(({ reject, term }) => [reject, term])).toEqual([
@@ -170,7 +170,7 @@ describe('pre-vote (thesis §9.6)', () => {
 describe('check-quorum (thesis §6.2)', () => {
   const checkQuorum = { checkQuorum: true };
 
-  test('a leader that hears from nobody steps down within two periods', () => {
+  test('a leader that hears from no node steps down within two periods', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
     network.isolate(1);
@@ -187,7 +187,7 @@ describe('check-quorum (thesis §6.2)', () => {
     expect(network.node(1).raft.role).toBe('leader');
   });
 
-  test('nobody votes while the leader is heard from, unless the leader asked for it', () => {
+  test('votes are refused during the lease, except for a leadership transfer', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
     const { node } = network.peer(2);
@@ -198,7 +198,7 @@ describe('check-quorum (thesis §6.2)', () => {
     expect([node.raft.term, node.raft.vote]).toEqual([5, 3]);
   });
 
-  test('a candidate that was alone and is stuck at a higher term brings the leader down to join it, not the other way', () => {
+  test('an isolated candidate with a higher term deposes the leader when it returns', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
     network.isolate(3);
@@ -212,7 +212,7 @@ describe('check-quorum (thesis §6.2)', () => {
     expect(network.leader.raft.term).toBeGreaterThanOrEqual(3);
   });
 
-  test('a new member counts as heard from, lest adding it depose the leader', () => {
+  test('a new member counts as active, so adding it does not depose the leader', () => {
     const network = Network.ofVoters(1, checkQuorum);
     network.campaign(1);
     network.node(1).proposeConfChange(bytes(''), { id: 0, changeType: 0, nodeId: 2, context: bytes('') });
@@ -223,7 +223,7 @@ describe('check-quorum (thesis §6.2)', () => {
     expect(network.node(1).raft.role).toBe('follower');
   });
 
-  test('forgetLeader lets a follower vote at once, and is refused where reads are lease-based', () => {
+  test('forgetLeader lets a follower vote at once, and is refused if reads are lease-based', () => {
     const network = Network.ofVoters(3, checkQuorum);
     network.campaign(1);
     network.isolate(1);
@@ -240,7 +240,7 @@ describe('check-quorum (thesis §6.2)', () => {
 });
 
 describe('options of raft-rs', () => {
-  test('priority: with equal logs nobody votes for a node of lower priority; a longer log wins all the same', () => {
+  test('priority: with equal logs no node votes for a node of lower priority; a longer log wins anyway', () => {
     const network = Network.ofVoters(3);
     for (const [id, priority] of [
       [1, 1],
@@ -257,7 +257,7 @@ describe('options of raft-rs', () => {
     expect(network.leader.raft.id).toBe(2);
   });
 
-  test('commit by vote: a candidate that lags learns the commit index from those who reject it', () => {
+  test('commit by vote: a lagging candidate learns the commit index from rejections', () => {
     const network = Network.ofVoters(3, { piggybackCommit: true });
     network.campaign(1);
     network.ignore(MessageType.HEARTBEAT);

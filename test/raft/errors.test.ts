@@ -24,12 +24,12 @@ describe('an error of the core', () => {
       'snapshot is temporarily unavailable',
     ],
     [new FatalRaftError('broken'), 'fatal', 'broken'],
-  ])('is told apart by its kind, and is what its class says: %s', (error, kind, wording) => {
+  ])('has the kind and name of its class: %s', (error, kind, wording) => {
     expect(error).toBeInstanceOf(RaftError);
     expect([error.kind, error.message, error.name]).toEqual([kind, wording, error.constructor.name]);
   });
 
-  test('of one kind is no error of another', () => {
+  test('of one kind is not an instance of another', () => {
     expect(new CompactedError()).not.toBeInstanceOf(UnavailableError);
     expect(new ProposalDroppedError('no leader').reason).toBe('no leader');
   });

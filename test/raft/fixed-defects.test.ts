@@ -18,9 +18,9 @@ const change = (changes: string, transition = AUTO) => ({
   context: EMPTY,
 });
 
-/** What is known to go wrong in raft-rs, told once for each: here it does not. `docs/internals/scenarios.md` lists them. */
+/** One test for each known defect of raft-rs. `docs/internals/scenarios.md` lists them. */
 describe('defects of raft-rs', () => {
-  test('D1: a leader that was removed goes on committing and writing, and does not fall over its own missing progress', () => {
+  test('D1: a removed leader keeps committing and writing without a progress of its own', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const { node } = network.peer(1);
@@ -49,7 +49,7 @@ describe('defects of raft-rs', () => {
     for (const id of [1, 2]) expect(network.node(id).raft.tracker.conf.toString()).toBe('voters=(1 2) learners=(3)');
   });
 
-  test('D3: and the next leader does it where the first one lost its lead before it had applied the change', () => {
+  test('D3: and the next leader does it if the first one lost its lead before it had applied the change', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.node(1).proposeConfChange(EMPTY, change('l4', IMPLICIT));
@@ -75,7 +75,7 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.raftLog.lastIndex()).toBe(last);
   });
 
-  test('D5: an answer to a heartbeat frees nothing of a full window', () => {
+  test('D5: a heartbeat response frees nothing of a full window', () => {
     const network = Network.ofVoters(2, { maxInflightMsgs: 2 });
     network.campaign(1);
     network.ignore(MessageType.APPEND);
@@ -94,7 +94,7 @@ describe('defects of raft-rs', () => {
     expect(node.raft.tracker.get(2)?.nextIdx).toBe(1);
   });
 
-  test('D7: what callers choose as the context of a read never decides which round an answer belongs to', () => {
+  test('D7: the context of a read does not decide which round a response belongs to', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     for (const context of ['same', 'same']) network.node(1).readIndex(bytes(context));
@@ -114,7 +114,7 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.readOnly.pendingCount).toBe(1);
   });
 
-  test('D8: the table of a committed index has a bar for whoever is ahead of somebody, equal ones being drawn once', () => {
+  test('D8: the table of a committed index draws one bar for each distinct index', () => {
     const acked = new Map([
       [1, 5],
       [2, 5],
@@ -129,7 +129,7 @@ describe('defects of raft-rs', () => {
     ]);
   });
 
-  test('D9: a change is left by itself exactly where its transition says so', () => {
+  test('D9: a change is left automatically exactly if its transition says so', () => {
     for (const [transition, left] of [
       [AUTO, true],
       [IMPLICIT, true],
@@ -143,7 +143,7 @@ describe('defects of raft-rs', () => {
     }
   });
 
-  test('D10: a peer that reached the log by another snapshot than the one it was sent goes on', () => {
+  test('D10: a peer that reached the log by another snapshot than the one it was sent continues', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);
@@ -174,7 +174,7 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.raftLog.maxApplyUnpersistedLogLimit).toBe(0);
   });
 
-  test('D12: a change that was dropped for want of room is not waited for', () => {
+  test('D12: a change dropped by the quota does not block the next', () => {
     const network = Network.ofVoters(3, { maxUncommittedSize: 4, maxSizePerMsg: 4 });
     network.campaign(1);
     network.isolate(1);
@@ -183,7 +183,7 @@ describe('defects of raft-rs', () => {
     expect(network.node(1).raft.hasPendingConf).toBe(false);
   });
 
-  test('D13: a leader is in its lease only while it hears from its quorum and hands over to nobody', () => {
+  test('D13: a leader has a lease only with an active quorum and no transfer', () => {
     const network = Network.ofVoters(3, { checkQuorum: true });
     network.campaign(1);
     network.tick(1);
@@ -201,7 +201,7 @@ describe('defects of raft-rs', () => {
     expect(without.node(1).raft.inLease).toBe(false);
   });
 
-  test('D14: no limit for applying ahead of the disk is a limit that can be counted with', () => {
+  test('D14: an unlimited maxApplyUnpersistedLogLimit does not overflow', () => {
     const network = Network.ofVoters(3, { maxApplyUnpersistedLogLimit: Number.MAX_SAFE_INTEGER });
     network.campaign(1);
     network.propose(1, 'x');
@@ -221,7 +221,7 @@ describe('defects of raft-rs', () => {
     expect(network.sent.some(({ msgType }) => msgType === MessageType.SNAPSHOT)).toBe(false);
   });
 
-  test('D16: storage that fails while a node looks whether it may campaign keeps it from that, and does no more', () => {
+  test('D16: a storage error before a campaign only prevents the campaign', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 2 });
     const whole = storage.entries;
@@ -236,7 +236,7 @@ describe('defects of raft-rs', () => {
     expect(node.raft.role).toBe('candidate');
   });
 
-  test('D17: misuse is told by a typed error, and the node is what it was', () => {
+  test('D17: misuse throws a typed error and leaves the node unchanged', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     peer.node.step(message(MessageType.APPEND, { from: 2, to: 1, term: 1, entries: [entry(1, 1)] }));
     const ready = peer.node.ready();
@@ -266,7 +266,7 @@ describe('defects of raft-rs', () => {
   });
 });
 
-test('a defect of etcd/raft: the status tells whether a joint configuration is left by itself', () => {
+test('a defect of etcd/raft: the status tells whether a joint configuration is left automatically', () => {
   const network = Network.of({ voters: [1, 2], votersOutgoing: [1, 3], autoLeave: true });
   expect(network.node(1).status().config.autoLeave).toBe(true);
 });

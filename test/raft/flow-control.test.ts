@@ -33,18 +33,18 @@ describe('a stream of appends', () => {
     expect(peer.node.raft.tracker.get(2)?.ins.full()).toBe(true);
   });
 
-  test('an acknowledgement frees all before it, and the rest goes out', () => {
+  test('an acknowledgement frees all earlier appends, and the rest is sent', () => {
     const { peer, appends } = leading({ maxInflightMsgs: 3 });
     propose(peer, 5);
     appends();
     acknowledge(peer, 3);
-    // Commit to the one who is behind, in the same breath as the two that waited.
+    // The commit index goes out together with the two waiting entries.
     expect(appends().flatMap(({ entries }) => entries.map(({ index }) => index))).toEqual([5, 6]);
     acknowledge(peer, 2);
     expect(appends()).toEqual([]);
   });
 
-  test('full: one empty append for each answer to a heartbeat, so that lost messages come to light', () => {
+  test('with a full window, each heartbeat response triggers one empty append to detect losses', () => {
     const { peer, appends } = leading({ maxInflightMsgs: 2 });
     propose(peer, 4);
     appends();
@@ -113,7 +113,7 @@ describe('a peer that is probed', () => {
   });
 });
 
-describe('telling the commit index', () => {
+describe('sending the commit index', () => {
   test('a follower that has all is told once', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
@@ -126,7 +126,7 @@ describe('telling the commit index', () => {
     ]);
   });
 
-  test('skipBcastCommit: nobody is, until the next append or heartbeat, unless a change of the configuration waits', () => {
+  test('skipBcastCommit: it waits for the next append or heartbeat, unless a configuration change is pending', () => {
     const network = Network.ofVoters(3, { skipBcastCommit: true });
     network.campaign(1);
     network.tick(1);
@@ -210,7 +210,7 @@ describe('options of raft-rs', () => {
 });
 
 describe('the quota of uncommitted proposals', () => {
-  test('a leader takes no more than that, but always one; applying gives it back', () => {
+  test('limits proposals, always admits one, and is released on apply', () => {
     const network = Network.ofVoters(3, { maxUncommittedSize: 10, maxSizePerMsg: 10 });
     network.campaign(1);
     network.isolate(1);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Network } from './network.js';
 
-/** A leader with group commit on but no groups assigned: entries wait for everybody, and 3 does not answer. */
+/** A leader with group commit on but no groups assigned: entries wait for every node, and 3 does not answer. */
 function held(): Network {
   const network = Network.ofVoters(3);
   network.campaign(1);

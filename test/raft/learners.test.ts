@@ -37,7 +37,7 @@ describe('a learner', () => {
     expect(network.node(1).raft.role).toBe('follower');
   });
 
-  test('gets a snapshot where the log no longer goes back to what it has', () => {
+  test('gets a snapshot if the entries that it needs are compacted', () => {
     const network = Network.of({ voters: [1], learners: [2] });
     network.isolate(2);
     network.campaign(1);
@@ -50,7 +50,7 @@ describe('a learner', () => {
     expect(network.peer(2).commands).toEqual(['d']);
   });
 
-  test('may come to be one by a snapshot, and stays one', () => {
+  test('can become a learner by a snapshot, and stays one', () => {
     const peer = new Peer(testConfig(3), storageWith({ voters: [1, 2], learners: [3] }));
     const confState = { ...emptyConfState(), voters: [1, 2], learners: [3] };
     const snapshot = { data: bytes('s'), metadata: { index: 11, term: 11, confState } };
@@ -83,7 +83,7 @@ describe('the members of a node', () => {
     ['nobody', {}, false],
     ['itself as a learner', { voters: [2], learners: [1] }, false],
     ['itself in the half that is being left', { voters: [2, 3], votersOutgoing: [1, 2] }, true],
-  ])('who is promotable: a group of %s', (_, confState, promotable) => {
+  ])('promotable nodes in a group of %s', (_, confState, promotable) => {
     expect(new Peer(testConfig(1), storageWith(confState)).node.raft.promotable).toBe(promotable);
   });
 
@@ -100,7 +100,7 @@ describe('the members of a node', () => {
     ['add a voter', 'v2', 'voters=(1 2)'],
     ['add a learner', 'l2', 'voters=(1) learners=(2)'],
     ['add a voter that is one', 'v1', 'voters=(1)'],
-    ['remove a node that is none', 'r9', 'voters=(1)'],
+    ['remove an unknown node', 'r9', 'voters=(1)'],
     ['nobody (node 0)', 'v0', 'voters=(1)'],
   ])('%s', (_, changes, configuration) => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1] }));
@@ -116,7 +116,7 @@ describe('the members of a node', () => {
     expect(node.raft.tracker.conf.toString()).toBe('voters=(1)');
   });
 
-  test('a node that applies its own removal knows nobody less, and does not lead again', () => {
+  test('a node that applies its own removal still knows the others, and does not lead again', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     network.node(1).proposeConfChange(EMPTY, change('r1'));

@@ -31,7 +31,7 @@ function elect(network: Network): void {
   expect(node.raft.role).toBe('leader');
 }
 
-describe('finding where two logs part', () => {
+describe('finding the point at which two logs diverge', () => {
   // Each side skips a whole term at a time, so that a few rounds do whatever the lengths.
   test.each([
     [
@@ -115,7 +115,7 @@ describe('finding where two logs part', () => {
     expect(logTerms(network.peer(2))).toEqual(logTerms(network.peer(1)));
   });
 
-  test('the follower’s answer names its last entry of no later term, the leader looks on from there', () => {
+  test('the follower names its last entry without a later term, and the leader searches from there', () => {
     const peer = new Peer(
       testConfig(2),
       storageWith(
@@ -146,7 +146,7 @@ describe('finding where two logs part', () => {
 });
 
 describe('messages out of order', () => {
-  test('a late rejection does not bring a peer back that has gone on since', () => {
+  test('a stale rejection does not move a peer back', () => {
     const network = pair([1, 1, 1], [1]);
     elect(network);
     const probe = network
@@ -218,7 +218,7 @@ describe('messages out of order', () => {
   });
 });
 
-describe('what a follower does with an append', () => {
+describe('a follower that receives an append', () => {
   test.each([
     // index, term before; entries; commit; last index then, committed then, rejected
     ['another term before', 3, 2, [], 3, 2, 0, true],
@@ -250,7 +250,7 @@ describe('what a follower does with an append', () => {
     expect(peer.work().map(({ reject, index }) => [reject, index])).toEqual([[false, 2]]);
   });
 
-  test('every word of the leader starts its time-out over and tells who leads', () => {
+  test('every message from the leader resets the timeout and sets the leader', () => {
     for (const msgType of [MessageType.APPEND, MessageType.HEARTBEAT]) {
       const { node } = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
       for (let ticks = 0; ticks < 5; ticks++) node.tick();

@@ -12,7 +12,7 @@ function putBack(network: Network, id: number, storage: MemStorage): void {
   network.add(new Peer(testConfig(id), storage));
 }
 
-/** What node `id` throws at the next heartbeat of its leader; undefined if it takes it. */
+/** The error of node `id` at the next heartbeat; undefined if it accepts it. */
 function atHeartbeat(network: Network, id: number, leader = 1): RaftError | undefined {
   network.node(leader).ping();
   const heartbeat = network
@@ -106,7 +106,7 @@ describe('a healthy follower is never told that it has lost entries', () => {
     expect(atHeartbeat(network, 2)).toBeUndefined();
   });
 
-  test('when its log begins anew with a snapshot that it has asked for', () => {
+  test('when its log begins again with a snapshot that it has asked for', () => {
     const network = group();
     network.node(2).requestSnapshot();
     network.peer(1).compact();
@@ -138,8 +138,11 @@ describe('a healthy follower is never told that it has lost entries', () => {
   });
 });
 
-describe('a group that could go on without what is committed', () => {
-  /** Node 1 has committed entries 1 to 4; node 2 never had more than the first two; node 3 has lost the last two. All have just started. */
+describe('a group that could continue without what is committed', () => {
+  /**
+   * Node 1 has committed entries 1 to 4; node 2 never had more than the first two; node 3 has lost the last two. All
+   * have just started.
+   */
   const afterLoss = () =>
     withLogs([
       [1, 1, 1, 1],
@@ -168,7 +171,7 @@ describe('a group that could go on without what is committed', () => {
     expect(network.node(3).raft.vote).toBe(0);
   });
 
-  test('remembers the newest of what it hears, and elects as ever who has it', () => {
+  test('remembers the newest reported commit, and elects a node that has it', () => {
     const network = group();
     const { node } = network.peer(2);
     node.hearCommitted({ index: 4, term: 1 });
@@ -196,7 +199,7 @@ describe('a node whose committed entries the leader does not have', () => {
     return network;
   }
 
-  test('takes none of the others, and says from where on they differ', () => {
+  test('refuses the leader’s entries, and names the first conflicting index', () => {
     const network = wentOn();
     expect(() => network.tick(2, 3)).toThrow('the leader has another entry 3 than the one that is committed here');
     expect(network.node(1).raft.raftLog.term(4)).toBe(1);

@@ -90,7 +90,7 @@ describe('a malformed message is refused by name', () => {
     expect(stateOf(peer.node)).toEqual(before);
   });
 
-  test('a configuration change that nobody could apply', () => {
+  test('a configuration change that no node could apply', () => {
     const peer = follower();
     const before = stateOf(peer.node);
     for (const entryType of [EntryType.CONF_CHANGE, EntryType.CONF_CHANGE_V2]) {
@@ -109,7 +109,7 @@ describe('a malformed message is refused by name', () => {
     expect(network.node(1).raft.raftLog.committed).toBe(1);
   });
 
-  test('to a leader: a wish for a snapshot of what is not there', () => {
+  test('to a leader: a snapshot request past the end of the log', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const forged = { from: 2, to: 1, term: 1, index: 1, reject: true, rejectHint: 1, requestSnapshot: 99 };
@@ -120,7 +120,7 @@ describe('a malformed message is refused by name', () => {
 });
 
 const small = fc.oneof(fc.nat(6), fc.constantFrom(-1, 0.5, 2 ** 53, Number.MAX_SAFE_INTEGER, Number.NaN));
-/** What no peer written in TypeScript could send. */
+/** Values that the types forbid. */
 const nonsense = fc.constantFrom<never>(null as never, undefined as never, 'text' as never, 7n as never, {} as never);
 const anEntry = fc.record({
   entryType: fc.nat(3),
@@ -183,7 +183,7 @@ function committedEntries({ node: { raft } }: Peer): (string | undefined)[] {
   });
 }
 
-describe('whatever a peer sends', () => {
+describe('arbitrary messages', () => {
   test.each(['follower', 'leader', 'candidate'])(
     'a %s takes it, ignores it or refuses it, and its invariants hold',
     (role) => {
@@ -214,7 +214,7 @@ describe('whatever a peer sends', () => {
             expect(raftLog.committed).toBeLessThanOrEqual(raftLog.lastIndex());
             expect(peer.node.raft.term).toBeGreaterThanOrEqual(term);
             if (peer.node.raft.term === term && vote !== 0) expect(peer.node.raft.vote).toBe(vote);
-            // What was committed is still there, each entry at its place, unless a snapshot has taken its place.
+            // Committed entries are unchanged, unless a snapshot has replaced them.
             expect(raftLog.committed).toBeGreaterThanOrEqual(committed.length);
             expect(committedEntries(peer).slice(0, committed.length)).toEqual(
               committed.map((known, at) => (at + 1 < raftLog.firstIndex() ? undefined : known)),

@@ -43,7 +43,7 @@ describe('MemStorage', () => {
     expect(() => store.entries(3, 7, NO_LIMIT, sync)).toThrow(UnavailableError);
   });
 
-  test('append cuts off what it replaces, leaves out what is compacted, and refuses a gap', () => {
+  test('append truncates, skips compacted entries, and refuses a gap', () => {
     const store = storage();
     store.append([entry(4, 9)]);
     expect([store.lastIndex(), store.term(4)]).toEqual([4, 9]);
@@ -54,7 +54,7 @@ describe('MemStorage', () => {
     expect(store.lastIndex()).toBe(3);
   });
 
-  test('compaction goes forward only, and not behind the end', () => {
+  test('compaction goes forward only, and not after the end', () => {
     const store = storage();
     store.compact(1);
     expect(store.firstIndex()).toBe(3);
@@ -85,7 +85,7 @@ describe('MemStorage', () => {
     expect([store.firstIndex(), store.lastIndex()]).toEqual([5, 5]);
   });
 
-  test('a snapshot is made once of an index, and of none that is not there', () => {
+  test('a snapshot is created once per index, and only of an existing entry', () => {
     const store = storage();
     expect(() => store.createSnapshot(6, confState, bytes('s'))).toThrow('snapshot 6 is after the last entry, 5');
     store.createSnapshot(4, confState, bytes('s'));
@@ -101,7 +101,7 @@ describe('MemStorage', () => {
     expect(snapshotIndex(store.snapshot(0, 2))).toBe(4);
   });
 
-  test('entries that are being fetched are refused to those who can wait, and given to the others', () => {
+  test('entries being fetched are unavailable only to callers that can wait', () => {
     const store = storage();
     store.triggerLogUnavailable(true);
     expect(() => store.entries(3, 4, NO_LIMIT, sending)).toThrow(LogTemporarilyUnavailableError);

@@ -17,7 +17,7 @@ const change = (changes: string, transition = AUTO) => ({
 function group(strangers: readonly number[] = [4], settings: Partial<Config> = {}): Network {
   const network = Network.ofVoters(3, settings);
   network.campaign(1);
-  // A newcomer learns the first configuration, which is no entry of the log, by a snapshot.
+  // A newcomer learns the first configuration, which is not a entry of the log, by a snapshot.
   for (const id of [1, 2, 3]) network.peer(id).compact();
   for (const id of strangers) network.addStranger(id, settings);
   return network;
@@ -31,7 +31,7 @@ function changeMembers(network: Network, target: MembershipTarget): void {
   network.tick(1, 3);
 }
 
-/** Replaces 2 by 4, and brings the group half way: everybody is in the joint configuration, and nobody leaves it by himself. */
+/** Replaces 2 by 4, and stops in a joint configuration without auto-leave. */
 function halfWay(settings: Partial<Config> = {}): Network {
   const network = group([4], settings);
   network.node(1).proposeConfChange(EMPTY, change('v4 r2', EXPLICIT));
@@ -49,7 +49,7 @@ function leave(network: Network): void {
   network.tick(id, 4);
 }
 
-/** Elects somebody of these, as their time-outs may have it. */
+/** Elects whichever of these nodes times out first. */
 function elect(network: Network, ...ids: number[]): void {
   for (const id of ids) network.campaign(id);
 }
@@ -68,7 +68,7 @@ describe('changing the members', () => {
       'voters=(1 2 3 4 5) learners=(6)',
       [1, 2, 3, 4, 5, 6],
     ],
-  ])('%s, and everybody knows', (_, target, expected, members) => {
+  ])('%s, and every node knows', (_, target, expected, members) => {
     const network = group([4, 5, 6]);
     changeMembers(network, target);
     for (const id of members) expect(configuration(network, id)).toBe(expected);
@@ -92,7 +92,7 @@ describe('changing the members', () => {
     expect(configuration(network, 3)).toBe('voters=(2 3)');
   });
 
-  test('the leader is to go, and its power fails before it can tell that it is out', () => {
+  test('the leader is removed, and crashes before it can announce the commit', () => {
     const network = group([], { stepDownOnRemoval: true });
     network.peer(1).onConfChange = () => network.isolate(1);
     network.node(1).proposeConfChange(EMPTY, change('r1'));
@@ -102,7 +102,7 @@ describe('changing the members', () => {
     network.powerCycle(1);
     network.recover();
     network.settle();
-    // It still knows that it is out, and does not campaign. The others finish what they find in their logs.
+    // The old leader knows that it is removed, and does not campaign. The others finish the change from their logs.
     network.tick(1, 60);
     expect(network.node(1).raft.role).toBe('follower');
     elect(network, 2);
@@ -122,7 +122,7 @@ describe('changing the members', () => {
   });
 });
 
-describe('what is refused', () => {
+describe('refused changes', () => {
   test('to leave what was never entered: refused when proposed, thrown when applied, harmless both times', () => {
     const network = group();
     const { node } = network.peer(1);
@@ -141,7 +141,7 @@ describe('what is refused', () => {
     );
   });
 
-  test('another member while a change is half way; afterwards it may come', () => {
+  test('another member while a change is joint; afterwards it may come', () => {
     const network = halfWay();
     network.addStranger(5);
     network.node(1).proposeConfChange(EMPTY, change('v5'));
@@ -155,7 +155,7 @@ describe('what is refused', () => {
   });
 });
 
-describe('power fails half way', () => {
+describe('power fails while joint', () => {
   test.each([
     ['the leader', [1]],
     ['a follower that stays', [3]],
@@ -163,7 +163,7 @@ describe('power fails half way', () => {
     ['the one that comes', [4]],
     ['the leader and the one that comes', [1, 4]],
     ['all of them', [1, 2, 3, 4]],
-  ])('of %s: the change is still half way, and is brought to its end', (_, ids) => {
+  ])('of %s: the change is still while joint, and is brought to its end', (_, ids) => {
     for (const compacted of [false, true]) {
       const network = halfWay();
       if (compacted) for (const id of [1, 2, 3, 4]) network.peer(id).compact();
@@ -213,7 +213,7 @@ describe('power fails half way', () => {
   });
 });
 
-describe('nodes are lost half way', () => {
+describe('nodes are lost while joint', () => {
   test.each([
     ['the one that goes', [2]],
     ['the one that comes', [4]],
@@ -234,7 +234,7 @@ describe('nodes are lost half way', () => {
   test.each([
     ['the old half', [2, 3]],
     ['the new half', [3, 4]],
-  ])('a majority of %s: nothing goes on, and nothing is lost; when they are back it ends', (_, lost) => {
+  ])('a majority of %s: the change waits, and ends when they return', (_, lost) => {
     const network = halfWay();
     for (const id of lost) network.isolate(id);
     leave(network);
@@ -257,7 +257,7 @@ describe('nodes are lost half way', () => {
     expect(network.node(1).raft.role).toBe('follower');
   });
 
-  test('who was removed while it was away disturbs nobody with pre-vote when it comes back', () => {
+  test('with pre-vote, a node removed while it was down does not disrupt the group', () => {
     const network = halfWay({ preVote: true, checkQuorum: true });
     network.isolate(2);
     leave(network);
@@ -271,8 +271,8 @@ describe('nodes are lost half way', () => {
   });
 });
 
-describe('the log is compacted half way', () => {
-  test('who lags gets the joint configuration by a snapshot, and its end by the log', () => {
+describe('the log is compacted while joint', () => {
+  test('a lagging node gets the joint configuration by snapshot, and the leave by log', () => {
     const network = group();
     network.isolate(3);
     network.node(1).proposeConfChange(EMPTY, change('v4 r2', EXPLICIT));
@@ -291,7 +291,7 @@ describe('the log is compacted half way', () => {
     expect(configuration(network, 3)).toBe('voters=(1 3 4)');
   });
 
-  test('a joint configuration that is left by itself is left behind a snapshot as well', () => {
+  test('auto-leave also works after a snapshot', () => {
     const network = group();
     network.peer(1).onConfChange = () => network.isolate(1);
     network.node(1).proposeMembershipChange({ voters: [1, 3, 4] });

@@ -13,7 +13,7 @@ const change = (changes: string, transition = AUTO): ConfChangeV2 => ({
   context: EMPTY,
 });
 
-/** Three voters, of which 1 leads, and strangers 4 to 6; the first configuration can be had by a snapshot. */
+/** Three voters, of which 1 leads, and non-members 4 to 6; the first configuration can be had by a snapshot. */
 function group(settings: Partial<Config> = {}): Network {
   const network = Network.ofVoters(3, settings);
   network.campaign(1);
@@ -40,7 +40,7 @@ describe('one member at a time', () => {
     expect(network.peer(4).commands).toEqual(['with the help of 4']);
   });
 
-  test('a learner learns all and does not count; it becomes a voter where it is made one', () => {
+  test('a learner learns all and does not count; it becomes a voter if it is made one', () => {
     const network = group();
     propose(network, 1, 'l4');
     network.isolate(2);
@@ -136,7 +136,7 @@ describe('one change after the other', () => {
 });
 
 describe('joint configurations (thesis §4.3)', () => {
-  test('are left by themselves when that was wanted', () => {
+  test('are left automatically with auto-leave', () => {
     for (const transition of [AUTO, IMPLICIT]) {
       const network = group();
       propose(network, 1, 'v4 v5 r2', transition);
@@ -144,7 +144,7 @@ describe('joint configurations (thesis §4.3)', () => {
     }
   });
 
-  test('stay until somebody leaves them when that was wanted', () => {
+  test('stay until an explicit leave without auto-leave', () => {
     const network = group();
     propose(network, 1, 'v4 r2', EXPLICIT);
     network.tick(1, 10);
@@ -153,7 +153,7 @@ describe('joint configurations (thesis §4.3)', () => {
     expect(configuration(network, 3)).toBe('voters=(1 3 4)');
   });
 
-  test('are left by the next leader where the first one could not', () => {
+  test('are left by the next leader if the first one could not', () => {
     const network = group();
     network.peer(1).onConfChange = () => network.isolate(1);
     network.node(1).proposeConfChange(EMPTY, change('v4 v5', IMPLICIT));
@@ -175,7 +175,7 @@ describe('joint configurations (thesis §4.3)', () => {
     expect(configuration(network, 1)).toBe('voters=(1 2 3 4 5)');
   });
 
-  test('can be rolled back: the old voters are the voters again, who came stays as a learner', () => {
+  test('can be rolled back to the old voters, and new voters become learners', () => {
     const network = group();
     propose(network, 1, 'v4 r2', EXPLICIT);
     propose(network, 1, '', ROLLBACK);
@@ -212,7 +212,7 @@ describe('a leader that leaves', () => {
   test.each([
     ['removed', 'r1'],
     ['made a learner', 'l1'],
-  ])('steps down when that is applied, where it is to: %s', (_, changes) => {
+  ])('steps down on apply with stepDownOnRemoval: %s', (_, changes) => {
     const network = group({ stepDownOnRemoval: true });
     propose(network, 1, changes);
     expect(network.node(1).raft.role).toBe('follower');
@@ -221,7 +221,7 @@ describe('a leader that leaves', () => {
     expect(network.peer(3).commands).toEqual(['x']);
   });
 
-  test('goes on otherwise, without taking proposals, and without failing at what it is told', () => {
+  test('otherwise keeps leading, but drops proposals', () => {
     const network = group();
     network.node(1).proposeConfChange(EMPTY, change('r1'));
     network.node(1).propose(EMPTY, bytes('x'));
@@ -261,7 +261,7 @@ describe('proposeMembershipChange', () => {
     expect(node.hasReady()).toBe(false);
   });
 
-  test("is the leader's, and refused while another change is under way", () => {
+  test("is the leader's, and refused while another change is in flight", () => {
     const network = group();
     expect(() => network.node(2).proposeMembershipChange({ voters: [1] })).toThrow('raft proposal dropped');
     propose(network, 1, 'v4', EXPLICIT);

@@ -38,7 +38,7 @@ test('also at every number of bytes that a length or a number can take', () => {
   }
 });
 
-test('a snapshot without metadata is none', () => {
+test('a snapshot without metadata is empty', () => {
   const none = { data: new Uint8Array(0), metadata: undefined };
   expect([snapshotIndex(none), snapshotTerm(none)]).toEqual([0, 0]);
 });

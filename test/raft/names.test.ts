@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkout } from '../tidy/source-tree.js';
 
-/** Members of each exported class, interface and enum, and the names of all exports, as the reviewed public interface lists them. */
+/**
+ * Members of each exported class, interface and enum, and the names of all exports, as the reviewed public interface
+ * lists them.
+ */
 function exportsOf(api: string): ReadonlyMap<string, ReadonlySet<string>> {
   const exported = new Map<string, Set<string>>();
   for (const block of api.split('\n\n')) {

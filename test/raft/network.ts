@@ -23,7 +23,7 @@ export function text(data: Uint8Array): string {
   return new TextDecoder().decode(data);
 }
 
-/** Settings of tests: short time-outs, whole messages. */
+/** Settings of tests: short timeouts, whole messages. */
 export function testConfig(id: number, settings: Partial<Config> = {}): Config {
   return {
     ...defaultConfig(id, seededRandom(id), silentLogger),
@@ -53,7 +53,10 @@ export function storageWith(confState: Partial<ConfState>, terms: readonly numbe
   return storage;
 }
 
-/** A node with its storage and what it has applied. It writes, applies and acknowledges each Ready before it takes the next. */
+/**
+ * A node with its storage and what it has applied. It writes, applies and acknowledges each Ready before it takes the
+ * next.
+ */
 export class Peer {
   readonly node: RawNode;
   readonly applied: Entry[] = [];
@@ -75,7 +78,7 @@ export class Peer {
     return this.config.id;
   }
 
-  /** Data of the applied entries that are no no-ops and no changes. */
+  /** The data of the applied entries, without no-ops and configuration changes. */
   get commands(): string[] {
     return this.applied.filter((e) => e.entryType === EntryType.NORMAL && e.data.length > 0).map((e) => text(e.data));
   }
@@ -117,7 +120,7 @@ export class Peer {
     }
   }
 
-  /** A change that cannot be made is left out, as it is by everybody. */
+  /** Skips an invalid change, as every node does. */
   #applyConfChange(committed: Entry): void {
     try {
       this.confState = this.node.applyConfChange(decodeConfChange(committed));
@@ -140,10 +143,7 @@ export class Peer {
   }
 }
 
-/**
- * Nodes that hear from each other. Messages go through their encoded form, as on a real network; each call lets them flow until
- * nobody has anything left to say.
- */
+/** Connected nodes. Messages are encoded and decoded, as on a real network. Each call runs until the nodes are idle. */
 export class Network {
   readonly peers = new Map<number, Peer>();
   /** Every message that was sent, in order, whether or not it arrived. */
@@ -197,7 +197,7 @@ export class Network {
     return first;
   }
 
-  /** The power of these nodes fails and comes back: what is in their storage is all that is left. */
+  /** Restarts these nodes from their storage. */
   powerCycle(...ids: number[]): void {
     for (const id of ids) this.peers.set(id, this.peer(id).restarted());
   }
@@ -234,7 +234,7 @@ export class Network {
     this.settle();
   }
 
-  /** Ticks one node, and lets follow what follows, tick by tick. */
+  /** Ticks one node, and settles after each tick. */
   tick(id: number, ticks = 1): void {
     for (let i = 0; i < ticks; i++) {
       this.node(id).tick();
@@ -248,7 +248,7 @@ export class Network {
     this.settle();
   }
 
-  /** Lets everybody work until nobody has anything left to do. */
+  /** Runs until all nodes are idle. */
   settle(): void {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       const flying = [...this.peers.values()].flatMap((peer) => peer.work());
@@ -284,6 +284,6 @@ export function withLogs(
   return network;
 }
 
-/** What each node is, and in which term. */
+/** The role and term of each node. */
 export const standing = (network: Network) =>
   [...network.peers.values()].map(({ node }) => `${node.raft.role} of ${node.raft.term}`);

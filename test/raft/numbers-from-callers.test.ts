@@ -9,7 +9,7 @@ import type { RawNode } from '../../src/raft/raw-node.js';
 import { bytes, Network, Peer, storageWith, testConfig } from './network.js';
 import { stateOf } from './state-of.js';
 
-/** What a number can be that comes out of a wrong sum, and that no index, term, size or id is. */
+/** Numbers that are not a valid index, term, size or id. */
 const NO_COUNTS = [Number.NaN, -1, 1.5, Number.POSITIVE_INFINITY, 2 ** 53];
 
 /** The kind of what is thrown. */
@@ -39,7 +39,7 @@ describe.each(NO_COUNTS)('%d', (number) => {
     expect(() => new Peer(testConfig(1), storage)).toThrow(FatalRaftError);
   });
 
-  test('is refused as a member, by whatever way it would become one', () => {
+  test('is refused as a member id by every call', () => {
     const network = Network.ofVoters(1);
     network.campaign(1);
     const node = network.node(1);
@@ -59,7 +59,7 @@ describe.each(NO_COUNTS)('%d', (number) => {
     expect(() => new Peer(testConfig(1), MemStorage.withConfState({ voters: [1, number] }))).toThrow(FatalRaftError);
   });
 
-  test('is refused as one of those who begin a group', () => {
+  test('is refused as a bootstrap peer', () => {
     const { node } = new Peer(testConfig(1), new MemStorage());
     const before = stateOf(node);
     const peers = [1, number].map((id) => ({ id, context: EMPTY }));
@@ -82,7 +82,7 @@ describe.each(NO_COUNTS)('%d', (number) => {
     expect(stateOf(network.node(1))).toEqual(before);
   });
 
-  test('names nobody to hand over to', () => {
+  test('is ignored as a transferee', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     for (const id of [1, 2]) {
@@ -92,7 +92,7 @@ describe.each(NO_COUNTS)('%d', (number) => {
   });
 });
 
-test('no number that is none makes a Ready durable', () => {
+test('an invalid number does not make a Ready durable', () => {
   const network = Network.ofVoters(1);
   network.campaign(1);
   const { node } = network.peer(1);
@@ -107,7 +107,7 @@ test('no number that is none makes a Ready durable', () => {
   expect(node.raft.raftLog.committed).toBe(ready.entries.at(-1)?.index);
 });
 
-test('node 0 is no member of a target', () => {
+test('node 0 is not a member of a target', () => {
   const network = Network.ofVoters(1);
   network.campaign(1);
   expect(() => network.node(1).proposeMembershipChange({ voters: [0, 1] })).toThrow('0 is not a node id');

@@ -12,11 +12,11 @@ export interface Reached {
   reads: number;
 }
 
-/** What has to hold of a group at all times, and what was seen of it so far. */
+/** Checks the invariants of a group against its history so far. */
 export class Observer {
   /** Leader of each term. */
   readonly #leaders = new Map<number, number>();
-  /** Whom a node has voted for in a term, once its vote has left. */
+  /** Each node's vote in each term, once it is sent. */
   readonly #votes = new Map<string, number>();
   /** Data and predecessor's term of each entry, by term and index. */
   readonly #entries = new Map<string, string>();
@@ -114,7 +114,7 @@ export class Observer {
   }
 }
 
-/** Compares without the cost of a matcher where all is well. */
+/** Compares without the cost of a matcher if all is well. */
 function check(holds: boolean, what: string): void {
   if (!holds) expect.fail(what);
 }

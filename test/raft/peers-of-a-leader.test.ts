@@ -4,7 +4,7 @@ import type { Config } from '../../src/raft/config.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { bytes, message, Network, Peer, storageWith, testConfig } from './network.js';
 
-/** A leader of {1, 2} of term `log.length ? last + 1 : 1` that nobody has answered yet, and what it sends to 2. */
+/** A leader of {1, 2} of term `log.length ? last + 1 : 1` that no node has answered yet, and what it sends to 2. */
 function leading(
   log: readonly number[] = [],
   settings: Partial<Config> = {},
@@ -28,7 +28,7 @@ function progressOf(peer: Peer, id = 2) {
 
 const spans = (appends: readonly Message[]) => appends.map(({ index, entries }) => [index, entries.length]);
 
-describe('what a leader knows of itself', () => {
+describe('the leader’s own progress', () => {
   test('it has what is on its own disk, entry by entry', () => {
     const { peer } = leading();
     expect([progressOf(peer, 1).state, progressOf(peer, 1).matched]).toEqual(['replicate', 0]);
@@ -40,13 +40,13 @@ describe('what a leader knows of itself', () => {
     expect(progressOf(peer, 1).matched).toBe(4);
   });
 
-  test('elected again, it begins with what was persisted, of all others it knows nothing', () => {
+  test('after a re-election it starts at the persisted index, and the peers are reset', () => {
     const { peer } = leading([1, 1]);
     expect([progressOf(peer, 1).matched, progressOf(peer).matched, progressOf(peer).nextIdx]).toEqual([2, 0, 3]);
   });
 });
 
-describe('what a leader knows of the commit index of others (raft-rs)', () => {
+describe('the commit indexes of the peers (raft-rs)', () => {
   test('their answers tell it, and it never goes back', () => {
     const network = Network.ofVoters(3, { piggybackCommit: true });
     network.campaign(1);
@@ -64,7 +64,7 @@ describe('what a leader knows of the commit index of others (raft-rs)', () => {
 });
 
 describe('a peer that is probed', () => {
-  test('gets one append with entries, whatever is proposed; an answer to a heartbeat lets the next go', () => {
+  test('gets one append with entries, whatever is proposed; a heartbeat response lets the next go', () => {
     const { peer, appends } = leading();
     expect(spans(appends())).toEqual([[0, 1]]);
     for (let round = 1; round <= 3; round++) {
@@ -77,7 +77,7 @@ describe('a peer that is probed', () => {
     expect(progressOf(peer).isPaused()).toBe(true);
   });
 
-  test('heartbeats go on meanwhile', () => {
+  test('heartbeats continue meanwhile', () => {
     const { peer, appends } = leading();
     appends();
     peer.node.tick();
@@ -95,7 +95,7 @@ describe('a peer that is probed', () => {
     expect(appends().flatMap(({ entries }) => entries.map(({ index }) => index))).toEqual([2, 3]);
   });
 
-  test('a wait for an answer ends with each of them, be it one of several peers', () => {
+  test('each peer resumes on its own response', () => {
     const network = Network.ofVoters(3);
     network.ignore(MessageType.APPEND_RESPONSE);
     network.campaign(1);
@@ -133,7 +133,7 @@ describe('a peer that is probed', () => {
   });
 });
 
-describe('a peer that takes a stream', () => {
+describe('a peer in state replicate', () => {
   test.each([
     ['replicate', 3],
     ['probe', 2],
@@ -147,7 +147,7 @@ describe('a peer that takes a stream', () => {
     expect([progressOf(peer).state, progressOf(peer).nextIdx]).toEqual([state, next]);
   });
 
-  test('unreachable: back to a probe after what it has; it is said of peers in a stream only', () => {
+  test('goes back to probing when it is reported unreachable', () => {
     const { peer, appends } = leading();
     appends();
     answer(peer, { index: 1 });
@@ -185,7 +185,7 @@ describe('a peer that takes a stream', () => {
     ['an acknowledgement of entries of an old term', { index: 2 }, 2, 4, 0],
     ['a rejection', { index: 2, reject: true, rejectHint: 1, logTerm: 1 }, 0, 2, 0],
     ['a rejection of something else', { index: 1, reject: true, rejectHint: 0 }, 0, 3, 0],
-  ])('what an answer tells: %s', (_, fields, matched, next, committed) => {
+  ])('the effect of a response: %s', (_, fields, matched, next, committed) => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }, [1, 2]));
     peer.node.campaign();
     peer.work();

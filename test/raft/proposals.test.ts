@@ -35,7 +35,7 @@ describe('a proposal', () => {
     ['one of three lives: there is no leader', 3, 1, false],
     ['two of four live: there is no leader', 4, 2, false],
     ['three of four live', 4, 3, true],
-  ])('gets into the log where a leader can be: %s', (_, size, alive, works) => {
+  ])('is appended if the group can elect a leader: %s', (_, size, alive, works) => {
     const voters = Array.from({ length: size }, (__, i) => i + 1);
     const network = new Network();
     for (const id of voters.slice(0, alive)) network.add(new Peer(testConfig(id), storageWith({ voters })));
@@ -45,7 +45,7 @@ describe('a proposal', () => {
     for (const { commands } of network.peers.values()) expect(commands).toEqual(works ? ['somedata'] : []);
   });
 
-  test('may be made at any member: it is passed on, and keeps the name of who made it', () => {
+  test('is forwarded by any member, and keeps its sender', () => {
     for (const alive of [2, 3]) {
       const network = Network.ofVoters(3);
       if (alive === 2) network.isolate(3);
@@ -58,7 +58,7 @@ describe('a proposal', () => {
     }
   });
 
-  test('is not passed on where that is off; where it is on it reaches the leader', () => {
+  test('is not forwarded if that is off; if it is on it reaches the leader', () => {
     const on = Network.ofVoters(3);
     on.campaign(1);
     on.propose(3, 'x');
@@ -71,7 +71,7 @@ describe('a proposal', () => {
     expect(off.peer(3).commands).toEqual(['y']);
   });
 
-  test('or a wish for another leader that reaches one who leads no more is passed on, under the name of who made it', () => {
+  test('or a transfer request is forwarded by a former leader, and keeps its sender', () => {
     const network = Network.ofVoters(3);
     network.campaign(2);
     network.deliver(
@@ -85,7 +85,7 @@ describe('a proposal', () => {
     ).toEqual([3]);
   });
 
-  test('that reaches a candidate is dropped, and so are the wish for another leader and the read', () => {
+  test('is dropped by a candidate, as are transfer requests and reads', () => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     node.campaign();
     expect(() => node.step(proposed(newEntry(EntryType.NORMAL, bytes('x'), EMPTY)))).toThrow('raft proposal dropped');
@@ -107,7 +107,7 @@ describe('a proposal', () => {
     ]);
   });
 
-  test('that passes by a leader who has been removed is dropped', () => {
+  test('is dropped by a removed leader', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     network.node(1).applyConfChange(change('r1'));
@@ -117,7 +117,7 @@ describe('a proposal', () => {
   });
 });
 
-describe('a proposed change of the configuration', () => {
+describe('a proposed configuration change', () => {
   test('is appended, and from then on one is pending', () => {
     const { node } = leaderAlone();
     node.proposeConfChange(EMPTY, change('v2'));
@@ -139,7 +139,7 @@ describe('a proposed change of the configuration', () => {
     expect(node.raft.pendingConfIndex).toBe(2);
   });
 
-  test('that nobody can read is dropped, with all that came with it', () => {
+  test('is dropped with its whole batch if it cannot be decoded', () => {
     const { node } = leaderAlone();
     const unreadable = newEntry(EntryType.CONF_CHANGE, Uint8Array.of(0xff, 0xff), EMPTY);
     expect(() => node.step(proposed(newEntry(EntryType.NORMAL, bytes('x'), EMPTY), unreadable))).toThrow(
@@ -215,13 +215,13 @@ describe('a proposed change of the configuration', () => {
     expect(committed.map((entry) => entry.entryType)).toEqual([entryType]);
     expect(encodeConfChange(made).data).toEqual(committed[0]?.data);
     expect(peer.node.raft.tracker.conf.toString()).toBe(configuration);
-    // Where it is left by itself, the entry that does so is in the log already.
+    // With auto-leave, the entry that leaves is already in the log.
     const pending = peer.node.raft.raftLog.lastIndex() - (committed[0]?.index ?? 0);
     expect(pending).toBe(changes - 1);
   });
 });
 
-describe('the quota of what is not committed', () => {
+describe('the quota of uncommitted bytes', () => {
   const limited = { maxUncommittedSize: 16, maxSizePerMsg: 16 };
   const eight = new Uint8Array(8);
 
@@ -237,7 +237,7 @@ describe('the quota of what is not committed', () => {
     return peer;
   }
 
-  test('one proposal of any size where nothing waits; empty ones always; then no more until something is applied', () => {
+  test('one proposal of any size if nothing waits; empty ones always; then no more until something is applied', () => {
     const { node } = leaderOfTwo();
     node.propose(EMPTY, new Uint8Array(100));
     expect(() => node.propose(EMPTY, eight)).toThrow('raft proposal dropped');
@@ -307,7 +307,7 @@ describe('the quota of what is not committed', () => {
     peer.write(late);
     peer.node.advanceAppendAsync(late);
     peer.node.onPersistReady(late.number);
-    // It loses the leadership and takes it back, while that is being applied.
+    // The node loses and regains leadership while that is being applied.
     peer.node.step(message(MessageType.HEARTBEAT, { from: 2, to: 1, term: 2 }));
     peer.node.campaign();
     peer.work();

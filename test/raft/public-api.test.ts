@@ -6,8 +6,8 @@ import { checkout } from '../tidy/source-tree.js';
 import { apisOf, compilerOptions, type PublicApi, publicApis } from './public-api.js';
 
 /**
- * What the package exports, as a user's compiler sees it, against a file that is reviewed: none of it changes unnoticed. After a change that
- * is wanted, `REWRITE=1 npx vitest run test/raft/public-api.test.ts`, and read the difference.
+ * Compares the package's exports with a reviewed file. After an intended change, run `REWRITE=1 npx vitest run
+ * test/raft/public-api.test.ts` and read the diff.
  */
 
 const snapshots = {
@@ -29,7 +29,7 @@ describe.each(rooms)('raftctl/%s', (room) => {
 
   test('has no export that is `any`', () => expect(api.untyped).toEqual([]));
 
-  test('says of every export what it is', () => expect(api.undocumented).toEqual([]));
+  test('documents every export', () => expect(api.undocumented).toEqual([]));
 });
 
 test('the core exports what its users need', () => {
@@ -56,7 +56,7 @@ describe('planted', () => {
     return apisOf([file], ['planted'], options, host).planted;
   }
 
-  test('an export without a word about it is found, and so is a method', () => {
+  test('an undocumented export or method is found', () => {
     const { undocumented } = apiOf(
       'export const x = 1;\n/** Y. */\nexport class Y { z(): void {} private w(): void {} }',
     );

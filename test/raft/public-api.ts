@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { checkout } from '../tidy/source-tree.js';
 
-/** The public face of a room, as the compiler sees it. */
+/** The public interface of a folder, as the compiler sees it. */
 export interface PublicApi {
   /** Every export with its signature, sorted; what a user's program can rely on. */
   readonly text: string;
@@ -12,13 +12,13 @@ export interface PublicApi {
   readonly untyped: readonly string[];
 }
 
-/** Reads what the front pages of these rooms export. One program for all, as making it is what takes time. */
+/** Reads the exports of each folder's `index.ts`. They share one program, because creating it is slow. */
 export function publicApis<Room extends string>(rooms: readonly Room[]): Record<Room, PublicApi> {
   const files = rooms.map((room) => join(checkout, 'src', room, 'index.ts'));
   return apisOf(files, rooms, compilerOptions());
 }
 
-/** The same for files of any kind, so that what must be found can be planted. */
+/** The same for any files, so that tests can plant mistakes. */
 export function apisOf<Name extends string>(
   files: readonly string[],
   names: readonly Name[],
@@ -61,7 +61,7 @@ function describe(checker: ts.TypeChecker, exported: readonly ts.Symbol[]): Publ
   return { text: `${lines.join('\n\n')}\n`, undocumented, untyped };
 }
 
-/** The client's messages are described, field by field, in their protos; those of the core have a word of their own there. */
+/** The client's messages are documented in their proto files. */
 function isGenerated(symbol: ts.Symbol): boolean {
   return symbol.declarations?.some((one) => one.getSourceFile().fileName.includes('/src/gen/raftctl/')) ?? false;
 }
@@ -150,7 +150,7 @@ function saysAny(shown: string): boolean {
   return /\bany\b/.test(shown.replace(/(['"]).*?\1/g, ''));
 }
 
-/** What an implemented interface promises is described there. */
+/** Members of implemented interfaces, which are documented there. */
 function implementedMembers(checker: ts.TypeChecker, declaration: ts.ClassDeclaration): Set<string> {
   const clauses = declaration.heritageClauses ?? [];
   const types = clauses.filter(({ token }) => token === ts.SyntaxKind.ImplementsKeyword).flatMap(({ types }) => types);
@@ -164,7 +164,7 @@ function implementedMembers(checker: ts.TypeChecker, declaration: ts.ClassDeclar
   );
 }
 
-/** Public methods of a class that nobody has described. Fields and getters are often said by their name and type. */
+/** Public methods without documentation. Fields and getters need none. */
 function undocumentedMembers(checker: ts.TypeChecker, name: string, declaration: ts.Declaration): string[] {
   if (!ts.isClassDeclaration(declaration)) return [];
   const promised = implementedMembers(checker, declaration);

@@ -37,7 +37,7 @@ function persistAll(log: RaftLog): void {
 }
 
 describe('reading', () => {
-  test('terms are known from the one before the first entry to the last, in storage and behind', () => {
+  test('terms are known from the index before the first entry to the last, stable or not', () => {
     const log = logOf(entries(1, 1, 1, 2, 2, 3), 3);
     (log.store as MemStorage).compact(2);
     expect([0, 1, 2, 3, 4, 5, 6].map((index) => log.term(index))).toEqual([
@@ -67,7 +67,7 @@ describe('reading', () => {
     [4, 6],
     [5, 8],
     [6, 6],
-  ])('a slice [%i, %i) may lie in storage, behind it, or in both', (low, high) => {
+  ])('a slice [%i, %i) may be stable, unstable, or both', (low, high) => {
     const all = entries(1, 1, 1, 2, 2, 3, 3, 3);
     const log = logOf(all, 4);
     expect(log.slice(low, high, NO_LIMIT, sync)).toEqual(all.slice(low - 1, high - 1));
@@ -83,7 +83,7 @@ describe('reading', () => {
     },
   );
 
-  test('a slice outside the log is refused: compacted before it, a defect behind it', () => {
+  test('a slice before the log is compacted, and one past its end is fatal', () => {
     const log = logOf(entries(1, 1, 1, 1), 3);
     (log.store as MemStorage).compact(2);
     expect(() => log.slice(2, 3, NO_LIMIT, sync)).toThrow(CompactedError);
@@ -112,7 +112,7 @@ describe('comparing', () => {
     [1, entries(2, 1, 4), 0],
     [2, entries(3, 1, 2), 0],
     [3, [], 0],
-  ])('findConflict: behind %i, the first entry that the log 1,2,3 lacks', (prevIndex, sent, at) => {
+  ])('findConflict: after %i, the first entry that the log 1,2,3 lacks', (prevIndex, sent, at) => {
     expect(logOf(entries(1, 1, 2, 3)).findConflict(prevIndex, sent)).toBe(at);
   });
 
@@ -187,7 +187,7 @@ describe('handing out for apply', () => {
     expect(log.hasNextEntriesSince(4)).toBe(false);
   });
 
-  test('nothing while a snapshot is pending or under way to the disk', () => {
+  test('nothing while a snapshot is pending or being written', () => {
     const log = logOf(entries(1, 1), 1);
     log.restore(snapshotAt(5, 2));
     log.append(entries(6, 2));
@@ -216,7 +216,7 @@ describe('persistence', () => {
     const log = logOf(entries(1, 1, 1), 1);
     persistAll(log);
     const { store, unstable } = log;
-    // Written: 2@1 (under way), then 2@2, then 2@1 once more.
+    // Written: 2@1 (in flight), then 2@2, then 2@1 once more.
     for (const term of [2, 1]) {
       log.append(entries(2, term));
       (store as MemStorage).append(unstable.all());
@@ -228,7 +228,7 @@ describe('persistence', () => {
     expect(log.persisted).toBe(2);
   });
 
-  test('a pending snapshot is also the one to give away, where it is new enough', () => {
+  test('a pending snapshot is sent to peers if it is new enough', () => {
     const log = logOf(entries(1, 1, 1), 2);
     (log.store as MemStorage).createSnapshot(2, emptyConfState(), EMPTY);
     log.restore(snapshotAt(10, 4));
@@ -236,7 +236,7 @@ describe('persistence', () => {
     expect(log.snapshot(11, 3)).toBeUndefined();
   });
 
-  test('a snapshot begins the log anew, and is persisted when it is said to be', () => {
+  test('a snapshot replaces the log, and counts as persisted once reported', () => {
     const log = logOf(entries(1, 1, 1, 1), 3);
     log.commitTo(2);
     log.restore(snapshotAt(9, 2));

@@ -8,11 +8,10 @@ import { Observer, type Reached } from './observer.js';
 import { type Member, World } from './world.js';
 
 /*
- * Random histories of five nodes, three of them voters at first, the others learners or strangers: messages arrive in any order, twice or never; writes become durable late;
- * nodes crash between any two steps; members are changed, jointly or not, and back; logs are compacted. After every step every invariant
- * of the protocol is looked at, on all nodes.
+ * Random histories of five nodes, three of them voters at first. Messages are reordered, duplicated or lost. Writes
+ * become durable late, nodes crash, members change and logs are compacted. All invariants are checked after every step.
  *
- * RUNS=10000 plays more of them. A failure is printed with its seed and a path, the number of the run: SEED=… RUN=… plays just that again.
+ * RUNS=10000 runs more. A failure prints SEED=… RUN=…, which replays it.
  */
 
 const NODES = 5;
@@ -58,7 +57,7 @@ interface Happening {
   readonly number: number;
   /** Another node. */
   readonly other: number;
-  /** Position of a message under way. */
+  /** Position of a message in flight. */
   readonly at: number;
   /** Different for each step. */
   readonly name: string;
@@ -72,7 +71,7 @@ const HAPPENINGS: Readonly<Record<string, (happening: Happening, observer: Obser
   persist: ({ world, member }) => world.send(member.persist()),
   apply: ({ member }) => member.apply(),
   all: ({ world }) => world.round(),
-  // Not always: a history that is mostly parted comes to nothing.
+  // Not always: a group that is mostly partitioned makes no progress.
   part: ({ world, number }) => {
     const side = number % 3 === 0 ? [] : [1, 2, 3, 4, 5].filter((id) => number & (1 << id));
     world.side = new Set(side);
@@ -104,7 +103,7 @@ const HAPPENINGS: Readonly<Record<string, (happening: Happening, observer: Obser
   'ask for a snapshot': ({ world, member }) => world.try(() => member.node.requestSnapshot()),
 };
 
-/** What only a leader can do much about. */
+/** Actions that matter only on a leader. */
 const FOR_LEADERS: ReadonlySet<string> = new Set(['propose', 'change members', 'leave joint', 'transfer', 'compact']);
 
 test(
@@ -132,7 +131,7 @@ test(
       ),
       { numRuns: Number(RUNS), endOnFailure: true, ...(SEED === undefined ? {} : { seed: Number(SEED), path: RUN }) },
     );
-    // They do get somewhere.
+    // The histories make real progress.
     if (SEED === undefined) for (const count of Object.values(reached)) expect(count).toBeGreaterThan(5);
   },
   60_000 + 500 * Number(RUNS),

@@ -15,7 +15,7 @@ function leader(): Peer {
 
 const append = (fields: object) => message(MessageType.APPEND, { from: 2, to: 1, term: 1, ...fields });
 
-describe('the door', () => {
+describe('inputs', () => {
   test.each([
     MessageType.HUP,
     MessageType.BEAT,
@@ -31,7 +31,7 @@ describe('the door', () => {
     expect(() => leader().node.step(stranger)).toThrow('cannot step as peer not found');
   });
 
-  test('a proposal is refused where nobody can take it', () => {
+  test('a proposal is refused if no node can take it', () => {
     const network = Network.ofVoters(2, { disableProposalForwarding: true });
     expect(() => network.node(1).propose(EMPTY, EMPTY)).toThrow('raft proposal dropped');
     network.campaign(1);
@@ -73,7 +73,7 @@ describe('Ready', () => {
     expect(() => peer.node.advance(ready)).toThrow(`Ready ${ready.number} is advanced, but ${next.number} is open`);
   });
 
-  test('has soft and hard state only where they have changed, and must be flushed unless that is the commit index alone', () => {
+  test('has soft and hard state only if they have changed, and must be flushed unless that is the commit index alone', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     peer.node.step(append({ entries: [entry(1, 1)] }));
     const first = peer.node.ready();
@@ -99,7 +99,7 @@ describe('Ready', () => {
     expect(numbers.map((number) => number - (numbers[0] ?? 0))).toEqual([0, 1, 2]);
   });
 
-  test('advance brings to light what follows: commit, entries to apply, messages of a leader', () => {
+  test('advance returns the resulting commit index, entries to apply and messages', () => {
     const peer = leader();
     peer.node.propose(EMPTY, bytes('x'));
     const ready = peer.node.ready();
@@ -137,7 +137,7 @@ describe('Ready', () => {
 });
 
 describe('writing later', () => {
-  test('several Readys may be under way; a later one being durable means that those before are', () => {
+  test('several Readys may be in flight; a later one being durable means that those before are', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     const numbers = [1, 2, 3].map((index) => {
       peer.node.step(
@@ -156,7 +156,7 @@ describe('writing later', () => {
     expect(peer.node.ready().committedEntries.map(({ index }) => index)).toEqual([1, 2]);
   });
 
-  test('a write of entries that were replaced meanwhile counts for nothing', () => {
+  test('a write of entries that were replaced meanwhile is ignored', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     const take = () => {
       const ready = peer.node.ready();
@@ -191,7 +191,7 @@ describe('writing later', () => {
     expect(peer.node.raft.raftLog.committed).toBe(2);
   });
 
-  test('an acknowledgement to itself of a term that is over counts for nothing', () => {
+  test('an acknowledgement to itself of an old term is ignored', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const peer = network.peer(1);

@@ -8,7 +8,7 @@ const read = (name: string, index = 1) => ({ from: 1, context: bytes(name), inde
 const names = (reads: readonly { context: Uint8Array }[]) => reads.map(({ context }) => text(context));
 
 describe('reads that wait on the leader', () => {
-  test('a quorum for the newest releases all before it, in order', () => {
+  test('a quorum for the newest read releases all earlier ones, in order', () => {
     const reads = new ReadOnly();
     for (const name of ['a', 'b', 'c']) reads.add(read(name));
     reads.recvAck(1, reads.lastContext());
@@ -59,7 +59,7 @@ describe('reads that wait on the leader', () => {
   });
 });
 
-test('read numbers go through 8 bytes; what is no such number is told apart', () => {
+test('read numbers survive encoding, and invalid bytes are refused', () => {
   for (const number of [0, 1, 255, 2 ** 32, Number.MAX_SAFE_INTEGER]) {
     expect(decodeReadNumber(encodeReadNumber(number))).toBe(number);
   }
@@ -67,8 +67,8 @@ test('read numbers go through 8 bytes; what is no such number is told apart', ()
   expect(decodeReadNumber(new Uint8Array(7))).toBeUndefined();
 });
 
-describe('reads that a follower has passed on', () => {
-  test('an answer finds its read once, even where callers use one context twice', () => {
+describe('reads that a follower has forwarded', () => {
+  test('an answer finds its read once, even if callers use one context twice', () => {
     const reads = new ForwardedReads(0.5);
     const [first, second] = [reads.add(bytes('same')), reads.add(bytes('same'))];
     expect(first).not.toEqual(second);
@@ -77,7 +77,7 @@ describe('reads that a follower has passed on', () => {
     expect(reads.take(first)).toEqual(bytes('same'));
   });
 
-  test('a restarted node takes no answer meant for its earlier life', () => {
+  test('a restarted node ignores responses from before the restart', () => {
     const before = new ForwardedReads(0.25).add(bytes('before'));
     const after = new ForwardedReads(0.75);
     after.add(bytes('after'));

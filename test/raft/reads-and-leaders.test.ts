@@ -11,7 +11,7 @@ function read(network: Network, id: number, context: string): void {
 }
 
 describe('reads while leaders change', () => {
-  test('one that reaches an old leader is passed on to the new one', () => {
+  test('one that reaches an old leader is forwarded to the new one', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.cut(1, 2);
@@ -100,7 +100,7 @@ describe('reads while leaders change', () => {
     expect(reads(network, 1)).toEqual([]);
   });
 
-  test('a read carries one token: more or fewer are refused at the door', () => {
+  test('a read without exactly one token is refused', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const token = { entryType: 0, term: 0, index: 0, data: bytes('12345678'), context: bytes('') };

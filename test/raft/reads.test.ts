@@ -56,7 +56,7 @@ describe('safe reads', () => {
     expect([...reads(network, 1), ...reads(network, 2)]).toEqual([]);
   });
 
-  test('nobody else is asked where the leader is a majority by itself, be it of both halves', () => {
+  test('need no heartbeat if the leader is the only voter, even of both halves', () => {
     const network = Network.of({ voters: [1], votersOutgoing: [1], learners: [2] });
     network.campaign(1);
     network.isolate(2);
@@ -66,7 +66,7 @@ describe('safe reads', () => {
     expect(network.sent.slice(from)).toEqual([]);
   });
 
-  test('go on where the configuration that a leader leaves behind, without itself, has confirmed them', () => {
+  test('are released if the configuration without the removed leader has confirmed them', () => {
     const network = Network.of({ voters: [2], votersOutgoing: [1, 2, 3, 4] });
     network.campaign(1);
     for (const id of [3, 4]) network.isolate(id);
@@ -122,11 +122,11 @@ describe('contexts', () => {
       term: 1,
       context: heartbeat?.context as Uint8Array,
     });
-    // Somebody else leads meanwhile, and commits.
+    // Another node leads meanwhile, and commits.
     network.campaign(2);
     network.propose(2, 'newer');
-    // The old leader, which knows nothing of that, is asked again under the same context: the held-up answer confirms the first read
-    // only, which came before.
+    // The old leader, which knows nothing of that, is asked again under the same context: the held-up answer confirms
+    // the first read only, which came before.
     network.node(1).readIndex(bytes('same'));
     network.peer(1).work();
     network.node(1).step(delayed);
@@ -156,7 +156,7 @@ describe('contexts', () => {
     expect(Math.max(...travelled.map(({ length }) => length))).toBe(8);
   });
 
-  test('an answer that nobody waits for is ignored', () => {
+  test('an unexpected response is ignored', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const entries = [{ entryType: 0, term: 0, index: 0, data: bytes('12345678'), context: bytes('') }];
@@ -175,7 +175,7 @@ describe('lease-based reads', () => {
     expect(network.node(1).raft.readStates.map(({ index }) => index)).toEqual([1]);
   });
 
-  test('fall back to a round of heartbeats where it does not, and during a transfer, which passes the lease', () => {
+  test('fall back to a round of heartbeats if it does not, and during a transfer, which passes the lease', () => {
     const network = Network.ofVoters(3, lease);
     network.campaign(1);
     network.ignore(MessageType.TIMEOUT_NOW);

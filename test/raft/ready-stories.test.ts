@@ -35,7 +35,7 @@ function leader(settings: Partial<Config> = {}): Peer {
 const acknowledge = (peer: Peer, from: number, index: number) =>
   peer.node.step(message(MessageType.APPEND_RESPONSE, { from, to: 1, term: peer.node.raft.term, index }));
 
-describe('beginning', () => {
+describe('starting', () => {
   test('a new group of one: the first Readys, one by one', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
     expect(peer.node.hasReady()).toBe(false);
@@ -66,7 +66,7 @@ describe('beginning', () => {
     expect([indexes(ready.entries), indexes(ready.committedEntries)]).toEqual([[], [1, 2]]);
   });
 
-  test('again, behind a snapshot: from there on', () => {
+  test('again, after a snapshot: from there on', () => {
     const storage = storageWith({ voters: [1, 2, 3] });
     storage.applySnapshot(snapshotOf(2, 1));
     storage.append([entry(3, 1, 'foo')]);
@@ -76,8 +76,8 @@ describe('beginning', () => {
     expect(node.raft.tracker.conf.toString()).toBe('voters=(1 2 3)');
   });
 
-  test('again, having applied what nobody knows to be committed any more: that is not handed out twice', () => {
-    // It applied ahead of its disk, and the power failed.
+  test('again, with applied past the stored commit index: no entry is handed out twice', () => {
+    // The node applied unpersisted entries and then crashed.
     const storage = storageWith({ voters: [1, 2] }, [1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 1 });
     const peer = new Peer(testConfig(1, { applied: 4, maxApplyUnpersistedLogLimit: 10 }), storage);
@@ -110,7 +110,7 @@ describe('a leader whose disk is slow', () => {
     expect(peer.node.raft.raftLog.committed).toBe(1);
     peer.node.onPersistReady(readys[1]?.number ?? 0);
     expect([peer.node.raft.tracker.get(1)?.matched, peer.node.raft.raftLog.committed]).toEqual([3, 3]);
-    // Handed out is what is both committed and on its own disk.
+    // Only entries that are both committed and persisted are handed out.
     acknowledge(peer, 3, 4);
     expect(peer.node.raft.raftLog.committed).toBe(4);
     const ready = take(peer);
@@ -119,7 +119,7 @@ describe('a leader whose disk is slow', () => {
     expect(indexes(take(peer).committedEntries)).toEqual([4]);
   });
 
-  test('says so to nobody by an empty Ready', () => {
+  test('does not produce an empty Ready', () => {
     const peer = leader();
     peer.node.propose(EMPTY, bytes('a'));
     const ready = take(peer);
@@ -212,7 +212,7 @@ describe('a follower whose disk is slow', () => {
     ]);
   });
 
-  test('whose vote for itself comes back when it has started over, or a pre-vote when it runs, counts for nothing', () => {
+  test('whose vote for itself comes back when it has started over, or a pre-vote when it runs, is ignored', () => {
     for (const preVote of [false, true]) {
       const peer = new Peer(testConfig(1, { preVote }), storageWith({ voters: [1, 2, 3] }));
       peer.node.campaign();
@@ -233,7 +233,7 @@ describe('a follower whose disk is slow', () => {
     }
   });
 
-  test('several snapshots and entries behind them: the last one counts, what was before it does not', () => {
+  test('with several snapshots and later entries, only the last snapshot counts', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     peer.node.step(append({ entries: [entry(1, 1), entry(2, 1)] }));
     const entries = take(peer);
@@ -255,7 +255,7 @@ describe('a follower whose disk is slow', () => {
     expect(indexes(take(peer).committedEntries)).toEqual([21]);
   });
 
-  test('entries that replace others which are on their way to the disk', () => {
+  test('entries that replace others which are being written', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     peer.node.step(append({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }));
     const old = take(peer);
@@ -285,7 +285,7 @@ describe('pages', () => {
     expect(pages).toEqual([[1, 2], [3, 4], [5]]);
   });
 
-  test('after a restart they go on where the application was, though storage gives less at a time than was asked for', () => {
+  test('after a restart they continue at the applied index, even if storage returns short pages', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1, 1, 1, 1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 6 });
     const whole = storage.entries.bind(storage);
@@ -346,7 +346,7 @@ describe('entries that storage fetches in the background', () => {
     expect(network.peer(1).work()).toEqual([]);
   });
 
-  test('are read at once where nobody can wait: for applying, and before campaigning', () => {
+  test('are read synchronously for applying and before campaigning', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 2 });
     storage.triggerLogUnavailable(true);
@@ -360,7 +360,7 @@ describe('entries that storage fetches in the background', () => {
   });
 });
 
-test('a message of a term that is over is refused while others are under way, and changes nothing', () => {
+test('a message of an old term is refused while others are in flight, and changes nothing', () => {
   const peer = leader();
   peer.node.step(message(MessageType.HEARTBEAT, { from: 2, to: 1, term: 7 }));
   peer.work();

@@ -28,7 +28,7 @@ describe('a follower that waits for a snapshot', () => {
     expect(network.peer(2).storage.firstIndex()).toBe(4);
   });
 
-  test('goes on under a new leader until its log has an entry of that term, and then waits again', () => {
+  test('continues under a new leader until its log has an entry of that term, and then waits again', () => {
     const network = withDeafLeader();
     network.node(2).requestSnapshot();
     network.peer(2).work();
@@ -77,7 +77,7 @@ describe('a follower that waits for a snapshot', () => {
     expect(() => node.requestSnapshot()).toThrow('raft: request snapshot dropped');
     const ready = node.ready();
     expect(ready.snapshot?.metadata?.index).toBe(2);
-    // What it tells with its answer, so that the leader need not ask, is what the snapshot has committed.
+    // Its response carries the commit index of the snapshot.
     expect(ready.persistedMessages.map(({ index, commit }) => [index, commit])).toEqual([[2, 2]]);
     network.peer(2).write(ready);
     node.advanceAppendAsync(ready);

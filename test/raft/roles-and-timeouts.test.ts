@@ -22,7 +22,7 @@ describe('roles', () => {
     ['pre-candidate', ['follower', 'pre-candidate', 'candidate', 'leader']],
     ['candidate', ['follower', 'pre-candidate', 'candidate', 'leader']],
     ['leader', ['follower', 'leader']],
-  ])('who may become what: a %s', (from, allowed) => {
+  ])('the allowed transitions of a %s', (from, allowed) => {
     for (const to of ['follower', 'pre-candidate', 'candidate', 'leader'] as const) {
       const raft = new Raft(testConfig(1), storageWith({ voters: [1] }));
       for (const role of START[from]) inRole[role](raft);
@@ -35,7 +35,7 @@ describe('roles', () => {
     }
   });
 
-  test('a pre-candidate is as it was, but for its role and its leader: neither term, vote, time-out nor peers', () => {
+  test('a pre-candidate changes only its role and leader', () => {
     const raft = new Raft(testConfig(1), storageWith({ voters: [1, 2] }, [3]));
     raft.electionElapsed = 5;
     raft.vote = 2;
@@ -52,7 +52,7 @@ describe('roles', () => {
     expect([peer.node.raft.role, peer.node.raft.term]).toEqual(['leader', 1]);
   });
 
-  test.each([false, true])('a leader goes on leading when it is told to campaign, with pre-vote: %s', (preVote) => {
+  test.each([false, true])('a leader keeps leading when it is told to campaign, with pre-vote: %s', (preVote) => {
     const network = Network.ofVoters(3, { preVote });
     network.campaign(1);
     network.campaign(1);
@@ -64,7 +64,7 @@ describe('roles', () => {
   });
 });
 
-describe('the time-out', () => {
+describe('the timeout', () => {
   test('is reached with the randomised number of ticks and not one before', () => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     node.knobs.setRandomizedElectionTimeout(13);
@@ -74,7 +74,7 @@ describe('the time-out', () => {
     expect(node.raft.role).toBe('candidate');
   });
 
-  test('passes over a node that may not lead, which goes on counting', () => {
+  test('has no effect on a node that may not lead, which keeps counting', () => {
     const { node } = new Peer(testConfig(3), storageWith({ voters: [1, 2], learners: [3] }));
     for (let ticks = 0; ticks < 50; ticks++) node.tick();
     expect([node.raft.role, node.raft.electionElapsed]).toEqual(['follower', 50]);
@@ -83,7 +83,7 @@ describe('the time-out', () => {
     expect(node.raft.role).toBe('candidate');
   });
 
-  test('is drawn from the range that the configuration gives, and can be drawn anew', () => {
+  test('is drawn from the range that the configuration gives, and can be drawn again', () => {
     const peer = new Peer(testConfig(1, { minElectionTick: 15, maxElectionTick: 18 }), storageWith({ voters: [1, 2] }));
     const drawn = new Set<number>();
     for (let times = 0; times < 200; times++) {

@@ -9,7 +9,7 @@ interface Row {
   readonly references: readonly Reference[];
 }
 
-/** Where a scenario is told: a test or group of tests by its title, or a whole transcript. */
+/** The test, group of tests or transcript that covers a scenario. */
 interface Reference {
   readonly file: string;
   readonly title: string | undefined;
@@ -58,7 +58,7 @@ function referencesOf(cell: string): Reference[] {
   });
 }
 
-/** What is wrong with a reference; undefined: nothing. */
+/** The problem with a reference, if any. */
 function wrongWith({ file, title }: Reference): string | undefined {
   if (!existsSync(file)) return `${file} is not there`;
   if (file.endsWith('.txt')) return title === undefined ? undefined : `${file} is a transcript and has no titles`;
@@ -73,7 +73,7 @@ function titlesOf(file: string): ReadonlySet<string> {
   for (const { index, 0: call, groups } of source.matchAll(/\b(?:test|describe)(?<each>\.each(?:<[^()]*>)?)?\(/g)) {
     const { each } = groups ?? {};
     const opened = index + call.length;
-    // `test.each(cases)(title, …)`: the title comes behind the cases.
+    // `test.each(cases)(title, …)`: the title comes after the cases.
     const from = each === undefined ? opened : closingParenthesis(source, opened) + 2;
     const literal = LITERAL.exec(source.slice(from).trimStart())?.[0];
     if (literal !== undefined) titles.add(literal.slice(1, -1).replaceAll(/\\(['"])/g, '$1'));
@@ -83,7 +83,7 @@ function titlesOf(file: string): ReadonlySet<string> {
 
 const LITERAL = /^(?:'(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")/;
 
-/** Where the parenthesis that was opened just before `from` is closed; what is in strings and comments does not count. */
+/** The end of the parenthesis opened just before `from`, ignoring strings and comments. */
 function closingParenthesis(source: string, from: number): number {
   let depth = 1;
   for (const { index, 0: token } of source.slice(from).matchAll(TOKEN)) {
@@ -114,11 +114,11 @@ describe('the table of scenarios', () => {
     ]);
   });
 
-  test('tells where each of them is told', () => {
+  test('names a test for each of them', () => {
     expect(rows.filter(({ references }) => references.length === 0).map(({ name }) => name)).toEqual([]);
   });
 
-  test('names only what is there', () => {
+  test('names only tests that exist', () => {
     const wrong = rows.flatMap(({ name, references }) =>
       references.flatMap((reference) => {
         const reason = wrongWith(reference);
@@ -128,7 +128,7 @@ describe('the table of scenarios', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('is noticed when it claims what is not so', () => {
+  test('is refused with a wrong reference', () => {
     const planted = rowsOf(
       '## Rules\n\n| R1 | about | `test/raft/scenarios.test.ts` › is told nowhere at all, truly |\n',
     );

@@ -51,7 +51,7 @@ describe('settings that change while the node runs', () => {
     ).toHaveLength(1);
   });
 
-  test('adjustMaxInflightMsgs to nothing: an answer to what was under way brings the disabled peer nothing more', () => {
+  test('adjustMaxInflightMsgs to nothing: an answer to what was in flight brings the disabled peer nothing more', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const { node } = network.peer(1);
@@ -84,7 +84,7 @@ describe('settings that change while the node runs', () => {
     network.node(3).knobs.setPriority(7);
     for (let ticks = 0; ticks < 10; ticks++) network.node(1).tick();
     network.settle();
-    // It campaigned on its tenth tick, and the others, which come before it now, did not vote for it.
+    // The node campaigned on its tenth tick. The others now have a higher priority, and did not vote for it.
     expect([network.node(1).raft.term, network.node(1).raft.role]).toEqual([1, 'follower']);
     network.node(1).knobs.setPriority(7);
     network.campaign(1);

@@ -90,7 +90,7 @@ describe('a peer that needs a snapshot', () => {
     expect(progressOf(peer).ins.count).toBe(1);
   });
 
-  test('comes on as soon as it is where the log begins, by whichever snapshot', () => {
+  test('resumes as soon as it reaches the start of the log, by any snapshot', () => {
     const peer = leaderBehindSnapshot();
     for (const data of ['a', 'b', 'c']) peer.node.propose(EMPTY, bytes(data));
     peer.work();
@@ -99,7 +99,7 @@ describe('a peer that needs a snapshot', () => {
     expect([progressOf(peer).state, progressOf(peer).matched]).toEqual(['replicate', 12]);
   });
 
-  test('whose state a late report describes is left alone', () => {
+  test('is not affected by a stale report', () => {
     const peer = leaderBehindSnapshot();
     peer.node.step(message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 12, index: 12 }));
     const before = String(progressOf(peer));
@@ -108,7 +108,7 @@ describe('a peer that needs a snapshot', () => {
     expect(String(progressOf(peer))).toBe(before);
   });
 
-  test('nobody is sent an empty one: storage that gives it is broken', () => {
+  test('is never sent an empty one: that is a storage failure', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 3 });
     storage.compact(3);
@@ -121,7 +121,7 @@ describe('a peer that needs a snapshot', () => {
     ).toThrow(FatalRaftError);
   });
 
-  test('a slow node comes back by a snapshot and goes on with the log', () => {
+  test('a slow node comes back by a snapshot and continues with the log', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);
@@ -134,7 +134,7 @@ describe('a peer that needs a snapshot', () => {
     expect(network.peer(3).commands).toEqual(['after']);
   });
 
-  test('a group that begins from a snapshot of a term it has not taken part in elects its leader behind it', () => {
+  test('a group that begins from a snapshot of a term it has not taken part in elects its leader after it', () => {
     for (const preVote of [true, false]) {
       const network = new Network();
       for (const id of [1, 2]) {
@@ -155,7 +155,7 @@ describe('a snapshot that comes in', () => {
   const install = (peer: Peer, snapshot: Message['snapshot'], term = 12) =>
     peer.node.step(message(MessageType.SNAPSHOT, { from: 2, to: 1, term, snapshot }));
 
-  test('is log, term and configuration from then on; it is taken once', () => {
+  test('replaces log, term and configuration, once', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     install(peer, snapshotOf(11, 11, { voters: [1, 2, 3] }));
     const { raftLog, tracker } = peer.node.raft;
@@ -179,13 +179,13 @@ describe('a snapshot that comes in', () => {
     expect(peer.node.raft.promotable).toBe(true);
   });
 
-  test('is no business of a leader: nobody else may send one in its term', () => {
+  test('is ignored by the leader of the same term', () => {
     const peer = leaderBehindSnapshot();
     install(peer, snapshotOf(50, 12, { voters: [1, 2] }), 12);
     expect([peer.node.raft.role, peer.node.raft.raftLog.lastIndex()]).toEqual(['leader', 12]);
   });
 
-  test('ends the candidacy of who gets it', () => {
+  test('ends the campaign of its receiver', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     peer.node.campaign();
     peer.work();
@@ -232,7 +232,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(progress?.pendingRequestSnapshot).toBe(0);
   });
 
-  test('a request from before what the peer has since acknowledged is an old one', () => {
+  test('a request from before the peer’s last acknowledgement is stale', () => {
     const network = led();
     const progress = network.node(1).raft.tracker.get(2);
     network.node(1).step(request(3, 3));
@@ -262,7 +262,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(network.peer(2).storage.firstIndex()).toBe(6);
   });
 
-  test('is given up by who campaigns: a leader needs its log', () => {
+  test('is dropped by a node that campaigns', () => {
     const network = led();
     network.node(2).requestSnapshot();
     network.peer(2).work();
@@ -286,7 +286,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(network.peer(2).storage.firstIndex()).toBe(5);
   });
 
-  test('none to be had right now: nothing is sent, and the peer is asked about again', () => {
+  test('if no snapshot is available, nothing is sent and the leader retries', () => {
     const network = led();
     network.peer(1).compact();
     network.peer(1).storage.triggerSnapshotUnavailable();

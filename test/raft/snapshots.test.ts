@@ -68,7 +68,7 @@ describe('sending a snapshot', () => {
     expect(network.node(3).raft.raftLog.applied).toBe(4);
   });
 
-  test('one that was reported to have arrived is followed by a probe behind it', () => {
+  test('one that was reported to have arrived is followed by a probe after it', () => {
     const network = withLaggard();
     network.ignore(MessageType.SNAPSHOT);
     network.tick(1, 2);
@@ -79,7 +79,7 @@ describe('sending a snapshot', () => {
     expect(network.node(1).raft.tracker.get(2)?.state).toBe('replicate');
   });
 
-  test('none to be had right now: later', () => {
+  test('is retried if no snapshot is available', () => {
     const network = withLaggard();
     network.peer(1).storage.triggerSnapshotUnavailable();
     network.tick(1);
@@ -90,7 +90,7 @@ describe('sending a snapshot', () => {
 });
 
 describe('installing a snapshot', () => {
-  test('begins log and configuration anew, and nothing is applied until it is durable', () => {
+  test('begins log and configuration again, and nothing is applied until it is durable', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }, [1, 1]));
     const snapshot = snapshotOf(11, 4, { voters: [1, 2, 3] });
     peer.node.step(message(MessageType.SNAPSHOT, { from: 2, to: 1, term: 5, snapshot }));
@@ -122,7 +122,7 @@ describe('installing a snapshot', () => {
   test.each([
     ['is older than what is committed', snapshotOf(1, 1, { voters: [1, 2] })],
     ['has lost this member', snapshotOf(9, 1, { voters: [2, 3] })],
-  ])('is refused where it %s', (_, snapshot) => {
+  ])('is refused if it %s', (_, snapshot) => {
     const network = Network.ofVoters(2);
     network.campaign(2);
     network.propose(2, 'x');
@@ -139,7 +139,7 @@ describe('installing a snapshot', () => {
     expect([peer.node.raft.raftLog.committed, peer.node.raft.raftLog.lastIndex()]).toEqual([2, 3]);
   });
 
-  test('a node that is no member yet takes one that does not know it either, and learns of its membership from the log', () => {
+  test('a non-member accepts one that omits it, and learns of its membership from the log', () => {
     const network = Network.ofVoters(1);
     network.campaign(1);
     network.peer(1).compact();
@@ -181,7 +181,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(snapshotsSent(network)).toBe(1);
   });
 
-  test('is asked again at each word of the leader until it comes', () => {
+  test('is asked again at each message of the leader until it comes', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.propose(1, 'a');

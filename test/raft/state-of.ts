@@ -1,6 +1,6 @@
 import type { RawNode } from '../../src/raft/raw-node.js';
 
-/** All that a node is, as data that can be compared, and that nothing the node does later changes. */
+/** A deep copy of a node's state, for comparisons. */
 export function stateOf({ raft, store }: RawNode): unknown {
   const { raftLog, tracker } = raft;
   return structuredClone({

@@ -9,7 +9,10 @@ import { bytes, entry, message, Network, Peer, testConfig } from './network.js';
 
 type Read = 'firstIndex' | 'term' | 'entries' | 'snapshot';
 
-/** Storage whose reads fail when the test says so: with an error of its own, or with the answer that is put in their place. */
+/**
+ * Storage whose reads fail when the test says so: with an error of its own, or with the answer that is put in their
+ * place.
+ */
 class FailingStorage extends MemStorage {
   fails: Partial<Record<Read, () => unknown>> = {};
 
@@ -53,12 +56,12 @@ function leaderOnFailingStorage(): { network: Network; storage: FailingStorage }
   return { network, storage };
 }
 
-/** What node 3 answers to the next heartbeat, which makes the leader read its log for it. */
+/** Node 3's response to the next heartbeat, which makes the leader read its log. */
 function answerOf3(network: Network): Message {
   return message(MessageType.HEARTBEAT_RESPONSE, { from: 3, to: 1, term: network.node(1).raft.term });
 }
 
-describe('storage that cannot give what it has', () => {
+describe('storage whose reads fail', () => {
   test.each<[Read, () => unknown, string]>([
     ['entries', broken, 'storage failed to give entries: the disk is gone'],
     ['entries', () => [], 'storage gave none of the entries: [2, 5)'],
@@ -67,7 +70,7 @@ describe('storage that cannot give what it has', () => {
     ['entries', () => [entry(3, 1), entry(3, 1)], 'storage gave other entries than: [2, 5)'],
     ['entries', () => [entry(2, 1), entry(4, 1)], 'storage gave other entries than: [2, 5)'],
     ['term', broken, 'storage failed to give the term of 1: the disk is gone'],
-  ])('%s: the call fails, and nothing is given out any more', (read, fail, error) => {
+  ])('%s: the call fails, and no Ready follows', (read, fail, error) => {
     const { network, storage } = leaderOnFailingStorage();
     const { node } = network.peer(1);
     storage.fails = { [read]: fail };
@@ -87,7 +90,7 @@ describe('storage that cannot give what it has', () => {
     expect(() => network.node(1).step(answerOf3(network))).toThrow(error);
   });
 
-  test('a read that stops in the midst of a campaign: the vote for itself never leaves', () => {
+  test('a read that stops during a campaign: the vote for itself never leaves', () => {
     const { network, storage } = leaderOnFailingStorage();
     network.powerCycle(1);
     const { node } = network.peer(1);
@@ -119,7 +122,7 @@ describe('storage that cannot give what it has', () => {
     ['initialState', 'storage failed to give its initial state: the disk is gone'],
     ['firstIndex', 'storage failed to say where it begins: the disk is gone'],
     ['lastIndex', 'storage failed to say where it ends: the disk is gone'],
-  ] as const)('one that cannot even be begun with: %s', (read, error) => {
+  ] as const)('one that fails at startup: %s', (read, error) => {
     const storage = Object.assign(new MemStorage(), { [read]: broken });
     expect(() => new Peer(testConfig(1), storage)).toThrow(FatalRaftError);
     expect(() => new Peer(testConfig(1), storage)).toThrow(error);
@@ -134,7 +137,7 @@ describe('storage that cannot give what it has', () => {
     expect(() => new Peer(testConfig(1), storage)).toThrow(`storage begins at ${first} and ends at ${last}`);
   });
 
-  test('a look at the log before a campaign is no harm: the node does not campaign, and goes on', () => {
+  test('a failed scan before a campaign only prevents the campaign', () => {
     const { network, storage } = leaderOnFailingStorage();
     network.powerCycle(1);
     storage.setHardState({ ...storage.hardState, commit: 3 });
@@ -147,7 +150,7 @@ describe('storage that cannot give what it has', () => {
     expect(node.ready().committedEntries.length).toBe(3);
   });
 
-  test('whatever read fails at whatever moment, no Ready has anything of the call that met it', () => {
+  test('no Ready contains effects of a call in which a read failed', () => {
     const reads = fc.constantFrom<Read>('firstIndex', 'term', 'entries', 'snapshot');
     const calls = fc.constantFrom('heartbeat answer', 'propose', 'transfer', 'tick', 'append');
     let failed = 0;
@@ -190,7 +193,7 @@ describe('entries that were compacted away while they were wanted', () => {
     throw new CompactedError();
   };
 
-  test('are replaced by a snapshot where an empty append would do as well', () => {
+  test('are replaced by a snapshot if an empty append would do as well', () => {
     const { network, storage } = leaderOnFailingStorage();
     storage.createSnapshot(4, storage.confState, bytes('state at 4'));
     storage.fails = { entries: compacted };
@@ -203,7 +206,7 @@ describe('entries that were compacted away while they were wanted', () => {
     ).toEqual([['SNAPSHOT', 3]]);
   });
 
-  test('are not, where only entries were asked for', () => {
+  test('are not, if only entries were asked for', () => {
     const { network, storage } = leaderOnFailingStorage();
     storage.createSnapshot(4, storage.confState, bytes('state at 4'));
     storage.triggerLogUnavailable(true);
@@ -215,7 +218,7 @@ describe('entries that were compacted away while they were wanted', () => {
   });
 });
 
-test('a configuration that no change can lead to is no place to start from', () => {
+test('a node does not start from an impossible configuration', () => {
   for (const confState of [
     { ...emptyConfState(), voters: [1, 2], learners: [2] },
     { ...emptyConfState(), learners: [1] },

@@ -19,8 +19,8 @@ function group(): Network {
   return network;
 }
 
-describe('a term that elections cannot have led to', () => {
-  test('does not end a group: nothing is taken of the message, and elections go on', () => {
+describe('an implausible term', () => {
+  test('is refused, and elections continue', () => {
     const network = group();
     const types = [
       MessageType.HEARTBEAT,
@@ -40,7 +40,7 @@ describe('a term that elections cannot have led to', () => {
     expect(network.peer(1).commands).toEqual(['a', 'b']);
   });
 
-  test('does not end a group that is in one already, and new members follow it there', () => {
+  test('does not stop a group that is already in it, and new members can join', () => {
     const network = group();
     spoil(network, [1, 2, 3], 2 ** 52);
     network.tick(1, 20);
@@ -53,7 +53,7 @@ describe('a term that elections cannot have led to', () => {
     expect(network.peer(4).commands).toEqual(['a', 'b']);
   });
 
-  test('is not believed of a committed entry either: votes would wait for that entry', () => {
+  test('is ignored in a reported commit, which would block all votes', () => {
     const network = group();
     network.node(2).hearCommitted({ index: 1, term: 2 ** 52 });
     network.node(3).hearCommitted({ index: 1, term: 2 ** 52 });

@@ -11,7 +11,7 @@ function tracedGroup(): { network: Network; events: TraceEvent[] } {
   return { network, events };
 }
 
-test('what the specification does not know leaves no trace', () => {
+test('events outside the specification are not traced', () => {
   const { network, events } = tracedGroup();
   network.campaign(1);
   events.length = 0;
@@ -41,7 +41,7 @@ test('what the specification does not know leaves no trace', () => {
   ]);
 });
 
-test('all nineteen events are told, and no other', () => {
+test('exactly nineteen kinds of events are traced', () => {
   const { network, events } = tracedGroup();
   network.campaign(1);
   network.isolate(3);

@@ -6,12 +6,9 @@ import { EMPTY } from '../../src/raft/messages.js';
 import { type TraceEvent, traceLine } from '../../src/raft/trace.js';
 import { bytes, Network, Peer, testConfig } from './network.js';
 
-/**
- * The trace tells a run in the words of etcd/raft's TLA+ specification. Each story here reads it as a validator would: which event, of which
- * node, in which order, with which state.
- */
+/** These tests read the trace as a validator of etcd/raft's TLA+ specification would. */
 
-/** What the group has told so far, in the order it happened. */
+/** The events so far, in order. */
 let events: TraceEvent[];
 /** A group of three voters. */
 let network: Network;
@@ -44,7 +41,7 @@ describe('an election and the first entry of the term', () => {
     );
   });
 
-  test('tells every step of the candidate, its vote for itself among them, up to its first append', () => {
+  test('traces every step of the candidate up to its first append, including its own vote', () => {
     const ofCandidate = events.slice(3).filter(({ nid }) => nid === '1');
     const first = ofCandidate.findIndex(({ name }) => name === 'Commit');
     expect(ofCandidate.slice(0, first + 1).map(brief)).toEqual([
@@ -76,7 +73,7 @@ describe('an election and the first entry of the term', () => {
       '2 SendRequestVoteResponse 1 MsgVoteResp',
       '2 Ready',
     ]);
-    // A message is told before the node has looked at it: still the old term, and no vote.
+    // A message is traced before it is handled: still the old term, and no vote.
     expect(ofVoter.slice(0, 4).map(({ state }) => state)).toEqual([
       { term: 0, vote: '0', commit: 0 },
       { term: 1, vote: '0', commit: 0 },
@@ -85,7 +82,7 @@ describe('an election and the first entry of the term', () => {
     ]);
   });
 
-  test('the leader is told before it appends, the entry before it is in the log, the commit when it has moved', () => {
+  test('BecomeLeader and Replicate come before the append, Commit after the index has moved', () => {
     const of = (name: string) => events.find((event) => event.name === name);
     expect(of('BecomeLeader')).toMatchObject({ role: 'StateLeader', log: 0, state: { term: 1, vote: '1', commit: 0 } });
     expect(of('Replicate')).toMatchObject({ log: 0 });
@@ -148,7 +145,7 @@ describe('replication', () => {
   });
 });
 
-describe('a change of the configuration', () => {
+describe('a configuration change', () => {
   beforeEach(() => {
     network.campaign(1);
     events.length = 0;
@@ -158,7 +155,7 @@ describe('a change of the configuration', () => {
     network.settle();
   });
 
-  test('is told when the leader takes it, without a replicated entry; leaving the joint configuration has no changes to tell', () => {
+  test('is traced when the leader accepts it, without Replicate; leaving a joint configuration is not', () => {
     expect(events.filter(({ name }) => name === 'ChangeConf')).toMatchObject([
       {
         nid: '1',
@@ -175,7 +172,7 @@ describe('a change of the configuration', () => {
     expect(events.filter(({ name }) => name === 'Replicate')).toEqual([]);
   });
 
-  test('is told on every node that applies it, with the configuration before and the voters after', () => {
+  test('is traced on every node that applies it, with the old configuration and the new voters', () => {
     const applied = events.filter(({ name, nid }) => name === 'ApplyConfChange' && nid === '2');
     expect(applied.map(({ conf, prop }) => [conf, prop?.cc?.newconf])).toEqual([
       [
@@ -192,7 +189,7 @@ describe('a change of the configuration', () => {
     ]);
   });
 
-  test('is not told where it is refused', () => {
+  test('is not traced if it is refused', () => {
     events.length = 0;
     network.node(1).proposeConfChange(EMPTY, { transition: ConfChangeTransition.AUTO, changes: [], context: EMPTY });
     expect(events.map(({ name }) => name).slice(0, 1)).toEqual(['Replicate']);

@@ -56,7 +56,7 @@ describe('a transfer of leadership', () => {
     }
   });
 
-  test('is taken back by one to the leader itself, which goes on at once', () => {
+  test('is aborted by a transfer to the leader itself', () => {
     const network = led();
     network.isolate(3);
     network.node(1).transferLeader(3);
@@ -67,7 +67,7 @@ describe('a transfer of leadership', () => {
     expect(network.peer(2).commands).toEqual(['x']);
   });
 
-  test('is passed on by a follower, which drops it while it knows no leader', () => {
+  test('is forwarded by a follower, which drops it while it knows no leader', () => {
     const network = led();
     network.node(2).forgetLeader();
     network.node(2).transferLeader(2);
@@ -87,13 +87,13 @@ describe('a transfer of leadership', () => {
     expect(network.node(3).raft.role).toBe(preVote && term === 0 ? 'candidate' : role);
   });
 
-  test('a leader that is asked to campaign goes on leading', () => {
+  test('a leader that is asked to campaign keeps leading', () => {
     const network = led();
     network.deliver(message(MessageType.TIMEOUT_NOW, { from: 2, to: 1, term: 1 }));
     expect([network.leader.raft.id, network.leader.raft.term]).toEqual([1, 1]);
   });
 
-  test('to a voter that is on its way out is possible until it is out', () => {
+  test('to an outgoing voter is possible until it is removed', () => {
     const network = Network.of({ voters: [1, 2], votersOutgoing: [1, 2, 3] });
     network.campaign(1);
     network.node(1).transferLeader(3);
@@ -115,7 +115,7 @@ describe('a leader that is to leave', () => {
     expect(network.peer(3).commands).toEqual(['goes on']);
   });
 
-  test('may name its successor while its removal is under way: who takes over finds it in the log and ends it', () => {
+  test('may name a successor during its removal, and the successor completes it', () => {
     const network = led({ stepDownOnRemoval: true });
     network.node(1).proposeConfChange(EMPTY, change('r1'));
     network.node(1).transferLeader(3);
@@ -142,7 +142,7 @@ describe('a leader that is to leave', () => {
     expect(network.peer(3).commands).toEqual(['x']);
   });
 
-  test('asks nobody in particular where none was named, or the one named leaves as well', () => {
+  test('sends no TimeoutNow without a successor, or if the successor leaves too', () => {
     const network = Network.of({ voters: [2, 3], votersOutgoing: [1, 2, 4] }, { stepDownOnRemoval: true });
     network.campaign(1);
     network.ignore(MessageType.TIMEOUT_NOW);

@@ -60,7 +60,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect([network.leader.raft.id, network.leader.raft.leadTransferee]).toEqual([1, 0]);
   });
 
-  test('ends after an election timeout: the leader goes on', () => {
+  test('ends after an election timeout: the leader continues', () => {
     const network = led();
     network.isolate(3);
     transfer(network, 1, 3);
@@ -81,7 +81,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.node(1).raft.raftLog.lastIndex()).toBe(before);
   });
 
-  test('to the same node again: the time-out does not start over; to another: the first is given up; to the leader: it stays', () => {
+  test('to the same node again: the timeout does not start over; to another: the first is given up; to the leader: it stays', () => {
     const network = led();
     network.isolate(3);
     transfer(network, 1, 3);
@@ -95,7 +95,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.leader.raft.id).toBe(2);
   });
 
-  test('a tick that ends it says that there may be a Ready, also where no heartbeat is due', () => {
+  test('a tick that ends it says that there may be a Ready, also if no heartbeat is due', () => {
     const network = led({ heartbeatTick: 4 });
     network.isolate(3);
     const { node } = network.peer(1);
@@ -109,7 +109,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect([node.tick(), node.hasReady()]).toEqual([true, true]);
   });
 
-  test('given up for the leader itself lets go on what waited for its end', () => {
+  test('aborted by a transfer to the leader itself, it resumes pending work', () => {
     const network = led();
     network.isolate(3);
     const { node } = network.peer(1);
@@ -123,7 +123,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(String(node.raft.tracker.conf)).toBe('voters=(1 2 3) learners=(4 5)');
   });
 
-  test('ends also where the leader goes with the transferee, and leads on', () => {
+  test('ends if both leader and transferee are removed, and the leader stays', () => {
     const network = led();
     network.ignore(MessageType.TIMEOUT_NOW);
     const { node } = network.peer(1);
@@ -154,7 +154,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.node(1).raft.leadTransferee).toBe(0);
   });
 
-  test('a node that is no voter any more does not campaign when asked', () => {
+  test('a node that is not a voter any more does not campaign when asked', () => {
     const network = led();
     network.node(3).applyConfChange({ id: 0, changeType: 1, nodeId: 3, context: bytes('') });
     network.deliver(message(MessageType.TIMEOUT_NOW, { from: 1, to: 3, term: 1 }));

@@ -44,14 +44,14 @@ describe('the unstable tail of the log', () => {
     expect(() => tail(5, entry(7, 1))).toThrow('entry 7 leaves a gap after 4');
   });
 
-  test('takes nothing as it is, and gives nothing that it does not have', () => {
+  test('ignores an empty append, and refuses a read out of range', () => {
     const unstable = tail(5, entry(5, 1), entry(6, 1));
     unstable.truncateAndAppend([]);
     expect(terms(unstable)).toEqual(['1/5', '1/6']);
     expect(() => unstable.collect([], 6, 8, NO_LIMIT)).toThrow('unstable entry 7 is out of [5, 6]');
   });
 
-  test('gives up what the application took over', () => {
+  test('drops the entries that storage has', () => {
     const unstable = tail(5, entry(5, 1), entry(6, 1), entry(7, 2));
     unstable.stableEntries(6, 1);
     expect(unstable.offset).toBe(7);
@@ -60,7 +60,7 @@ describe('the unstable tail of the log', () => {
     expect([unstable.offset, unstable.length, unstable.lastIndex]).toEqual([8, 0, 7]);
   });
 
-  test('lets go of a long tail that was taken over, and knows the rest as before', () => {
+  test('drops a long stable prefix and keeps the rest', () => {
     const all = Array.from({ length: 3000 }, (_, at) => entry(5 + at, 1));
     const unstable = tail(5, ...all);
     for (const index of [1000, 2000, 2900]) {
@@ -80,7 +80,7 @@ describe('the unstable tail of the log', () => {
     expect(terms(unstable)).toEqual(['1/5', '2/6']);
   });
 
-  test('gives up a snapshot that was taken over, not one that replaced it', () => {
+  test('drops a stable snapshot, but not a newer one', () => {
     const unstable = new Unstable(1);
     unstable.restore(snapshotAt(4, 1));
     unstable.restore(snapshotAt(9, 1));

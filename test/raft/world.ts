@@ -17,14 +17,14 @@ interface Write {
 }
 
 /**
- * A node whose life goes in the smallest steps there are: it hands out a Ready, which is written later, which is durable later, and what it
- * committed is applied later still; a crash may come between any two.
+ * A node that takes the smallest possible steps: hand out a Ready, write it, flush it, apply it. It may crash between
+ * any two.
  */
 export class Member {
   node: RawNode;
-  /** What the node reads, writes under way among it. */
+  /** The storage that the node reads, including writes in flight. */
   #storage: MemStorage;
-  /** What was durably done to storage, in order: done again, it gives the storage after a crash. */
+  /** The durable writes, in order. Replaying them gives the storage after a crash. */
   readonly #durable: ((storage: MemStorage) => void)[] = [];
   #writes: Write[] = [];
   #toApply: Entry[] = [];
@@ -35,7 +35,7 @@ export class Member {
     readonly config: Config,
     confState: ConfState | undefined,
   ) {
-    // Who joins later learns the first configuration from this snapshot: no entry says it.
+    // Later members learn the initial configuration from this snapshot, because no entry contains it.
     const first = { data: EMPTY, metadata: { index: 1, term: 1, confState: confState ?? emptyConfState() } };
     if (confState !== undefined) this.#durable.push((storage) => storage.applySnapshot(first));
     this.#storage = this.#afterCrash();
@@ -81,7 +81,7 @@ export class Member {
     this.node.advanceApplyTo(entry.index);
   }
 
-  /** A change that cannot be made is left out, as it is by everybody. */
+  /** Skips an invalid change, as every node does. */
   #applyConfChange(change: ConfChangeV2): void {
     try {
       this.#confState = this.node.applyConfChange(change);
@@ -90,7 +90,7 @@ export class Member {
     }
   }
 
-  /** Makes a snapshot of what is applied, and gives the log up to there away. */
+  /** Takes a snapshot of the applied state, and compacts the log. */
   compact(): void {
     const { applied } = this.node.raft.raftLog;
     if (this.#writes.length > 0 || applied <= this.#storage.firstIndex() - 1) return;
@@ -104,7 +104,7 @@ export class Member {
     this.#durable.push(compaction);
   }
 
-  /** What was not durable is gone, and so is what was applied: all that is left is storage. */
+  /** Loses everything except the durable writes. */
   crash(): void {
     this.#writes = [];
     this.#toApply = [];
@@ -137,12 +137,12 @@ function write(storage: MemStorage, { snapshot, entries, hs }: Ready): void {
 export class World {
   readonly members = new Map<number, Member>();
   flying: Message[] = [];
-  /** While the network is parted: those on one side of it. Nothing that is sent passes between them and the others. */
+  /** During a partition: the nodes on one side. */
   side: ReadonlySet<number> = new Set();
   /** Every message that ever left a member. */
   onSend: (message: Message) => void = () => {};
 
-  /** @param confState of those who are members from the beginning; nodes up to `count` that are not in it know of no group */
+  /** @param confState the initial members; other nodes up to `count` belong to no group */
   constructor(count: number, confState: ConfState, settings: Partial<Config>) {
     const known = new Set([...confState.voters, ...confState.learners]);
     for (let id = 1; id <= count; id++) {
@@ -156,7 +156,7 @@ export class World {
     return member;
   }
 
-  /** The leader of the highest term; where nobody leads, the member of that id. */
+  /** The leader of the highest term; if no node leads, the member of that id. */
   leader(id: number): Member {
     const leaders = [...this.members.values()].filter(({ node }) => node.raft.role === 'leader');
     const [first] = leaders.sort((left, right) => right.node.raft.term - left.node.raft.term);
@@ -171,7 +171,7 @@ export class World {
     }
   }
 
-  /** Delivers the message at `at`, which may come again where it is kept. */
+  /** Delivers the message at `at`, which may come again if it is kept. */
   deliver(at: number, keep: boolean): void {
     const message = this.flying[at];
     if (message === undefined) return;
@@ -189,7 +189,7 @@ export class World {
     }
   }
 
-  /** Everybody does all there is to do, once, and all messages arrive. */
+  /** Runs each node once and delivers all messages. */
   round(): void {
     for (const member of this.members.values()) {
       member.node.tick();

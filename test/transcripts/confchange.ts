@@ -8,8 +8,9 @@ import type { StepRunner } from './story.js';
 const MAX_INFLIGHT_MSGS = 10;
 
 /**
- * Stories of configuration changes: `simple`, `enter-joint [autoleave=bool]`, `leave-joint` and `roll-back`, with changes such as
- * `v1 l2 r3 u4` as input. A step prints the configuration and every progress, or why the change was refused.
+ * Stories of configuration changes: `simple`, `enter-joint [autoleave=bool]`, `leave-joint` and `roll-back`, with
+ * changes such as `v1 l2 r3 u4` as input. A step prints the configuration and every progress, or why the change was
+ * refused.
  */
 export function confChangeRunner(): StepRunner {
   const tracker = new ProgressTracker(MAX_INFLIGHT_MSGS);

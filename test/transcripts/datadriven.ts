@@ -10,18 +10,18 @@ export interface Directive {
   readonly line: number;
   readonly command: string;
   readonly args: readonly Argument[];
-  /** What stands between the command and `----`. */
+  /** The lines between the command and `----`. */
   readonly input: string;
   /** Empty, or ends in a line break. */
   readonly expected: string;
-  /** The file's text from the step before up to and with `----`, to write the file again. */
+  /** The file's text from the step before up to and including `----`, to write the file again. */
   readonly opening: string;
 }
 
 /** A story: steps that share one environment. The format is that of cockroachdb/datadriven. */
 export interface Transcript {
   readonly directives: readonly Directive[];
-  /** What stands after the last step. */
+  /** The text after the last step. */
   readonly closing: string;
 }
 
@@ -29,7 +29,7 @@ const SEPARATOR = '----';
 
 /**
  * Reads a transcript.
- * @throws Error that names the line where the text is no transcript
+ * @throws Error that names the line where the text is not a transcript
  */
 export function parseTranscript(text: string): Transcript {
   const reader = new Reader(text);
@@ -152,7 +152,7 @@ function closingParenthesis(text: string, line: number): number {
   throw new Error(`line ${line}: a parenthesis is not closed in "${text}"`);
 }
 
-/** Splits at the commas that stand in no parenthesis. */
+/** Splits at the commas outside parentheses. */
 function splitList(text: string): string[] {
   const values: string[] = [];
   let depth = 0;

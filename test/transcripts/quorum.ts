@@ -7,8 +7,9 @@ import type { StepRunner } from './story.js';
 /**
  * Stories of quorums, each step on its own.
  *
- * `committed cfg=(1,2) cfgj=(2,3) idx=(100,_,99)`: the table of indexes, and the committed one. Indexes (and votes, and groups) belong to
- * the voters in the order in which they are first named; `_`: nothing is known. `cfgj=zero`: joint with nobody.
+ * `committed cfg=(1,2) cfgj=(2,3) idx=(100,_,99)`: the table of indexes, and the committed one. Indexes (and votes, and
+ * groups) belong to the voters in the order in which they are first named; `_`: nothing is known. `cfgj=zero`: joint
+ * with no node.
  *
  * `group_committed … gid=(1,1,2)`: the committed index with commit groups.
  *
@@ -91,7 +92,7 @@ function vote({ config, votesById }: Given): string {
   return `${mirrored === result ? '' : `${VOTE_NAMES[mirrored]} <-- via symmetry\n`}${VOTE_NAMES[result]}\n`;
 }
 
-/** Another way to the same result must lead to the same result; where it does not, the output says so. */
+/** Another way to the same result must lead to the same result; if it does not, the output says so. */
 function note(way: string, other: number, index: number): string {
   return other === index ? '' : `${printIndex(other)} <-- via ${way}\n`;
 }

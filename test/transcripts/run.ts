@@ -6,8 +6,8 @@ import { diff, playStory, rewriteStory } from './story.js';
 /*
  * npm run transcripts -- [FOLDER…]
  *
- * Plays every transcript below the folders (ours, where none is given) and prints what differs. REWRITE=1 writes the files again with what
- * was printed instead: look at the difference, and keep it only if you understand what caused it.
+ * Plays every transcript below the folders (ours, if none is given) and prints what differs. REWRITE=1 writes the files
+ * again with what was printed instead: look at the difference, and keep it only if you understand what caused it.
  */
 
 const OUR_STORIES = 'test/testdata';

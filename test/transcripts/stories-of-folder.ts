@@ -20,8 +20,9 @@ const RUNNERS: Readonly<Record<string, () => StepRunner>> = {
 };
 
 /**
- * Every `*.txt` below a folder, in order of its path. The nearest folder above a file that is named after a runner chooses it.
- * @throws Error where a file lies in no such folder
+ * Every `*.txt` below a folder, in order of its path. The nearest folder above a file that is named after a runner
+ * chooses it.
+ * @throws Error if a file lies in no such folder
  */
 export function storiesOfFolder(folder: string): StoryFile[] {
   const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.txt'));

@@ -58,8 +58,8 @@ function play(directive: Directive, run: StepRunner): string {
 }
 
 /**
- * The protocol is compared, not the wording of logs: transcripts of etcd/raft have log lines among their output, ours have none. A step
- * that logged and did nothing else prints `ok`.
+ * The protocol is compared, not the wording of logs: transcripts of etcd/raft have log lines among their output, ours
+ * have none. A step that logged and did nothing else prints `ok`.
  */
 function withoutLogLines(expected: string): string {
   const lines = expected.split(/(?<=\n)/);

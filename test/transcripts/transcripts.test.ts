@@ -16,7 +16,7 @@ for (const { path, text, newRunner } of stories) {
     if (failure) expect(failure.actual, `line ${failure.line}: ${failure.command}`).toBe(failure.expected);
   });
 
-  test(`${path} is written again as it stands`, () => {
+  test(`${path} is unchanged by a rewrite`, () => {
     expect(rewriteStory(text, newRunner())).toBe(text);
   });
 }

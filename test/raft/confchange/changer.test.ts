@@ -25,7 +25,7 @@ function move(conf: Configuration, name: Move, changes: readonly ConfChangeSingl
   return name === 'leave' ? changer.leaveJoint() : changer.rollBack();
 }
 
-/** The configuration after the move; the same one where it is refused. */
+/** The configuration after the move; the same one if it is refused. */
 function tryMove(conf: Configuration, name: Move, changes: readonly ConfChangeSingle[]): Configuration {
   try {
     return move(conf, name, changes).conf;
@@ -44,7 +44,7 @@ const anyConfiguration = fc
   .array(anyMove, { maxLength: 8 })
   .map((moves) => moves.reduce((conf, [name, changes]) => tryMove(conf, name, changes), configurationOf('v1 v2')));
 
-test('a joint change, entered and left, comes to what its steps one by one would', () => {
+test('entering and leaving a joint change equals applying its steps one by one', () => {
   fc.assert(
     fc.property(anyConfiguration, anyChanges, (start, changes) => {
       fc.pre(!start.isJoint());
@@ -52,7 +52,7 @@ test('a joint change, entered and left, comes to what its steps one by one would
       try {
         for (const change of changes) oneByOne = move(oneByOne, 'simple', [change]).conf;
       } catch {
-        // Without a voter left in between, only the joint way goes.
+        // Only a joint change can pass through a state without voters.
         return;
       }
       const joint = move(start, 'enter', changes).conf;
@@ -62,7 +62,7 @@ test('a joint change, entered and left, comes to what its steps one by one would
   );
 });
 
-test('rolled back, a joint change leaves the voters that were there before, and loses nobody but learners it removed', () => {
+test('a rollback restores the old voters, and loses only the learners that the change removed', () => {
   fc.assert(
     fc.property(anyConfiguration, anyChanges, (start, changes) => {
       fc.pre(!start.isJoint());
@@ -89,7 +89,7 @@ test('whatever changes come, the invariants of a configuration hold', () => {
   );
 });
 
-test('two configurations that follow each other share a quorum: no two majorities can decide apart', () => {
+test('the quorums of consecutive configurations overlap', () => {
   fc.assert(
     fc.property(anyConfiguration, anyMove, (before, [name, changes]) => {
       const after = tryMove(before, name, changes);
@@ -103,7 +103,7 @@ test('two configurations that follow each other share a quorum: no two majoritie
   );
 });
 
-test('a change that is refused leaves what it was asked of as it was', () => {
+test('a refused change leaves the configuration unchanged', () => {
   fc.assert(
     fc.property(anyConfiguration, anyMove, (conf, [name, changes]) => {
       const tracker = new ProgressTracker(8);
@@ -131,7 +131,7 @@ describe('restore', () => {
     );
   });
 
-  test('takes the place of what was there', () => {
+  test('replaces the previous configuration', () => {
     const tracker = new ProgressTracker(8);
     restore(tracker, 3, configurationOf('v1 v2 l3').toConfState());
     restore(tracker, 9, configurationOf('v3 v4').toConfState());
@@ -147,7 +147,7 @@ describe('restore', () => {
   });
 });
 
-describe('which way a change goes', () => {
+describe('the transition of a change', () => {
   let conf: Configuration;
   let joint: Configuration;
   const { AUTO, IMPLICIT, EXPLICIT, ROLLBACK } = ConfChangeTransition;
@@ -167,14 +167,14 @@ describe('which way a change goes', () => {
     expect(apply(conf, AUTO, 'v4 r1')).toBe('voters=(2 3 4)&&(1 2 3) autoleave'));
   test('implicit: joint even for one', () =>
     expect(apply(conf, IMPLICIT, 'v4')).toBe('voters=(1 2 3 4)&&(1 2 3) autoleave'));
-  test('explicit: joint until somebody proposes to leave', () =>
+  test('explicit: joint until a leave is proposed', () =>
     expect(apply(conf, EXPLICIT, 'v4')).toBe('voters=(1 2 3 4)&&(1 2 3)'));
   test('nothing, automatic: leave', () => expect(apply(joint, AUTO, '')).toBe('voters=(2 3 4)'));
   test('roll back: leave to the outgoing voters', () =>
     expect(apply(joint, ROLLBACK, '')).toBe('voters=(1 2 3) learners=(4)'));
   test('a roll back changes nothing else', () =>
     expect(() => apply(joint, ROLLBACK, 'v5')).toThrow('takes no changes'));
-  test('a type that nobody knows is refused', () =>
+  test('an unknown type is refused', () =>
     expect(() => new Changer({ conf }).simple([{ nodeId: 4, changeType: 9 as ConfChangeType }])).toThrow(
       'unexpected conf type 9',
     ));

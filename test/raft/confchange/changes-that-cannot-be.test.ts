@@ -10,7 +10,7 @@ import {
 import { Configuration } from '../../../src/raft/tracker/configuration.js';
 import { ProgressTracker } from '../../../src/raft/tracker/progress-tracker.js';
 
-test('a group without voters has nobody to decide with: it cannot be made joint', () => {
+test('a group without voters cannot become joint', () => {
   expect(() => new Changer({ conf: new Configuration() }).enterJoint(true, parseConfChange('v1'))).toThrow(
     "can't make a zero-voter config joint",
   );
@@ -31,11 +31,11 @@ test('a transition that enters no joint configuration is neither left by itself 
   expect(withChanges('v1 r2')).toEqual([true, true, false, undefined]);
 });
 
-test('a step of a type that nobody knows is shown as unknown', () => {
+test('a step of an unknown type is printed as unknown', () => {
   expect(stringifyConfChange([newConfChangeSingle(3, 9 as ConfChangeType)])).toBe('unknown3');
 });
 
-test('of who is no member nothing is acknowledged, and no commit group is known', () => {
+test('a non-member has no acknowledged index and no commit group', () => {
   const tracker = new ProgressTracker(8);
   expect([tracker.ackedIndex(7), tracker.commitGroup(7)]).toEqual([undefined, 0]);
 });

@@ -14,12 +14,12 @@ import { RaftError } from '../../../src/raft/errors.js';
 const context = Uint8Array.of(1, 2, 3);
 
 describe('a change as text', () => {
-  test('is read and written the same', () => {
+  test('survives a round trip', () => {
     expect(stringifyConfChange(parseConfChange('  v1 l2\n r3 u4 '))).toBe('v1 l2 r3 u4');
     expect(parseConfChange('')).toEqual([]);
   });
 
-  test('that means nothing is refused, with what was not understood', () => {
+  test('is refused if invalid, naming the bad token', () => {
     expect(() => parseConfChange('v1 x2')).toThrow('unknown input: x2');
     expect(() => parseConfChange('v')).toThrow('unknown token v');
     expect(() => parseConfChange('vv')).toThrow('not a node id: v');
@@ -44,7 +44,7 @@ describe('a change in an entry', () => {
     ).toBe(0);
   });
 
-  test('of whatever bytes is read or refused, and nothing else happens', () => {
+  test('is decoded or refused, for any bytes', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 40 }),

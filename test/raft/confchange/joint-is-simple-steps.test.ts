@@ -7,8 +7,8 @@ import { RaftError } from '../../../src/raft/errors.js';
 import { ProgressTracker } from '../../../src/raft/tracker/progress-tracker.js';
 
 /*
- * A joint change, entered and left, is the shortcut of a way that also goes step by step: the same members come out, with the same progress.
- * The only ways that the steps cannot go are those that pass through a group without voters.
+ * A joint change gives the same members and progress as its steps one by one, unless the steps would pass through a
+ * group without voters.
  */
 
 const { ADD_NODE, ADD_LEARNER_NODE, REMOVE_NODE } = ConfChangeType;
@@ -36,7 +36,7 @@ function put(tracker: ProgressTracker, { conf, changes }: ChangedConfiguration):
   tracker.applyConf(conf, changes, 5);
 }
 
-/** What is left of a group after a way of changing it; undefined where it cannot go that way. */
+/** The group after the changes; undefined if they are refused. */
 function outcome(start: Members, way: (tracker: ProgressTracker) => void): string | undefined {
   const tracker = trackerOf(start);
   try {
@@ -76,7 +76,7 @@ function everySequence(ids: readonly number[], longest: number): ConfChangeSingl
   return [[], ...everySequence(ids, longest - 1).flatMap((changes) => singles.map((single) => [single, ...changes]))];
 }
 
-describe('a joint change, entered and left, comes to what its steps one by one come to', () => {
+describe('entering and leaving a joint change equals its steps one by one', () => {
   test('every sequence of up to three changes, in every group of three nodes', () => {
     const ids = [1, 2, 3];
     const groups = everyGroup(ids).filter(({ voters }) => voters.length > 0);
@@ -99,7 +99,7 @@ describe('a joint change, entered and left, comes to what its steps one by one c
     expect(compared).toBeGreaterThan(without);
   });
 
-  test('longer sequences in larger groups, drawn by chance', () => {
+  test('longer sequences in larger groups, drawn at random', () => {
     const roles = fc.array(fc.constantFrom('voter', 'learner', 'none'), { minLength: 7, maxLength: 7 });
     const change = fc.tuple(fc.integer({ min: 1, max: 9 }), fc.constantFrom(...TYPES));
     let compared = 0;
@@ -119,14 +119,14 @@ describe('a joint change, entered and left, comes to what its steps one by one c
     expect(compared).toBeGreaterThan(2000);
   });
 
-  test('and from any group to any other of five nodes there is a way, jointly in one and simply in as many as differ', () => {
+  test('any group of five nodes reaches any other, by one joint change or one simple change per difference', () => {
     const groups = everyGroup([1, 2, 3, 4, 5]).filter(({ voters }) => voters.length > 0);
     const way = fc.tuple(fc.constantFrom(...groups), fc.constantFrom(...groups));
     fc.assert(
       fc.property(way, ([from, to]) => {
         const wanted = (id: number) =>
           to.voters.includes(id) ? ADD_NODE : to.learners.includes(id) ? ADD_LEARNER_NODE : REMOVE_NODE;
-        // Voters come first, so that there is one all the way.
+        // Voters come first, so that there is always one.
         const changes = [1, 2, 3, 4, 5].map((id) => newConfChangeSingle(id, wanted(id)));
         changes.sort((left, right) => Number(right.changeType === ADD_NODE) - Number(left.changeType === ADD_NODE));
         const expected = outcome(to, () => {});

@@ -42,7 +42,7 @@ describe('§5.1 Raft basics', () => {
     expect(network.node(3).hasReady()).toBe(false);
   });
 
-  test('"Current terms are exchanged whenever servers communicate": every message but a passed-on request carries one', () => {
+  test('"Current terms are exchanged whenever servers communicate": every message but a forwarded request carries one', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.propose(2, 'x');

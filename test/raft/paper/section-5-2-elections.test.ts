@@ -111,7 +111,7 @@ describe('§5.2 Leader election', () => {
     expect([...seen].sort((a, b) => a - b)).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
-  test('a voter hears a candidate: granting a vote starts its own time-out over', () => {
+  test('a voter hears a candidate: granting a vote starts its own timeout over', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     for (let ticks = 0; ticks < 5; ticks++) peer.node.tick();
     peer.node.step(message(MessageType.REQUEST_VOTE, { from: 2, to: 1, term: 1 }));

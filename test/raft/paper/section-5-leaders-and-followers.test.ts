@@ -67,7 +67,7 @@ describe('§5.2 Leader election', () => {
     }
   });
 
-  test('§5.6 "broadcastTime ≪ electionTimeout": time-outs that heartbeats could not keep up with are refused', () => {
+  test('§5.6 "broadcastTime ≪ electionTimeout": timeouts that heartbeats could not keep up with are refused', () => {
     expect(() => validateConfig(testConfig(1, { electionTick: 3, heartbeatTick: 3 }))).toThrow(
       'election tick must be greater than heartbeat tick',
     );
@@ -132,7 +132,7 @@ describe('§5.3 Log replication', () => {
     for (const id of [1, 2, 3]) expect(network.peer(id).commands).toEqual(['a', 'b', 'c']);
   });
 
-  test('§5.4.1 "Log entries only flow in one direction, from leaders to followers": a follower’s log is sent to nobody', () => {
+  test('§5.4.1 "Log entries only flow in one direction, from leaders to followers": a follower never sends its log', () => {
     const peer = new Peer(testConfig(2), storageWith({ voters: [1, 2] }, [1]));
     peer.node.step(
       message(MessageType.APPEND, { from: 1, to: 2, term: 1, index: 1, logTerm: 1, entries: [entry(2, 1)] }),

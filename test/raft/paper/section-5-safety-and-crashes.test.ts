@@ -4,7 +4,7 @@ import type { Message } from '../../../src/gen/raft/v1/raft.js';
 import { EMPTY } from '../../../src/raft/messages.js';
 import { bytes, Network, text } from '../network.js';
 
-/** What may happen to a group of three. */
+/** The events that may happen to a group of three. */
 const anyEvent = fc.record({
   happens: fc.constantFrom('campaign', 'propose', 'crash', 'tick', 'isolate', 'recover', 'replay'),
   id: fc.integer({ min: 1, max: 3 }),
@@ -146,7 +146,7 @@ describe('§5.5 Follower and candidate crashes', () => {
 });
 
 describe('§5 figure 2: "Persistent state on all servers (updated on stable storage before responding to RPCs)"', () => {
-  test('"currentTerm … increases monotonically" and "votedFor": who has voted votes for nobody else in that term after a crash', () => {
+  test('"currentTerm … increases monotonically" and "votedFor": a node does not vote twice in a term, even after a crash', () => {
     const network = Network.ofVoters(3);
     network.isolate(3);
     network.node(1).campaign();

@@ -14,7 +14,7 @@ describe('§6 Cluster membership changes', () => {
   test('"Agreement (for elections and entry commitment) requires separate majorities from both the old and new configurations."', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
-    // New nodes learn of the first configuration, which is no entry of the log, by a snapshot.
+    // New nodes learn of the first configuration, which is not a entry of the log, by a snapshot.
     network.peer(1).compact();
     for (const id of [4, 5]) network.addStranger(id);
     network.node(1).proposeConfChange(EMPTY, explicitly('r2 r3 v4 v5'));
@@ -77,7 +77,7 @@ describe('§6 Cluster membership changes', () => {
 });
 
 describe('§7 Log compaction', () => {
-  test('"the leader must occasionally send snapshots to followers that lag behind" … where it "has already discarded the next log entry"', () => {
+  test('"the leader must occasionally send snapshots to followers that lag behind" … if it "has already discarded the next log entry"', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);

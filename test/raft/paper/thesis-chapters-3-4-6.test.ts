@@ -106,7 +106,7 @@ describe('§4.1 Safety', () => {
     expect(configuration(network, 1)).toBe('voters=(1 2 3)');
   });
 
-  test('"it’s safe to grant votes to, and accept entries from, servers that are not in one’s latest configuration": a newcomer knows nobody', () => {
+  test('"it’s safe to grant votes to, and accept entries from, servers that are not in one’s latest configuration": a newcomer knows no node', () => {
     const network = led();
     settleChange(network, 1, change('v4'));
     expect(configuration(network, 4)).toBe('voters=(1 2 3 4)');
@@ -157,7 +157,7 @@ describe('§4.2 Availability', () => {
     expect(configuration(network, 2)).toBe('voters=(2 3)');
   });
 
-  test('§4.2.3 "if a server receives a RequestVote request within the minimum election timeout of hearing from a current leader, it does not update its term or grant its vote": removed servers disturb nobody', () => {
+  test('§4.2.3 "if a server receives a RequestVote request within the minimum election timeout of hearing from a current leader, it does not update its term or grant its vote": removed servers disturb no node', () => {
     const network = led({ checkQuorum: true });
     network.isolate(3);
     settleChange(network, 1, change('r3'));
@@ -205,7 +205,7 @@ describe('§6.4 Processing read-only queries more efficiently', () => {
     expect(network.peer(2).readStates.map(({ index }) => index)).toEqual([2]);
   });
 
-  test('2. "The leader saves its current commit index in a local variable readIndex": what is committed while the round goes on is not waited for', () => {
+  test('2. "The leader saves its current commit index in a local variable readIndex": what is committed while the round continues is not waited for', () => {
     const network = led();
     network.ignore(MessageType.HEARTBEAT_RESPONSE);
     network.node(1).readIndex(bytes('r'));

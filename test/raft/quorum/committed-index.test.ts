@@ -5,7 +5,7 @@ import { NO_LIMIT } from '../../../src/raft/counts.js';
 import { type AckedIndexer, type GroupAckedIndexer, JointConfig, MajorityConfig } from '../../../src/raft/quorum.js';
 import { anyAcked, anyJoint, anyVoters, majoritiesOf, subsetsOf } from './arbitraries.js';
 
-/** By definition: the highest index that some majority has whole; as long as nobody needs to agree, any. */
+/** By definition: the highest index that some majority has; unlimited without voters. */
 function committedByDefinition(ids: readonly number[], acked: AckedIndexer): number {
   if (ids.length === 0) return NO_LIMIT;
   return Math.max(...majoritiesOf(ids).map((subset) => Math.min(...subset.map((id) => acked.ackedIndex(id) ?? 0))));
@@ -56,7 +56,7 @@ describe('the committed index', () => {
     );
   });
 
-  test('asks again each time: nothing is kept between two looks', () => {
+  test('is not cached between calls', () => {
     const voters = new MajorityConfig([1, 2, 3]);
     const at = (index: number): AckedIndexer => ({ ackedIndex: () => index });
     expect(voters.committedIndex(at(9))).toBe(9);
@@ -90,7 +90,7 @@ describe('the committed index with commit groups', () => {
     );
   });
 
-  test('says whether it stands on two groups', () => {
+  test('reports whether two groups have it', () => {
     fc.assert(
       fc.property(anyVoters, anyAcked, (voters, acked) => {
         const groups = new Set(voters.ids.map((id) => acked.commitGroup(id)).filter((group) => group !== 0));

@@ -4,8 +4,8 @@ import { NO_LIMIT } from '../../../src/raft/counts.js';
 import { type GroupAckedIndexer, JointConfig, MajorityConfig, type VoteResult } from '../../../src/raft/quorum.js';
 
 /*
- * Every configuration of up to seven nodes, by counting. A set of nodes is a number here, of which bit i stands for node i + 1; what is
- * expected follows from the definition alone: an entry is committed where those who have it are more than half of each half.
+ * Enumerates every configuration of up to seven nodes. A set is a bit mask, with bit i for node i + 1. By definition,
+ * an entry is committed if more than half of each half has it.
  */
 
 const NODES = 7;
@@ -35,7 +35,7 @@ class Acked implements GroupAckedIndexer {
     return this.groups[id - 1] as number;
   }
 
-  /** Those of `nodes` that have the entry at `index`. */
+  /** The subset of `nodes` that has the entry at `index`. */
   having(index: number, nodes: number): number {
     let set = 0;
     for (let at = 0; at < NODES; at++) if ((this.indexes[at] as number) >= index) set |= 1 << at;
@@ -44,8 +44,8 @@ class Acked implements GroupAckedIndexer {
 }
 
 /**
- * Lets `visit` see each order that the indexes of `count` nodes can be in, equal ones among them: no two that differ in no comparison.
- * Indexes are 0, 1, 2, …, without a gap.
+ * Lets `visit` see each order that the indexes of `count` nodes can be in, equal ones among them: no two that differ in
+ * no comparison. Indexes are 0, 1, 2, …, without a gap.
  */
 function everyOrder(count: number, acked: Acked, visit: (highest: number) => void): void {
   const used = new Array<number>(count).fill(0);
@@ -66,7 +66,10 @@ function everyOrder(count: number, acked: Acked, visit: (highest: number) => voi
   acked.indexes.fill(0);
 }
 
-/** The shapes of a configuration: nodes of the incoming half alone, of both, of the outgoing one alone. Names of nodes do not matter. */
+/**
+ * The shapes of a configuration: nodes of the incoming half alone, of both, of the outgoing one alone. Names of nodes
+ * do not matter.
+ */
 function everyShape(visit: (incoming: number, outgoing: number, count: number) => void): number {
   let shapes = 0;
   for (let count = 0; count <= NODES; count++) {
@@ -99,7 +102,7 @@ describe('the committed index of every configuration of up to seven nodes', () =
     expect([shapes, compared]).toEqual([120, 1_846_310]);
   });
 
-  test('whatever the names of the nodes: an entry that some have is committed where they decide', () => {
+  test('whatever the names of the nodes: an entry that some have is committed if they decide', () => {
     const acked = new Acked();
     let compared = 0;
     for (let incoming = 1; incoming <= ALL; incoming++) {
@@ -118,7 +121,7 @@ describe('the committed index of every configuration of up to seven nodes', () =
 });
 
 describe('the vote of every configuration of up to seven nodes', () => {
-  test('whoever has voted for what: won, lost or open', () => {
+  test('is won, lost or pending as defined, for all votes', () => {
     let compared = 0;
     const shapes = everyShape((incoming, outgoing, count) => {
       const config = configOf(incoming, outgoing);
@@ -157,7 +160,10 @@ function everyGrouping(count: number, acked: Acked, visit: () => void): void {
   acked.groups.fill(0);
 }
 
-/** By definition: the highest index that a majority has, and of which nodes of two groups have; without two groups, see `groupCommittedIndex`. */
+/**
+ * By definition: the highest index that a majority has, and of which nodes of two groups have; without two groups, see
+ * `groupCommittedIndex`.
+ */
 function groupCommitted(voters: number, acked: Acked): { index: number; usedGroupCommit: boolean } {
   if (voters === 0) return { index: NO_LIMIT, usedGroupCommit: true };
   const ids = idsOf(voters);
@@ -183,7 +189,8 @@ describe('the committed index with commit groups', () => {
     const acked = new Acked();
     let compared = 0;
     for (let count = 0; count <= NODES; count++) {
-      // Nodes that go down from one to the next by one entry or none: with every grouping, that is every order up to the nodes' names.
+      // Nodes that go down from one to the next by one entry or none: with every grouping, that is every order up to
+      // the nodes' names.
       for (let steps = 0; steps < 2 ** Math.max(0, count - 1); steps++) {
         let index = sizeOf(steps);
         // Names that do not go with the order, so that nothing can rely on it.
@@ -208,7 +215,7 @@ describe('the committed index with commit groups', () => {
     expect(compared).toBe(296_761);
   });
 
-  test('of every joint configuration of up to four nodes: the lower of both halves, used where both used it', () => {
+  test('of every joint configuration of up to four nodes: the lower of both halves, used if both used it', () => {
     const acked = new Acked();
     let compared = 0;
     everyShape((incoming, outgoing, count) => {
@@ -234,7 +241,7 @@ describe('the committed index with commit groups', () => {
     expect(compared).toBe(60_547);
   });
 
-  test('of joint configurations of up to seven nodes, drawn by chance', () => {
+  test('of joint configurations of up to seven nodes, drawn at random', () => {
     const half = fc.integer({ min: 0, max: ALL });
     const known = fc.array(fc.tuple(fc.nat(NODES), fc.nat(3)), { minLength: NODES, maxLength: NODES });
     fc.assert(

@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import { JointConfig, type VoteResult, type Votes } from '../../../src/raft/quorum.js';
 import { anyJoint, anyVoters, anyVotes, majoritiesOf, subsetsOf } from './arbitraries.js';
 
-/** By definition: won if some majority is for it; lost if no majority can still come to be for it; pending otherwise. */
+/**
+ * By definition: won if some majority is for it; lost if no majority can still come to be for it; pending otherwise.
+ */
 function resultByDefinition(ids: readonly number[], votes: Votes): VoteResult {
   if (ids.length === 0) return 'won';
   const majorities = majoritiesOf(ids);
@@ -19,7 +21,7 @@ test('a vote is won, lost or pending as counting every majority says', () => {
   );
 });
 
-test('a joint vote is won where both halves win, lost where one does, in either order', () => {
+test('a joint vote is won if both halves win, lost if one does, in either order', () => {
   fc.assert(
     fc.property(anyJoint, anyVotes, (joint, votes) => {
       const halves = [joint.incoming, joint.outgoing].map(({ ids }) => resultByDefinition(ids, votes));

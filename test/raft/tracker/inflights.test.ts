@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Inflights } from '../../../src/raft/tracker/inflights.js';
 
-/** What the window is, written as plainly as can be. */
+/** A simple model of the window. */
 class Model {
   messages: { index: number; bytes: number }[] = [];
   constructor(
@@ -96,7 +96,7 @@ describe('a window', () => {
     expect([ins.bytes, ins.full()]).toEqual([60, false]);
   });
 
-  test('that is made smaller drops nothing that is under way', () => {
+  test('that is made smaller drops nothing that is in flight', () => {
     const ins = new Inflights(4);
     for (const index of [1, 2, 3]) ins.add(index);
     ins.setCap(2);
@@ -105,7 +105,7 @@ describe('a window', () => {
     expect([ins.count, ins.full()]).toEqual([1, false]);
   });
 
-  test('of nothing lets nothing pass, which disables a peer', () => {
+  test('of size 0 disables a peer', () => {
     const ins = new Inflights(4);
     ins.setCap(0);
     expect(ins.full()).toBe(true);

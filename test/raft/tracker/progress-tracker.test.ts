@@ -34,7 +34,7 @@ describe('members', () => {
     });
   });
 
-  test('start where the log ends, as if just heard from; those who stay keep what is known of them', () => {
+  test('start as active at the end of the log, and existing members keep their progress', () => {
     simple('v1 v2');
     tracker.get(1)?.maybeUpdate(30);
     simple('l3', 31);
@@ -69,7 +69,7 @@ describe('votes', () => {
     expect(tracker.tallyVotes()).toEqual({ granted: 0, rejected: 0, result: 'pending' });
   });
 
-  test('of learners and strangers do not count', () => {
+  test('of learners and non-members do not count', () => {
     simple('v1 v2 v3 l4');
     for (const id of [4, 5]) tracker.recordVote(id, true);
     expect(tracker.tallyVotes()).toEqual({ granted: 0, rejected: 0, result: 'pending' });
@@ -77,7 +77,7 @@ describe('votes', () => {
 });
 
 describe('check-quorum', () => {
-  test('needs more than half of the voters since it last looked; oneself is always there', () => {
+  test('needs a majority since the last check, always counting the leader', () => {
     simple('v1 v2 v3 l4');
     expect(tracker.quorumRecentlyActive(1)).toBe(true);
     const learner = tracker.get(4);
@@ -118,7 +118,7 @@ describe('the committed index', () => {
     expect(tracker.maximalCommittedIndex()).toBe(9);
   });
 
-  test('does not count a leader that is no voter any more', () => {
+  test('does not count a leader that is not a voter any more', () => {
     simple('v1 v2 v3');
     simple('r1');
     tracker.get(2)?.maybeUpdate(5);
@@ -128,7 +128,7 @@ describe('the committed index', () => {
   });
 });
 
-test('one voter decides alone only where it is in no joint configuration', () => {
+test('one voter decides alone only if it is in no joint configuration', () => {
   simple('v1');
   expect(tracker.isSingleton()).toBe(true);
   enterJoint('v2 r1');

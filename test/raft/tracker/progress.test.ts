@@ -32,7 +32,7 @@ describe('while probing', () => {
     expect([progress.nextIdx, progress.isPaused()]).toEqual([5, false]);
   });
 
-  test('a rejection of something else than the probe under way is an old one', () => {
+  test('a rejection that is not for the current probe is stale', () => {
     const progress = new Progress(10, 3);
     expect(progress.maybeDecrTo(7, 4)).toBe(false);
     expect(progress.nextIdx).toBe(10);
@@ -59,7 +59,7 @@ describe('while replicating', () => {
     expect([progress.isPaused(), progress.ins.count]).toEqual([false, 2]);
   });
 
-  test('with a full window an empty append goes out for each answer to a heartbeat, and pauses again', () => {
+  test('with a full window an empty append goes out for each heartbeat response, and pauses again', () => {
     const progress = replicating(10);
     for (let sent = 1; sent <= 3; sent++) progress.sentEntries(1, 1);
     progress.resume();
@@ -76,7 +76,7 @@ describe('while replicating', () => {
   });
 });
 
-describe('while a snapshot is under way', () => {
+describe('while a snapshot is in flight', () => {
   test('nothing is sent, and the next append comes after it', () => {
     const progress = new Progress(3, 3);
     progress.becomeSnapshot(20);
@@ -119,7 +119,7 @@ describe('a request for a snapshot', () => {
 });
 
 describe('the commit index that a peer was told', () => {
-  test('is told again only where it can move the peer', () => {
+  test('is told again only if it can move the peer', () => {
     const progress = replicating(10);
     progress.sentEntries(2, 2);
     progress.sentCommit(11);
@@ -132,7 +132,7 @@ describe('the commit index that a peer was told', () => {
     expect(progress.canBumpCommit(30)).toBe(true);
   });
 
-  test('is forgotten where the entries under it must be sent again', () => {
+  test('is forgotten if the entries under it must be sent again', () => {
     const progress = replicating(10);
     progress.sentEntries(5, 5);
     progress.sentCommit(15);
@@ -166,7 +166,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ do: fc.constantFrom('probe' as const, 'replicate' as const, 'reset' as const) }),
 );
 
-test('whatever comes in whatever order, matched stays below next, and only starting over lowers it', () => {
+test('matched stays below next for any sequence of calls, and only a reset lowers it', () => {
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 60 }), (steps) => {
       const progress = new Progress(10, 3, 100);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Inflights } from '../../../src/raft/tracker/inflights.js';
 
-/** A window whose messages `from` to `to` are under way, each of as many bytes as its index. */
+/** A window with messages `from` to `to` in flight. The size of each equals its index. */
 function fill(ins: Inflights, from: number, to: number): Inflights {
   for (let index = from; index <= to; index++) ins.add(index, index);
   return ins;
@@ -25,7 +25,7 @@ describe('the buffer of a window', () => {
     expect(fill(new Inflights(11), 1, 11).bufferCapacity).toBe(11);
   });
 
-  test('is used again from the front: what is freed at one end makes room at the other', () => {
+  test('wraps around and reuses freed slots', () => {
     const ins = fill(new Inflights(1000), 1, 8);
     for (let last = 9; last <= 100; last++) {
       ins.freeTo(last - 8);
@@ -34,7 +34,7 @@ describe('the buffer of a window', () => {
     expect([ins.count, ins.bytes, ins.bufferCapacity]).toEqual([8, sum(93, 100), 8]);
   });
 
-  test('keeps every message and the order when it grows, wherever its oldest stands', () => {
+  test('keeps all messages in order when it grows, from any start position', () => {
     for (let freed = 0; freed <= 8; freed++) {
       const ins = fill(new Inflights(1000), 1, 8);
       ins.freeTo(freed);

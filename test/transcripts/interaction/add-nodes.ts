@@ -7,7 +7,7 @@ import type { Environment } from './environment.js';
 import { StepError } from './output.js';
 import { StoryNode, storyConfig } from './story-node.js';
 
-/** What `add-nodes` may say of a node's settings. */
+/** The settings that `add-nodes` accepts. */
 const SETTINGS: Readonly<Record<string, (value: string) => Partial<Config>>> = {
   index: (value) => ({ applied: numberOf(value) }),
   inflight: (value) => ({ maxInflightMsgs: numberOf(value) }),
@@ -31,8 +31,8 @@ const SETTINGS: Readonly<Record<string, (value: string) => Partial<Config>>> = {
 };
 
 /**
- * `add-nodes 3 voters=(1,2,3) learners=(4) index=2 content=foo …`: nodes with the next ids, all begun from the snapshot that `voters`,
- * `learners`, `index` and `content` make; without these, nodes that know of no group.
+ * `add-nodes 3 voters=(1,2,3) learners=(4) index=2 content=foo …`: nodes with the next ids, all begun from the snapshot
+ * that `voters`, `learners`, `index` and `content` make; without these, nodes that know of no group.
  */
 export function addNodes({ nodes }: Environment, directive: Directive): void {
   const snapshot: Snapshot = {

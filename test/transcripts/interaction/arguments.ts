@@ -1,7 +1,7 @@
 import type { Argument, Directive } from '../datadriven.js';
 import { StepError } from './output.js';
 
-/** Ids that stand as arguments without a value, in their order. */
+/** The positional ids, in order. */
 export function idsOf({ args }: Directive): number[] {
   return args.filter(({ values }) => values.length === 0).map(({ key }) => numberOf(key));
 }
@@ -21,7 +21,7 @@ export function numberNamed(directive: Directive, key: string): number {
   return numberOf(valuesOf(directive, key)[0] ?? '');
 }
 
-/** @throws StepError where the text is no number */
+/** @throws StepError if the text is not a number */
 export function numberOf(text: string): number {
   const value = Number(text);
   if (text === '' || !Number.isSafeInteger(value)) throw new StepError(`"${text}" is not a number`);

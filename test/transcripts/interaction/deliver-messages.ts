@@ -13,7 +13,7 @@ interface Recipient {
   readonly drop: boolean;
 }
 
-/** `deliver-msgs 1 2 type=MsgApp drop=(3)`: delivers or drops what is under way, one recipient after the other. */
+/** `deliver-msgs 1 2 type=MsgApp drop=(3)`: delivers or drops what is in flight, one recipient after the other. */
 export function deliverMessages(environment: Environment, { args }: Directive): void {
   const recipients: Recipient[] = [];
   let type: MessageType | undefined;
@@ -32,12 +32,12 @@ function droppingRecipient(id: number, before: readonly Recipient[]): Recipient 
   return { id, drop: true };
 }
 
-/** Whether anything is under way to this node. */
+/** Whether anything is in flight to this node. */
 export function hasMessagesFor({ messages }: Environment, id: number): boolean {
   return messages.some(({ to }) => to === id);
 }
 
-/** Delivers all that is under way to one node. */
+/** Delivers all that is in flight to one node. */
 export function deliverAllTo(environment: Environment, id: number): void {
   deliverTo(environment, { id, drop: false });
 }

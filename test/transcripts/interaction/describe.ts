@@ -82,7 +82,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\v': '\\v',
 };
 
-/** Bytes as Go's `%q` prints them: UTF-8 in quotes, with escapes for what cannot be seen or is no text. */
+/** Bytes as Go's `%q` prints them: UTF-8 in quotes, with escapes for what cannot be seen or is not a text. */
 function quote(bytes: Uint8Array): string {
   let text = '';
   for (let at = 0; at < bytes.length; ) {
@@ -98,7 +98,7 @@ function quote(bytes: Uint8Array): string {
   return `"${text}"`;
 }
 
-/** The character whose bytes begin at `at`; undefined where none does. */
+/** The character whose bytes begin at `at`; undefined if none does. */
 function charAt(bytes: Uint8Array, at: number): string | undefined {
   for (let length = 1; length <= 4; length++) {
     try {

@@ -3,10 +3,7 @@ import { indent } from './describe.js';
 const LEVELS = ['DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL', 'NONE'] as const;
 type Level = (typeof LEVELS)[number];
 
-/**
- * What a step prints. Log lines are not part of a transcript, so of the levels only NONE makes a difference: it drops all that is printed,
- * which keeps the setting up of a story short.
- */
+/** The output of a step. Transcripts have no log lines, so only level NONE matters: it drops all output. */
 export class Output {
   #level: Level = 'DEBUG';
   #text = '';
@@ -19,7 +16,7 @@ export class Output {
     return this.#level === 'NONE';
   }
 
-  /** @throws StepError where there is no such level */
+  /** @throws StepError if there is no such level */
   setLevel(name: string): void {
     const level = LEVELS.find((known) => known === name.toUpperCase());
     if (level === undefined) throw new StepError(`log levels must be either of [${LEVELS.join(' ')}]`);

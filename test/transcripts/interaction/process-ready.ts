@@ -7,7 +7,10 @@ import type { Environment } from './environment.js';
 import { StepError } from './output.js';
 import type { StoryNode } from './story-node.js';
 
-/** `process-ready 1 2`: each node hands out a Ready; it is written, applied and acknowledged, and its messages are under way. */
+/**
+ * `process-ready 1 2`: each node hands out a Ready; it is written, applied and acknowledged, and its messages are in
+ * flight.
+ */
 export function processReady(environment: Environment, directive: Directive): void {
   const ids = idsOf(directive);
   for (const id of ids) {

@@ -15,7 +15,10 @@ export function propose(environment: Environment, directive: Directive): void {
   environment.nodeOf(firstNumber(directive)).node.propose(NO_CONTEXT, new TextEncoder().encode(data.key));
 }
 
-/** `propose-conf-change 1 transition=explicit` and, as input, `v1 l2 r3 u4`; without input it leaves the joint configuration. */
+/**
+ * `propose-conf-change 1 transition=explicit` and, as input, `v1 l2 r3 u4`; without input it leaves the joint
+ * configuration.
+ */
 export function proposeConfChange(environment: Environment, directive: Directive): void {
   let version1 = false;
   let transition = ConfChangeTransition.AUTO;

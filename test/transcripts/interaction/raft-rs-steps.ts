@@ -13,7 +13,9 @@ export function ping(environment: Environment, directive: Directive): void {
   environment.nodeOf(firstNumber(directive)).node.ping();
 }
 
-/** `restart 1`: the power of node 1 fails and comes back. It has its storage, and applies again from where that begins. */
+/**
+ * `restart 1`: the power of node 1 fails and comes back. It has its storage, and applies again from where that begins.
+ */
 export function restart(environment: Environment, directive: Directive): void {
   const id = firstNumber(directive);
   environment.nodes[id - 1] = StoryNode.restarted(environment.nodeOf(id));
@@ -57,7 +59,7 @@ export function assignCommitGroups(environment: Environment, directive: Directiv
   environment.nodeOf(firstNumber(directive)).node.knobs.assignCommitGroups(groups);
 }
 
-/** `adjust-max-inflight 1 peer=2 limit=0`: how many appends node 1 may have under way to node 2. */
+/** `adjust-max-inflight 1 peer=2 limit=0`: how many appends node 1 may have in flight to node 2. */
 export function adjustMaxInflight(environment: Environment, directive: Directive): void {
   const { knobs } = environment.nodeOf(firstNumber(directive)).node;
   knobs.adjustMaxInflightMsgs(numberNamed(directive, 'peer'), numberNamed(directive, 'limit'));

@@ -77,8 +77,9 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
 };
 
 /**
- * Stories of nodes that talk to each other: each step does something to a node or lets messages go, and prints what came of it. The
- * commands are those of etcd/raft's interaction tests, and beside them some for what only raft-rs and this core have.
+ * Stories of nodes that talk to each other: each step does something to a node or lets messages go, and prints what
+ * came of it. The commands are those of etcd/raft's interaction tests, and beside them some for what only raft-rs and
+ * this core have.
  */
 export function interactionRunner(): StepRunner {
   const environment = new Environment();
@@ -94,7 +95,7 @@ export function interactionRunner(): StepRunner {
       if (!(thrown instanceof StepError || thrown instanceof RaftError)) throw thrown;
       error = thrown.message;
     }
-    // An error is printed even where nothing else is.
+    // An error is printed even if nothing else is.
     const printed = output.take() + error;
     return printed === '' ? 'ok' : printed;
   };

@@ -4,7 +4,10 @@ import { deliverAllTo, hasMessagesFor } from './deliver-messages.js';
 import type { Environment } from './environment.js';
 import { processReadyOf } from './process-ready.js';
 
-/** `stabilize 1 2 log-level=none`: lets these nodes, or all, work and receive until none of them has anything left to do. */
+/**
+ * `stabilize 1 2 log-level=none`: lets these nodes, or all, work and receive until none of them has anything left to
+ * do.
+ */
 export function stabilize(environment: Environment, directive: Directive): void {
   const { nodes, output } = environment;
   const named = idsOf(directive);

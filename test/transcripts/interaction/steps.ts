@@ -13,7 +13,7 @@ export function campaign(environment: Environment, directive: Directive): void {
   environment.nodeOf(firstNumber(directive)).node.campaign();
 }
 
-/** `compact 1 17`: gives up the log up to and with 17, and prints what is left. */
+/** `compact 1 17`: compacts the log up to and including 17, and prints what is left. */
 export function compact(environment: Environment, directive: Directive): void {
   const [id = 0, index = 0] = idsOf(directive);
   const { storage } = environment.nodeOf(id);
@@ -55,7 +55,7 @@ export function tickHeartbeat(environment: Environment, directive: Directive): v
 
 /** `set-randomized-election-timeout 1 timeout=5`: until the node changes its role or term. */
 export function setRandomizedElectionTimeout(environment: Environment, directive: Directive): void {
-  // Stories also ask for time-outs that the range of the configuration does not have.
+  // Stories also ask for timeouts that the range of the configuration does not have.
   const { raft } = environment.nodeOf(firstNumber(directive)).node;
   Object.assign(raft, { randomizedElectionTimeout: numberNamed(directive, 'timeout') });
 }

@@ -6,7 +6,10 @@ import { NO_LIMIT } from '../../../src/raft/counts.js';
 import { MemStorage } from '../../../src/raft/mem-storage.js';
 import { RawNode } from '../../../src/raft/raw-node.js';
 
-/** A node of a story: the core, its storage, and a state machine that appends what it applies to the data of its snapshot. */
+/**
+ * A node of a story: the core, its storage, and a state machine that appends what it applies to the data of its
+ * snapshot.
+ */
 export class StoryNode {
   readonly node: RawNode;
   readonly storage: StoryStorage;
@@ -28,7 +31,10 @@ export class StoryNode {
     return this.config.id;
   }
 
-  /** The same node after its power has failed: its storage is there, of its state machine what it last wrote to a snapshot. */
+  /**
+   * The same node after its power has failed: its storage is there, of its state machine what it last wrote to a
+   * snapshot.
+   */
   static restarted({ config, storage }: StoryNode): StoryNode {
     storage.forgetAppliedState();
     return new StoryNode({ ...config, applied: 0 }, undefined, storage);
@@ -59,7 +65,7 @@ class StoryStorage extends MemStorage {
     return this.newest;
   }
 
-  /** Compaction is what makes the state of there durable, and the configuration with it. */
+  /** Compaction makes the state and configuration at that index durable. */
   override compact(index: number): void {
     super.compact(index);
     const state = this.#stateAt(index);

@@ -18,7 +18,7 @@ function configuration(
 const single = configuration({ voters: [1, 2] });
 const joint = configuration({ voters: [1, 3], outgoing: [1, 2] });
 
-describe('a change that does not fit the configuration is refused as such, for the caller to tell from a defect', () => {
+describe('a change that does not fit the configuration throws a typed error', () => {
   test.each<[string, Configuration, (changer: Changer) => unknown]>([
     ['config is already joint', joint, (changer) => changer.enterJoint(false, parseConfChange('v4'))],
     ["can't make a zero-voter config joint", configuration({}), (changer) => changer.enterJoint(false, [])],
@@ -47,8 +47,8 @@ describe('a change that does not fit the configuration is refused as such, for t
   });
 });
 
-describe('what comes and goes', () => {
-  test('is told in the order it happens: one that is removed and added again starts over', () => {
+describe('the list of added and removed members', () => {
+  test('is in order, and a member that is removed and added again starts over', () => {
     const { changes } = new Changer({ conf: configuration({ voters: [1], learners: [2] }) }).simple(
       parseConfChange('r2 l2 l3'),
     );
@@ -59,18 +59,18 @@ describe('what comes and goes', () => {
     ]);
   });
 
-  test('is nothing where a node is only updated, which is a word between applications', () => {
+  test('is empty for an update', () => {
     const { conf, changes } = new Changer({ conf: single }).simple(parseConfChange('u1 u7'));
     expect([String(conf), changes]).toEqual(['voters=(1 2)', []]);
   });
 
-  test('is nothing where a learner is made a learner once more', () => {
+  test('is empty if a learner is added again', () => {
     const conf = configuration({ voters: [1], learners: [2] });
     expect(new Changer({ conf }).simple(parseConfChange('l2')).changes).toEqual([]);
   });
 });
 
-describe('a configuration that breaks its own rules is a defect, and nothing is made of it', () => {
+describe('a configuration that breaks its invariants fails an assertion', () => {
   const simple = (changer: Changer) => changer.simple([]);
   const enter = (changer: Changer) => changer.enterJoint(false, []);
 
@@ -92,7 +92,7 @@ describe('a configuration in storage or in a snapshot', () => {
     expect(kept({ voters: [1, 2], votersOutgoing: [1, 3], learnersNext: [3], autoLeave: true })).toBe(true);
   });
 
-  test('is none where changes would be refused, or come out elsewhere', () => {
+  test('is invalid if its changes are refused or give another result', () => {
     expect(kept({ learners: [1] })).toBe(false);
     expect(kept({ voters: [1], learners: [1, 2] })).toBe(false);
     expect(kept({ voters: [1], autoLeave: true })).toBe(false);

@@ -29,7 +29,7 @@ describe('a reader gets', () => {
     expect([1, 2, 3, 4].map((at) => log.slice(at, at, NO_LIMIT, sync))).toEqual([[], [], [], []]);
   });
 
-  test('no gap: where an entry in storage is too large, a smaller one behind it has to wait too', () => {
+  test('no gap: if an entry in storage is too large, a smaller one after it has to wait too', () => {
     const entries = [entry(1, 1), entry(2, 1, 'too large for what is left'), entry(3, 1)];
     const log = logOf(entries, 2);
     const room = entrySize(entries[0] as Entry) + entrySize(entries[2] as Entry);
@@ -44,7 +44,7 @@ describe('a reader gets', () => {
 });
 
 describe('the application gets', () => {
-  test('nothing behind a snapshot that is on its way to the disk, even where it asks without looking first', () => {
+  test('nothing after a snapshot that is being written, even if it asks without looking first', () => {
     const storage = new MemStorage();
     const log = logOf([], 0, storage);
     log.restore(snapshotAt(5, 2));
@@ -60,7 +60,7 @@ describe('the application gets', () => {
     expect(indexes(log.nextEntriesSince(5, NO_LIMIT))).toEqual([6]);
   });
 
-  test('its entries at once or not at all: storage is told that nobody can wait for them', () => {
+  test('its entries synchronously: storage may not fetch them later', () => {
     const asked: GetEntriesContext[] = [];
     class Noting extends MemStorage {
       override entries(low: number, high: number, maxBytes: number, context: GetEntriesContext): Entry[] {
@@ -75,8 +75,8 @@ describe('the application gets', () => {
   });
 });
 
-describe('durable is', () => {
-  test('nothing that storage has not been given yet', () => {
+describe('the persisted index', () => {
+  test('never covers unstable entries', () => {
     const log = logOf([entry(1, 1), entry(2, 1)], 1);
     log.maybePersist(2, 1, NO_LIMIT);
     expect(log.persisted).toBe(1);
@@ -86,13 +86,13 @@ describe('durable is', () => {
     expect(log.persisted).toBe(2);
   });
 
-  test('no less than was known, where word of an older write comes late', () => {
+  test('is not lowered by a late report of an older write', () => {
     const log = logOf([entry(1, 1), entry(2, 1), entry(3, 1)], 3);
     log.maybePersist(2, 1, NO_LIMIT);
     expect(log.persisted).toBe(3);
   });
 
-  test('not the newer snapshot where an older one has been written', () => {
+  test('does not cover a newer snapshot when an older one is written', () => {
     const log = logOf([], 0);
     for (const index of [9, 20]) {
       log.restore(snapshotAt(index, 2));

@@ -29,26 +29,26 @@ class ThreeEntries extends MemStorage {
   }
 }
 
-/** It ends the node, and is all that is left to find out why: the numbers must be in it. */
+/** A fatal error stops the node and is the only evidence, so it must contain the numbers. */
 function expectFatal(call: () => unknown, message: string): void {
   expect(call).toThrow(expect.objectContaining({ name: new FatalRaftError('').name, message }));
 }
 
-describe('of the log', () => {
+describe('a fatal error of the log', () => {
   const log = () => new RaftLog(new ThreeEntries(), false);
 
-  test('who asked for what', () => {
+  test('names the requested range', () => {
     expectFatal(() => log().slice(3, 5, NO_LIMIT, sync), 'slice [3, 5) ends after 3');
     expectFatal(() => log().commitTo(4), 'commit index 4 is after the last entry, 3');
   });
 
-  test('what would have been lost', () => {
+  test('names the entry that would be lost', () => {
     const committed = log();
     committed.commitTo(2);
     expectFatal(() => committed.append([entry(2, 2)]), 'entry 2 would replace a committed one (committed is 2)');
   });
 
-  test('what storage was asked, and what came of it', () => {
+  test('names the storage call and its result', () => {
     const broken = () => {
       throw new Error('the disk is gone');
     };
@@ -70,7 +70,7 @@ describe('of the log', () => {
   });
 });
 
-describe('of a Ready that is handled out of turn', () => {
+describe('a fatal error for a Ready out of order', () => {
   /** A node that has just come to lead, with a Ready to give. */
   function node() {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
@@ -80,7 +80,7 @@ describe('of a Ready that is handled out of turn', () => {
     return peer.node;
   }
 
-  test('which Ready it is, and which one is open', () => {
+  test('names that Ready and the open one', () => {
     const open = node();
     const { number } = open.ready();
     expectFatal(() => open.ready(), `ready() was called before Ready ${number} was advanced`);
@@ -91,7 +91,7 @@ describe('of a Ready that is handled out of turn', () => {
     );
   });
 
-  test('or that none is', () => {
+  test('says if no Ready is open', () => {
     expectFatal(() => node().advanceAppendAsync({ number: 7 } as Ready), 'Ready 7 is advanced, but none is open');
   });
 });

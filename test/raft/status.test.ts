@@ -12,7 +12,7 @@ function led(): Network {
   return network;
 }
 
-describe('how a node stands', () => {
+describe('the status of a node', () => {
   test('in short, without its peers', () => {
     const network = led();
     network.isolate(3);
@@ -58,7 +58,7 @@ describe('how a node stands', () => {
     expect(statusJson(network.node(255).status())).toContain('"progress":{}');
   });
 
-  test('how long a peer has stood still, in ticks of the leader', () => {
+  test('the leader’s ticks since a peer last made progress', () => {
     const network = led();
     const still = () =>
       network
@@ -79,7 +79,7 @@ describe('how a node stands', () => {
     expect(still()).toEqual([0, 0, 0, 0]);
   });
 
-  test('what the windows of its peers cost', () => {
+  test('the memory of the in-flight windows', () => {
     const network = led();
     network.node(1).knobs.maybeFreeInflightBuffers();
     expect(network.node(1).knobs.inflightBuffersSize()).toBe(0);
@@ -98,7 +98,7 @@ describe('ticks', () => {
     expect(node.hasReady()).toBe(true);
   });
 
-  test('of a leader between two heartbeats are nothing', () => {
+  test('of a leader between two heartbeats do nothing', () => {
     const network = Network.ofVoters(3, { heartbeatTick: 3 });
     network.campaign(1);
     expect([1, 2, 3, 4].map(() => network.node(1).tick())).toEqual([false, false, true, false]);
@@ -114,7 +114,7 @@ describe('ticks', () => {
   });
 });
 
-test('a transfer can be given up: proposals are taken again, and a joint configuration is left that waited for its end', () => {
+test('aborting a transfer resumes proposals and a pending auto-leave', () => {
   const network = led();
   network.cut(1, 3);
   const { AUTO } = ConfChangeTransition;
@@ -127,12 +127,12 @@ test('a transfer can be given up: proposals are taken again, and a joint configu
   network.propose(1, 'x');
   expect(network.peer(2).commands).toEqual(['x']);
   expect(network.node(1).raft.tracker.conf.isJoint()).toBe(false);
-  // Nothing is under way any more.
+  // No transfer is in progress any more.
   network.node(1).abortLeaderTransfer();
   expect(network.node(1).hasReady()).toBe(false);
 });
 
-test('only requests for votes have an answer of their own', () => {
+test('only vote requests have a vote response type', () => {
   const request = newMessage(3, 2);
   expect(() => voteResponseType(request.msgType)).toThrow('this is not a vote request');
 });

@@ -11,7 +11,7 @@ function group(): Network {
   return network;
 }
 
-describe('a message that means nothing to who gets it changes nothing', () => {
+describe('an irrelevant message changes nothing', () => {
   const token = [{ ...entry(0, 0), data: bytes('12345678') }];
 
   test.each([
@@ -21,7 +21,7 @@ describe('a message that means nothing to who gets it changes nothing', () => {
       message(MessageType.READ_INDEX, { from: 3, to: 2, entries: token }),
     ],
     [
-      'an answer to a read that nobody waits for',
+      'an unexpected read response',
       'follower',
       message(MessageType.READ_INDEX_RESP, { from: 1, to: 2, term: 1, index: 1, entries: token }),
     ],
@@ -70,7 +70,7 @@ describe('a message that means nothing to who gets it changes nothing', () => {
     expect(stateOf(node)).toEqual(before);
   });
 
-  test('a candidate drops its own read: there is nobody to ask', () => {
+  test('a candidate drops its own read, because there is no leader', () => {
     const network = group();
     network.isolate(2);
     network.campaign(2);
@@ -79,7 +79,7 @@ describe('a message that means nothing to who gets it changes nothing', () => {
     expect(stateOf(network.node(2))).toEqual(before);
   });
 
-  test('a leader that was removed while its own write was under way does not count it when it is durable', () => {
+  test('a leader that was removed while its own write was in flight does not count it when it is durable', () => {
     const leader = group().peer(1);
     leader.node.propose(EMPTY, bytes('x'));
     const ready = leader.node.ready();

@@ -5,7 +5,7 @@ import { EMPTY, emptyConfState } from '../../src/raft/messages.js';
 import type { Ready } from '../../src/raft/ready.js';
 import { bytes, entry, message, Peer, storageWith, testConfig } from './network.js';
 
-/** Node 2 of three, behind one entry of term 1, that has heard from nobody. */
+/** Node 2 of three, after one entry of term 1, that has heard from no node. */
 function idle(settings: Partial<Config> = {}): Peer {
   return new Peer(testConfig(2, settings), storageWith({ voters: [1, 2, 3] }, [1]));
 }
@@ -21,8 +21,8 @@ function next(peer: Peer): Ready {
   return ready;
 }
 
-describe('of leader and role', () => {
-  test('whichever of the two has changed', () => {
+describe('the soft state of a Ready', () => {
+  test('is set if leader or role has changed', () => {
     const peer = idle();
     peer.node.step(to2(MessageType.HEARTBEAT, {}));
     expect(next(peer).ss).toEqual({ leaderId: 1, raftState: 'follower' });
@@ -35,8 +35,8 @@ describe('of leader and role', () => {
   });
 });
 
-describe('of term, vote and commit', () => {
-  test('whichever of the three has changed, and that term and vote must be on the disk before anything leaves', () => {
+describe('the hard state of a Ready', () => {
+  test('is set if term, vote or commit has changed, and term and vote need a flush', () => {
     const peer = idle();
     peer.node.step(to2(MessageType.REQUEST_VOTE, { from: 3 }));
     const term = next(peer);
@@ -50,7 +50,7 @@ describe('of term, vote and commit', () => {
     expect(peer.node.hasReady()).toBe(false);
   });
 
-  test('not again what a LightReady has told', () => {
+  test('does not repeat the commit index of a LightReady', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
     peer.node.campaign();
     next(peer);
@@ -64,7 +64,7 @@ describe('of term, vote and commit', () => {
     expect(peer.node.hasReady()).toBe(false);
   });
 
-  test('and a LightReady tells no commit index where that has not moved', () => {
+  test('a LightReady omits an unchanged commit index', () => {
     const peer = idle();
     peer.node.step(to2(MessageType.HEARTBEAT, { commit: 1 }));
     const ready = peer.node.ready();
@@ -73,7 +73,7 @@ describe('of term, vote and commit', () => {
   });
 });
 
-test('of entries: a snapshot that is on its way to the disk holds back those behind it, whatever Readys come meanwhile', () => {
+test('a snapshot that is being written holds back later committed entries', () => {
   const peer = idle();
   const confState = { ...emptyConfState(), voters: [1, 2, 3] };
   const snapshot: Snapshot = { data: bytes('s'), metadata: { index: 5, term: 2, confState } };
@@ -94,7 +94,7 @@ test('of entries: a snapshot that is on its way to the disk holds back those beh
   expect(peer.node.ready().committedEntries.map(({ index }) => index)).toEqual([6]);
 });
 
-test('of the quota: entries of an earlier leader were never counted, and give nothing back', () => {
+test('entries of an earlier leader do not release quota', () => {
   const storage = storageWith({ voters: [1, 2] }, [1]);
   storage.append([entry(2, 1, 'of an earlier leader')]);
   const peer = new Peer(testConfig(1), storage);

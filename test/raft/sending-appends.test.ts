@@ -23,7 +23,7 @@ function answer(peer: Peer, index: number): void {
 const spans = (messages: readonly Message[]) => messages.map(({ index, entries }) => [index, entries.length]);
 const types = (messages: readonly Message[]) => messages.map(({ msgType }) => msgType);
 
-/** A leader whose log begins behind entry 4, while 3 was away since entry 1 and is probed for there. */
+/** A leader whose log begins after entry 4, while 3 was away since entry 1 and is probed for there. */
 function compactedLeader(): Network {
   const network = Network.ofVoters(3, { checkQuorum: true });
   network.campaign(1);
@@ -34,7 +34,7 @@ function compactedLeader(): Network {
   return network;
 }
 
-/** What node 1 sends to 3 now. */
+/** The messages that node 1 sends to 3 now. */
 const to3 = (network: Network) =>
   network
     .peer(1)
@@ -42,7 +42,7 @@ const to3 = (network: Network) =>
     .filter(({ to }) => to === 3);
 
 describe('a full window', () => {
-  test('stays so where a part of its oldest message is acknowledged: nothing new goes out', () => {
+  test('stays so if a part of its oldest message is acknowledged: nothing new goes out', () => {
     const peer = leading({ maxInflightMsgs: 1 });
     peer.node.proposeBatch(['a', 'b'].map((data) => ({ context: EMPTY, data: bytes(data) })));
     expect(spans(peer.work())).toEqual([[1, 2]]);
@@ -55,7 +55,7 @@ describe('a full window', () => {
 });
 
 describe('a window', () => {
-  test('that is full stays so as well where the acknowledgement commits nothing', () => {
+  test('that is full stays so as well if the acknowledgement commits nothing', () => {
     const network = Network.ofVoters(5, { maxInflightMsgs: 1 });
     network.campaign(1);
     const { node } = network.peer(1);
@@ -68,7 +68,7 @@ describe('a window', () => {
     expect(node.raft.tracker.get(2)).toMatchObject({ state: 'replicate', matched: 2, nextIdx: 4 });
   });
 
-  test('of nothing disables a stream, not a probe: that is how the peer is found again', () => {
+  test('of size 0 stops replication, but not probes', () => {
     const peer = leading();
     peer.node.reportUnreachable(2);
     peer.node.knobs.adjustMaxInflightMsgs(2, 0);
@@ -78,7 +78,7 @@ describe('a window', () => {
 });
 
 describe('appends that are joined', () => {
-  test('are so although a heartbeat has come in between', () => {
+  test('are merged across a heartbeat', () => {
     const peer = leading({ batchAppend: true });
     peer.node.propose(EMPTY, bytes('a'));
     peer.node.ping();
@@ -89,14 +89,14 @@ describe('appends that are joined', () => {
   });
 });
 
-describe('a peer that the log does not reach any more', () => {
+describe('a peer that needs compacted entries', () => {
   test('gets a snapshot with its first acknowledgement, not with the next heartbeat', () => {
     const network = compactedLeader();
     network.node(1).step(message(MessageType.APPEND_RESPONSE, { from: 3, to: 1, term: 1, index: 1 }));
     expect(types(to3(network))).toEqual([MessageType.SNAPSHOT]);
   });
 
-  test('waits where there is no snapshot yet', () => {
+  test('waits if there is no snapshot yet', () => {
     const network = compactedLeader();
     network.peer(1).storage.triggerSnapshotUnavailable();
     network.node(1).step(message(MessageType.APPEND_RESPONSE, { from: 3, to: 1, term: 1, index: 1 }));
@@ -116,7 +116,7 @@ describe('a peer that the log does not reach any more', () => {
 });
 
 describe('storage that fetches entries in the background', () => {
-  /** What storage was asked, for the peer, after this; then everything is there, and goes out. */
+  /** The request that storage gets for the peer. Afterwards the entries are available and sent. */
   function asked(act: (peer: Peer) => void): { aggressively: boolean | undefined; sent: number[][] } {
     const peer = leading({ maxSizePerMsg: 1 });
     peer.node.reportUnreachable(2);
@@ -132,7 +132,7 @@ describe('storage that fetches entries in the background', () => {
     return { aggressively: context.aggressively, sent: spans(peer.work()) };
   }
 
-  test('is asked for one append by an answer to a heartbeat, and for all by an acknowledgement', () => {
+  test('is asked for one append by a heartbeat response, and for all by an acknowledgement', () => {
     const heartbeat = message(MessageType.HEARTBEAT_RESPONSE, { from: 2, to: 1, term: 1 });
     expect(asked((peer) => peer.node.step(heartbeat))).toEqual({ aggressively: false, sent: [[1, 1]] });
     expect(asked((peer) => answer(peer, 1))).toEqual({

@@ -5,7 +5,7 @@ import type { Config } from '../../src/raft/config.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { bytes, entry, message, Network, Peer, storageWith, testConfig } from './network.js';
 
-/** Node 1 leads 1 and 2 behind a log of these terms; nobody has answered its no-op. */
+/** Node 1 leads 1 and 2 after a log of these terms; no node has answered its no-op. */
 function leading(log: readonly number[] = [], settings: Partial<Config> = {}): Peer {
   const peer = new Peer(testConfig(1, settings), storageWith({ voters: [1, 2] }, log));
   peer.node.campaign();
@@ -23,12 +23,12 @@ function answer(peer: Peer, fields: Partial<Message>, msgType = MessageType.APPE
 const progressOf2 = (peer: Peer) => peer.node.raft.tracker.get(2);
 const types = (messages: readonly Message[]) => messages.map(({ msgType }) => msgType);
 
-test('a rejection without a term says where to go on, not to begin at the beginning', () => {
+test('a rejection without a term continues at its hint', () => {
   const sent = answer(leading([1, 1, 1]), { index: 3, reject: true, rejectHint: 2 });
   expect(sent.map(({ index, entries }) => [index, entries.length])).toEqual([[2, 2]]);
 });
 
-test('an acknowledgement of less than is known tells nothing: a peer that is probed goes on being probed', () => {
+test('a stale acknowledgement does not end probing', () => {
   const peer = leading();
   answer(peer, { index: 1 });
   peer.node.propose(EMPTY, bytes('a'));
@@ -41,8 +41,8 @@ test('an acknowledgement of less than is known tells nothing: a peer that is pro
   expect(progressOf2(peer)).toMatchObject({ state: 'replicate', matched: 2 });
 });
 
-describe('a peer to which a snapshot is on its way', () => {
-  test('stays so where it acknowledges what the log does not reach', () => {
+describe('a peer in state snapshot', () => {
+  test('stays there if it acknowledges a compacted index', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);
@@ -65,7 +65,7 @@ describe('a peer to which a snapshot is on its way', () => {
     expect(network.node(1).raft.tracker.get(3)).toMatchObject({ state: 'replicate', pendingSnapshot: 0, nextIdx: 5 });
   });
 
-  test('stays so where it says again what it had said before, though the log could carry it on', () => {
+  test('stays there if it repeats an old acknowledgement', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1], learners: [2] }));
     peer.node.campaign();
     peer.work();
@@ -80,7 +80,7 @@ describe('a peer to which a snapshot is on its way', () => {
   });
 });
 
-test('a peer that has asked for a snapshot while there was none gets it with its next word', () => {
+test('a peer that has asked for a snapshot while there was none gets it with its next message', () => {
   const peer = leading();
   answer(peer, { index: 1 });
   peer.compact();
@@ -102,7 +102,7 @@ test('a successor is asked to campaign when it has the whole log, and not before
   expect(types(answer(peer, { index: 3 }))).toContain(MessageType.TIMEOUT_NOW);
 });
 
-test('a read of its own that comes back to it as leader was given up when it came to lead, and is not answered', () => {
+test('a leader does not answer a read that it forwarded as a follower', () => {
   const peer = leading();
   answer(peer, { index: 1 });
   const read = { from: 1, term: 0, entries: [entry(0, 0, 'token')] };
@@ -111,7 +111,7 @@ test('a read of its own that comes back to it as leader was given up when it cam
   expect(peer.readStates).toEqual([]);
 });
 
-test('it says why it steps down', () => {
+test('a leader logs why it steps down', () => {
   const said: [string, LogFields | undefined][] = [];
   const logger = { ...silentLogger, warn: (text: string, fields?: LogFields) => said.push([text, fields]) };
   const peer = leading([], { checkQuorum: true, logger });

@@ -11,14 +11,14 @@ function following(settings: Partial<Config> = {}): Peer {
   return peer;
 }
 
-/** What it answers to its leader's message. */
+/** Its response to a message from the leader. */
 function hear(peer: Peer, msgType: MessageType, fields: Partial<Message>): Message[] {
   peer.node.step(message(msgType, { from: 1, to: 2, term: 1, ...fields }));
   return peer.work();
 }
 
 describe('a follower that has asked for a snapshot', () => {
-  test('asks again at each word from its leader, and takes nothing else', () => {
+  test('asks again at each message from its leader, and takes nothing else', () => {
     const peer = following();
     peer.node.requestSnapshot();
     const [request] = peer.work();
@@ -52,7 +52,7 @@ describe('the commit index (raft-rs)', () => {
   });
 });
 
-test('a wish to hand over to nobody is not passed on', () => {
+test('a transfer to node 0 is not forwarded', () => {
   const peer = following();
   peer.node.transferLeader(0);
   expect(peer.work()).toEqual([]);
@@ -69,7 +69,7 @@ describe('forgetting the leader', () => {
     expect(peer.node.raft.softState).toEqual({ leaderId: 1, raftState: 'leader' });
   });
 
-  test('is refused, and said to be, where reads stand on the lease', () => {
+  test('is refused and logged with lease-based reads', () => {
     const said: [string, LogFields | undefined][] = [];
     const logger = { ...silentLogger, error: (text: string, fields?: LogFields) => said.push([text, fields]) };
     const peer = following({ readOnlyOption: 'lease-based', checkQuorum: true, logger });
