@@ -15,6 +15,7 @@ import {
 } from '../../src/gen/raftctl/v1/member.js';
 import { NodeServiceClient, NodeServiceService } from '../../src/gen/raftctl/v1/node.js';
 import { SnapshotServiceClient, SnapshotServiceService } from '../../src/gen/raftctl/v1/snapshot.js';
+import { waitUntil } from '../wait-until.js';
 import { ControlServer, failure, RecordingLogger, unary } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 
@@ -51,7 +52,7 @@ describe('a trail', () => {
   test('has who, what, from where, why and the outcome', async () => {
     start(write);
     trail.note(ops, { ...asked, reason: 'kernel', requestId: 'r1' }, 'E_REFUSED');
-    await vi.waitUntil(() => written.length === 1);
+    await waitUntil(() => written.length === 1);
     expect(written[0]).toMatchObject({
       atMs: 77,
       node: 2,
@@ -74,7 +75,7 @@ describe('a trail', () => {
     const forward = async (address: string, event: HistoryEvent) => void given.push([address, event.cause]);
     start(follower('10.0.0.1:7400'), { forward });
     trail.note(ops, asked, 'ok');
-    await vi.waitUntil(() => given.length === 1);
+    await waitUntil(() => given.length === 1);
     expect(given).toEqual([['10.0.0.1:7400', 'node drain']]);
   });
 
@@ -127,14 +128,14 @@ describe('a trail', () => {
     start(write);
     for (const code of ['E_NOT_LEADER', 'E_USAGE', 'E_STOPPED', 'E_WRONG_NODE'] as const) trail.note(ops, asked, code);
     trail.note(ops, asked, 'ok');
-    await vi.waitUntil(() => written.length > 0);
+    await waitUntil(() => written.length > 0);
     expect(written).toHaveLength(1);
   });
 
   test('cuts what is long', async () => {
     start(write);
     trail.note(ops, { verb: 'v', target: 'x'.repeat(10_000), reason: 'y'.repeat(10_000) }, 'ok');
-    await vi.waitUntil(() => written.length === 1);
+    await waitUntil(() => written.length === 1);
     expect(written[0]?.audit?.target).toHaveLength(300);
     expect(written[0]?.reason).toHaveLength(1000);
   });
@@ -183,7 +184,7 @@ describe('every change but those of the state machine leaves a record', () => {
     const member = { id: 1, name: 'n1', address: '127.0.0.1:1', addedIndex: 0 };
     const spec = { clusterId: 'ab'.repeat(16), name: '', members: [member], voters: [1], learners: [] };
     await unary(control.client(ClusterServiceClient), ClusterServiceService.bootstrap, { spec, nodeId: 1 });
-    await vi.waitUntil(() => records.length === 12);
+    await waitUntil(() => records.length === 12);
     expect(records[0]).toMatchObject({ by: 'anybody', reason: 'why', audit: { requestId: 'r7', role: 'breakglass' } });
     expect(records.map(({ cause, audit }) => [cause, audit?.target, audit?.result])).toEqual([
       ['member change', 'voters 1,2 learners none', 'ok'],
@@ -215,7 +216,7 @@ describe('every change but those of the state machine leaves a record', () => {
     };
     const request = ChangeMembersRequest.fromPartial({ voters: { ids: [1, 2] } });
     await stream(control.client(MemberServiceClient).changeMembers(request));
-    await vi.waitUntil(() => records.length === 1);
+    await waitUntil(() => records.length === 1);
     expect(records[0]?.audit?.result).toBe(result);
   });
 });

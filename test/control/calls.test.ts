@@ -1,5 +1,5 @@
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { defaultCallLimits } from '../../src/control/server/dispatcher.js';
@@ -11,6 +11,7 @@ import {
   ProposalServiceClient,
   ProposalServiceService,
 } from '../../src/gen/raftctl/v1/proposal.js';
+import { waitUntil } from '../wait-until.js';
 import { ControlServer, failure, unary } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 
@@ -200,6 +201,6 @@ describe('a node that stops', () => {
     control.services.endStreams();
     expect((await proposalsError).code).toBe(status.UNAVAILABLE);
     await control.tryShutdown();
-    await vi.waitUntil(() => node.listeners === 0);
+    await waitUntil(() => node.listeners === 0);
   });
 });

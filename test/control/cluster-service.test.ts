@@ -1,5 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   type BootstrapSpec,
   ClusterServiceClient,
@@ -8,6 +8,7 @@ import {
   StateHashPhase,
   type WatchStatusResponse,
 } from '../../src/gen/raftctl/v1/cluster.js';
+import { waitUntil } from '../wait-until.js';
 import { ControlServer, failure, unary } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 
@@ -101,7 +102,7 @@ describe('status', () => {
     await after;
     expect(seen).toEqual([0, 50]);
     watch.cancel();
-    await vi.waitUntil(() => node.listeners === 1, { interval: 5 });
+    await waitUntil(() => node.listeners === 1);
   });
 
   test('is watched ten times a second at most', async () => {

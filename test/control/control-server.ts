@@ -37,6 +37,9 @@ export class RecordingLogger implements Logger {
   }
 }
 
+/** Without this, a new client inherits the reconnect backoff of any earlier client of the same address. */
+export const ownConnection: ClientOptions = { 'grpc.use_local_subchannel_pool': 1 };
+
 type ClientConstructor<C extends Client> = new (
   address: string,
   channel: ReturnType<typeof credentials.createInsecure>,
@@ -96,7 +99,7 @@ export class ControlServer {
   }
 
   client<C extends Client>(Service: ClientConstructor<C>): C {
-    const client = new Service(`127.0.0.1:${this.port}`, credentials.createInsecure());
+    const client = new Service(`127.0.0.1:${this.port}`, credentials.createInsecure(), ownConnection);
     this.#clients.push(client);
     return client;
   }

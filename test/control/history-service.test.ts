@@ -1,5 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { defaultCallLimits } from '../../src/control/server/dispatcher.js';
@@ -13,6 +13,7 @@ import {
   type WatchEventsRequest,
 } from '../../src/gen/raftctl/v1/history.js';
 import { SnapshotServiceClient } from '../../src/gen/raftctl/v1/snapshot.js';
+import { waitUntil } from '../wait-until.js';
 import { ControlServer, detailOf, failure, unary } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 
@@ -124,7 +125,7 @@ describe('the history', () => {
     const saving = await new Promise<Parameters<typeof detailOf>[0]>((resolve) => snapshot.on('error', resolve));
     expect(detailOf(saving)?.code, 'others than watchers still have a place').not.toBe('E_OVERLOADED');
     watchers[0]?.stream.cancel();
-    const again = await vi.waitUntil(() => watch().first.catch(() => undefined));
+    const again = await waitUntil(() => watch().first.catch(() => undefined));
     expect(again).toBe(7);
     watchers[1]?.stream.cancel();
   });

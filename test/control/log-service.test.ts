@@ -1,7 +1,8 @@
 import { status } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { EntryType } from '../../src/gen/raft/v1/raft.js';
 import { type ListEntriesResponse, LogServiceClient, LogServiceService } from '../../src/gen/raftctl/v1/log.js';
+import { waitUntil } from '../wait-until.js';
 import { ControlServer, unary } from './control-server.js';
 import { FakeNode } from './fake-node.js';
 
@@ -77,7 +78,7 @@ describe('entries', () => {
     await new Promise<void>((resolve) => stream.once('readable', resolve));
     // Until nothing moves any more: the caller reads nothing, so the windows of HTTP/2 and the stream's own queue fill up.
     let before = -1;
-    await vi.waitUntil(
+    await waitUntil(
       () => {
         const still = read === before;
         before = read;

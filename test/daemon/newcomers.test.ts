@@ -75,7 +75,11 @@ async function leaderOf(asked: number): Promise<Daemon> {
 
 /** Makes these the voters, and waits until that is done. @param asked one of them, that knows the leader */
 async function change(asked: number, ids: number[]): Promise<void> {
-  const client = running.clientOf(MemberServiceClient, await leaderOf(asked), admin);
+  const client = running.clientOf(
+    MemberServiceClient,
+    await running.writeOnLeader([...nodes.values()], 'probe', admin),
+    admin,
+  );
   const peers = ids.map((id) => ({ id, name: `n${id}`, address: nodeAt(id).address }));
   const events = client.changeMembers(
     ChangeMembersRequest.fromPartial({ voters: { ids }, learners: { ids: [] }, peers }),
@@ -95,12 +99,12 @@ describe('a node that was down while the members changed', () => {
     await Promise.all([start(4), start(5)]);
     await change(1, [1, 3, 4, 5]);
     await nodeAt(2).stop();
-    await running.put(await leaderOf(4), 'after', admin);
+    await running.writeOnLeader([...nodes.values()], 'after', admin);
     const back = await start(3);
     await running.until(back, ({ members }) => members.map(({ id }) => id).join() === '1,3,4,5', admin);
     // Its vote is needed now.
     await nodeAt(1).stop();
-    await running.put(await leaderOf(3), 'more', admin);
+    await running.writeOnLeader([...nodes.values()], 'more', admin);
   });
 
   test('needs the address of a member if it knows none any more, and then finds its way back', async () => {

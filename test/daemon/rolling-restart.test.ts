@@ -47,6 +47,9 @@ class PlainReaders {
   }
 }
 
+/** A long election timeout, so that a slow disk causes no election. */
+const config = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };
+
 let running: RunningDaemons;
 beforeEach(() => {
   running = new RunningDaemons();
@@ -54,7 +57,7 @@ beforeEach(() => {
 afterEach(() => running.close());
 
 test('no call of a plain gRPC client fails while each node is restarted', async () => {
-  const nodes = await Promise.all([1, 2, 3].map((id) => running.start(id)));
+  const nodes = await Promise.all([1, 2, 3].map((id) => running.start(id, { config })));
   await running.bootstrap(nodes);
   const addresses = nodes.map(({ address }) => address);
   const isLed = (daemon: Daemon) => running.until(daemon, ({ leader }) => leader !== 0);
@@ -64,7 +67,7 @@ test('no call of a plain gRPC client fails while each node is restarted', async 
   for (const [at, daemon] of nodes.entries()) {
     await daemon.stop();
     await readers.untilAnsweredBy(...addresses.filter((address) => address !== daemon.address));
-    await isLed(await running.start(at + 1, { listen: daemon.address }));
+    await isLed(await running.start(at + 1, { listen: daemon.address, config }));
     await readers.untilAnsweredBy(...addresses);
   }
   await readers.stop();

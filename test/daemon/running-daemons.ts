@@ -2,13 +2,18 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ChannelCredentials, type Client } from '@grpc/grpc-js';
+import { ChannelCredentials, type Client, type ClientOptions } from '@grpc/grpc-js';
 import { type Daemon, type DaemonOptions, startDaemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService, type NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
-import { RecordingLogger, unary } from '../control/control-server.js';
+import { ownConnection, RecordingLogger, unary } from '../control/control-server.js';
+import { waitUntil } from '../wait-until.js';
 
-type ClientConstructor<C extends Client> = new (address: string, credentials: ChannelCredentials) => C;
+type ClientConstructor<C extends Client> = new (
+  address: string,
+  credentials: ChannelCredentials,
+  options: ClientOptions,
+) => C;
 
 /** Nodes in this process, with data directories in one folder, and clients of them; `close` ends all of it. */
 export class RunningDaemons {
@@ -32,7 +37,7 @@ export class RunningDaemons {
     { address }: Daemon,
     credentials = ChannelCredentials.createInsecure(),
   ): C {
-    const client = new Service(address, credentials);
+    const client = new Service(address, credentials, ownConnection);
     this.#clients.push(client);
     return client;
   }
@@ -73,6 +78,21 @@ export class RunningDaemons {
   put(daemon: Daemon, key: string, credentials?: ChannelCredentials) {
     const client = this.clientOf(KvServiceClient, daemon, credentials);
     return unary(client, KvServiceService.put, { key, value: '1', session: undefined });
+  }
+
+  /** Writes through each node in turn until one is the leader, and returns it. A node's view of the leader may be stale. */
+  writeOnLeader(nodes: readonly Daemon[], key: string, credentials?: ChannelCredentials): Promise<Daemon> {
+    let attempts = 0;
+    return waitUntil(
+      () => {
+        const daemon = nodes[attempts++ % nodes.length] as Daemon;
+        return this.put(daemon, key, credentials).then(
+          () => daemon,
+          () => undefined,
+        );
+      },
+      { interval: 50 },
+    );
   }
 
   async close(): Promise<void> {

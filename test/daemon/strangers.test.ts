@@ -28,7 +28,7 @@ beforeEach(async () => {
   admin = credentialsOf({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'a' });
   nodes = await Promise.all([1, 2, 3].map((id) => startNode(id)));
   await running.bootstrap(nodes, admin, testClusterId);
-  await leaderOf();
+  await running.writeOnLeader(nodes, 'k', admin);
 });
 afterEach(async () => {
   for (const peer of peers.splice(0)) peer.close();
@@ -53,11 +53,8 @@ async function restart(id: number): Promise<void> {
 }
 
 /** The leader, once it has written something. */
-async function leaderOf(asked = nodes[0] as Daemon): Promise<Daemon> {
-  const { leader } = await running.until(asked, (state) => state.leader !== 0, admin);
-  const leading = nodes[leader - 1] as Daemon;
-  await running.put(leading, 'k', admin);
-  return leading;
+function leaderOf(): Promise<Daemon> {
+  return running.writeOnLeader(nodes, 'probe', admin);
 }
 
 const nodeAt = (id: number) => nodes[id - 1] as Daemon;
@@ -81,8 +78,13 @@ async function read(key: string): Promise<string | undefined> {
 async function change(ids: number[]): Promise<void> {
   const client = running.clientOf(MemberServiceClient, await leaderOf(), admin);
   const request = ChangeMembersRequest.fromPartial({ voters: { ids }, learners: { ids: [] } });
-  for await (const _ of client.changeMembers(request)) {
-    // Its events are the business of other tests.
+  // A leader that is removed ends the stream with an error. Wait until every remaining node has applied the change.
+  client
+    .changeMembers(request)
+    .on('error', () => {})
+    .resume();
+  for (const id of ids) {
+    await running.until(nodeAt(id), ({ members }) => members.length === ids.length, admin);
   }
 }
 

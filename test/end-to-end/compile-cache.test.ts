@@ -8,7 +8,7 @@ const folder = temporaryFolder();
 afterAll(() => folder.remove());
 
 /**
- * Runs a command of a user whose home is this folder. Node's compile cache is replaced, as older versions of Node have none.
+ * Runs a command as a user with this home. Stubs the compile cache, which older versions of Node lack.
  * @returns the folder that the cache was enabled with; undefined if it was not enabled
  */
 function cacheFolder(home: string): string | undefined {

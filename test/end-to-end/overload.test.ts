@@ -33,7 +33,7 @@ afterAll(async () => {
 });
 
 function connect(id: number): PlainClient {
-  const client = new PlainClient(cluster.address(id), { 'grpc.use_local_subchannel_pool': 1 });
+  const client = new PlainClient(cluster.address(id));
   clients.push(client);
   return client;
 }

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { type ChannelOptions, Client, type ClientReadableStream, credentials, type ServiceError } from '@grpc/grpc-js';
+import { Client, type ClientReadableStream, credentials, type ServiceError } from '@grpc/grpc-js';
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
 import { protoPath as healthProto } from 'grpc-health-check';
 
@@ -18,14 +18,13 @@ const definitions = loadSync([...files.map((file) => `raftctl/v1/${file}.proto`)
 export class PlainClient {
   readonly #client: Client;
 
-  /** @param channel additional gRPC channel options */
-  constructor(
-    readonly address: string,
-    channel: ChannelOptions = {},
-  ) {
-    // Reconnect quickly after a node restarts.
+  constructor(readonly address: string) {
+    // Reconnect quickly after a node restarts, and do not share the backoff of another client.
     const reconnect = { 'grpc.initial_reconnect_backoff_ms': 100, 'grpc.max_reconnect_backoff_ms': 500 };
-    this.#client = new Client(address, credentials.createInsecure(), { ...reconnect, ...channel });
+    this.#client = new Client(address, credentials.createInsecure(), {
+      ...reconnect,
+      'grpc.use_local_subchannel_pool': 1,
+    });
   }
 
   /** Calls `service.method`, such as `raftctl.v1.KvService` and `Put`. Rejects with gRPC's own error. */

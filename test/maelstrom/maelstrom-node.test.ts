@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { temporaryFolder } from '../end-to-end/binary.js';
+import { waitUntil } from '../wait-until.js';
 import { LinkFaults } from './link-faults.js';
 import { MaelstromProcess } from './maelstrom-process.js';
 import type { Body } from './node/protocol.js';
@@ -98,7 +99,7 @@ test('a duplicated request is applied once', async () => {
     process.write(JSON.stringify({ src: 'c1', dest: 'n1', body: { ...body, msg_id: id } }));
   const answers = (id: number) => lines.filter(({ body }) => body.in_reply_to === id).map(({ body }) => body);
   const answered = async (id: number, count: number) => {
-    while (answers(id).length < count) await new Promise(setImmediate);
+    await waitUntil(() => answers(id).length >= count);
     return answers(id);
   };
   say(1, { type: 'init', node_id: 'n1', node_ids: ['n1'] });

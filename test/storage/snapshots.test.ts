@@ -48,6 +48,8 @@ describe('taking', () => {
     const txn = store.beginApply();
     for (let i = 0; i < 20_000; i++) txn.put(bytes(`key ${String(i).padStart(6, '0')}`), bytes('before '.repeat(10)));
     await store.write({ entries: run(2, 3, 1), applied: mark(store, 2, 1) });
+    // A snapshot that has to wait for the database may rightly include the next write.
+    await store.settled();
     const taking = store.snapshots.create();
     for (let i = 0; i < 20_000; i++) txn.put(bytes(`key ${String(i).padStart(6, '0')}`), bytes('behind'));
     const changed = store.write({ entries: [], applied: mark(store, 3, 1) });
