@@ -35,7 +35,7 @@ describe('progress', () => {
     expect(documentOf(run)).toMatchObject({ ok: true, data: { peers: [{ id: 1 }, { id: 2 }, { id: 3 }], nodes: [] } });
   });
 
-  test("shows each node’s own view without a leader, and exits with 6", async () => {
+  test('shows each node’s own view without a leader, and exits with 6', async () => {
     withoutLeader(nodes);
     const text = await runCommand(Progress, 'progress', at);
     expect(text.exitCode).toBe(6);
@@ -46,7 +46,7 @@ describe('progress', () => {
     expect(documentOf(json)).toMatchObject({ data: { peers: [], nodes: [{ id: 1 }, { id: 2 }, { id: 3 }] } });
   });
 
-  test("has no match and no lag for a node that the leader has not heard from", async () => {
+  test('has no match and no lag for a node that the leader has not heard from', async () => {
     const status = steady().leader;
     if (status === undefined) throw new Error('a steady cluster has a leader');
     status.progress = [PeerProgress.fromPartial({ id: 3, next: 2001 })];
@@ -57,7 +57,7 @@ describe('progress', () => {
     );
   });
 
-  test("rounds a tiny rate to zero", () => {
+  test('rounds a tiny rate to zero', () => {
     const status = steady().leader;
     if (status === undefined) throw new Error('a steady cluster has a leader');
     status.progress = [
@@ -69,7 +69,7 @@ describe('progress', () => {
 });
 
 describe('status --watch', () => {
-  test("refuses a bad interval, and names the flag that was typed", async () => {
+  test('refuses a bad interval, and names the flag that was typed', async () => {
     const errorOf = async (...flags: string[]) =>
       (await runCommand(Status, 'status', [...at, ...flags])).stderr.split('\n', 1)[0];
     expect(await errorOf('--watch=0s')).toBe('error: --watch: 0s is too little');
@@ -79,7 +79,7 @@ describe('status --watch', () => {
 });
 
 describe('status of one node', () => {
-  test("is that node’s own view", async () => {
+  test('is that node’s own view', async () => {
     const run = await runCommand(Status, 'status', [...at, '--node', '2', '--json']);
     expect(documentOf(run)).toMatchObject({ kind: 'Node', source: { node: 2 }, data: { id: 2, name: 'n2' } });
     expect((await runCommand(Status, 'status', [...at, '--node', '2'])).stdout).toContain(`NODE     2  n2`);
@@ -93,7 +93,7 @@ describe('status of one node', () => {
     expect(stdout).toMatch(/^NODE +1 .*^TERMS +3: 8\.\.9\nSNAPSHOT +7, term 2$/ms);
   });
 
-  test("fails for an unknown node", async () => {
+  test('fails for an unknown node', async () => {
     const run = await runCommand(Status, 'status', [...at, '--node', '77']);
     expect(run.stdout).toBe('');
     expect(run.exitCode).not.toBe(0);
@@ -101,19 +101,19 @@ describe('status of one node', () => {
   });
 });
 
-describe("a check with an unknown result is not ok", () => {
+describe('a check with an unknown result is not ok', () => {
   const statuses = (view: ReturnType<typeof steady>) =>
     Object.fromEntries(toHealthData(assess(view)).checks.map(({ id, status }) => [id, status]));
 
-  test("without a leader, lag and configuration are unknown", () => {
+  test('without a leader, lag and configuration are unknown', () => {
     expect(statuses(leaderless())).toMatchObject({ leader: 'fail', replication: 'unknown', configuration: 'unknown' });
   });
 
-  test("with a leader, they are known", () => {
+  test('with a leader, they are known', () => {
     expect(Object.values(statuses(steady()))).not.toContain('unknown');
   });
 
-  test("lag is unknown for a node that the leader never heard from, but other nodes are still judged", () => {
+  test('lag is unknown for a node that the leader never heard from, but other nodes are still judged', () => {
     const view = oneDown();
     const peers = view.leader?.progress ?? [];
     const tell = (id: number, match: number | undefined) =>
@@ -124,7 +124,7 @@ describe("a check with an unknown result is not ok", () => {
     expect(statuses(view)).toMatchObject({ members: 'warn', replication: 'warn' });
   });
 
-  test("storage is unknown if no node reports it", async () => {
+  test('storage is unknown if no node reports it', async () => {
     for (const node of nodes) node.status.storage = undefined;
     const run = await runCommand(ClusterHealth, 'cluster:health', [...at, '--json']);
     const { checks } = documentOf(run).data as { checks: { id: string; status: string }[] };
@@ -138,7 +138,7 @@ describe('a check', () => {
     toHealthData(assess(view, { now, requireTolerance: 1, maxLag: 100 }));
   const found = (view: ReturnType<typeof steady>, id: string) => health(view).checks.find((check) => check.id === id);
 
-  test("has a start time, a value, a threshold and a warning code", () => {
+  test('has a start time, a value, a threshold and a warning code', () => {
     expect(found(oneDown(), 'members')).toMatchObject({
       status: 'warn',
       value: 3,
@@ -167,11 +167,17 @@ describe('a check', () => {
     expect([health(view).verdict, assess(view).health]).toEqual(['degraded', 'healthy']);
   });
 
+  test('wraps its message to fit the terminal', async () => {
+    const text = await healthText(health(leaderless()), false, plainStyle, { headers: true, width: 80 });
+    expect(text).toMatch(/^members +warn +n2 is unreachable .*\n {24}\S/m);
+    expect(text).not.toMatch(/.{81}/);
+  });
+
   test('that is ok has no code', () => {
     expect(health(steady()).checks.map(({ code }) => code)).toEqual(Array.from({ length: 8 }, () => null));
   });
 
-  test("shows these details only with -o wide", async () => {
+  test('shows these details only with -o wide', async () => {
     const options = { headers: true, width: undefined };
     const [head, ...rows] = (await healthText(health(oneDown()), true, plainStyle, options)).split('\n');
     expect(head).toMatch(/^CHECK +STATUS +MESSAGE +SINCE +OBSERVED +THRESHOLD +CODE$/);

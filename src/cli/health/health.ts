@@ -4,8 +4,8 @@ import { isoTime, nameOf } from '../cluster/cluster-data.js';
 import type { Assessment } from '../findings/assess.js';
 import type { CheckId, Facts } from '../findings/finding.js';
 import { diskFreeBytesMin } from '../findings/node-rules.js';
-import type { Style } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import { escapeControl, type Style } from '../terminal/style.js';
+import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { counted, formatBytes, formatTime } from '../terminal/units.js';
 
 type HealthData = ReturnType<typeof toHealthData>;
@@ -14,7 +14,11 @@ type HealthData = ReturnType<typeof toHealthData>;
 export function toHealthData(assessment: Assessment) {
   const checks = [...measurements(assessment)].map((measurement) => toCheck(measurement, assessment));
   const hasProblem = assessment.health === 'healthy' && checks.some(({ status }) => status !== 'ok');
-  return { verdict: hasProblem ? 'degraded' : assessment.health, tolerates: assessment.data.quorum.tolerates, checks } as const;
+  return {
+    verdict: hasProblem ? 'degraded' : assessment.health,
+    tolerates: assessment.data.quorum.tolerates,
+    checks,
+  } as const;
 }
 
 /** The figures that a check shows. Whether it passes is up to the findings. */
@@ -99,9 +103,12 @@ function replication({ view, members, maxLag }: Facts): Measurement {
 /** The checks as a table, followed by the verdict. */
 export async function healthText({ checks, verdict }: HealthData, wide: boolean, style: Style, options: TableOptions) {
   const heads = ['CHECK', 'STATUS', 'MESSAGE', ...(wide ? ['SINCE', 'OBSERVED', 'THRESHOLD', 'CODE'] : [])];
-  const rows = checks.map(({ id, status, message, since, value, threshold, code }) => {
+  const width = wide ? undefined : options.width && options.width - 'configuration  unknown  '.length;
+  const rows = checks.flatMap(({ id, status, message, since, value, threshold, code }) => {
     const figures = [value, threshold].map((n) => (id === 'storage' && n ? formatBytes(Number(n)) : String(n ?? '-')));
-    return [id, status === 'fail' ? 'FAIL' : status, message, formatTime(since ?? '-'), ...figures, code ?? '-'];
+    const [first = '', ...more] = fitSentence(escapeControl(message), width, '').split('\n');
+    const row = [id, status === 'fail' ? 'FAIL' : status, first, formatTime(since ?? '-'), ...figures, code ?? '-'];
+    return [row, ...more.map((line) => ['', '', line])];
   });
   const color = { healthy: style.bold, degraded: style.yellow, unavailable: style.red }[verdict];
   return `${await renderTable(heads, rows, options)}\n\n${color(verdict)}`;
