@@ -29,7 +29,7 @@ export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
 
   override async execute() {
     const { dir, size: writeBytes, duration: durationMs, 'election-timeout': electionTimeoutMs } = this.flags;
-    const { examineDisk } = await import('../../src/daemon/offline/inspection.js');
+    const { examineDisk } = await import('../../src/daemon/offline/index.js');
     this.progress(`writing to ${dir} for ${formatDuration(durationMs)}; Ctrl-C stops it`);
     const histogram = new LatencyHistogram();
     const { tried, ...disk } = await tidyWhenInterrupted((signal) =>

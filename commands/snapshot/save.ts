@@ -34,11 +34,11 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     } else {
       await refuseToOverwrite(file, overwrite);
     }
-    const { ArrivingSnapshot, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
+    const { SnapshotDecoder, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const client = await this.connect();
     const parts = await client.saveSnapshot(stale, reason, from);
     const saved = isStreamed
-      ? await streamSnapshot(process.stdout, parts, new ArrivingSnapshot())
+      ? await streamSnapshot(process.stdout, parts, new SnapshotDecoder())
       : await saveSnapshotFile(file, parts, verifySnapshotFile);
     const data = { ...saved, stale };
     return { data, text: snapshotFileLine(data, 'saved and verified'), names: isStreamed ? [] : [file] };

@@ -1,15 +1,16 @@
 import { RaftctlError } from '../base/errors.js';
 import type { CollectedNode } from './collected-node.js';
-import { holdsCommitted, isFurther } from './log-order.js';
+import { holdsCommitted, isMoreUpToDate } from './logs.js';
 
-/** Id of the risk that a base is chosen although another survivor has more. */
+/** Id of the risk of choosing a base although another survivor has a more up-to-date log. */
 export const NOT_LATEST_BASE = 'not-latest-base';
 
 /**
- * Whose log goes on. It must hold every entry that any survivor knows to be committed; of those that do, it is the one that is furthest.
+ * Chooses the base: the survivor whose log the recovered cluster keeps. It must hold every entry that any survivor
+ * knows to be committed. Of those survivors, it has the most up-to-date log.
  *
- * The furthest of all is not always among them. A leader of term 6 that wrote an entry to its own disk alone is further than a follower
- * whose last entry is of term 5 and was committed in term 7 with the help of nodes that are lost now.
+ * The most up-to-date log of all may not qualify. Say a leader of term 6 wrote an entry only to its own disk. A
+ * follower's last entry is from term 5, but was committed in term 7 with nodes that are now lost.
  *
  * @param wanted the operator's own choice
  * @throws RaftctlError E_REFUSED
@@ -19,41 +20,27 @@ export function chooseBase(
   wanted: number | undefined,
   acceptedRisks: readonly string[],
 ): CollectedNode {
+  const refuse = (message: string, hint: string) =>
+    new RaftctlError('E_REFUSED', message, { facts: survivors.map(positionOf), hint });
   const complete = survivors.filter((node) => survivors.every((other) => holdsCommitted(node, other)));
-  const best = complete.reduce<CollectedNode | undefined>(
-    (further, node) => (further === undefined || isFurther(node.log, further.log) ? node : further),
-    undefined,
-  );
+  const best = complete.find((node) => !complete.some((other) => isMoreUpToDate(other.log, node.log)));
   if (best === undefined) {
-    throw new RaftctlError('E_REFUSED', 'the survivors contradict each other: no log holds all that is committed', {
-      facts: survivors.map(positionOf),
-      hint: 'collect again from the nodes themselves: one of these files is of another time, or of a copy',
-    });
+    const hint = 'collect again from the nodes themselves: one of these files is outdated or comes from a copy';
+    throw refuse('the survivors contradict each other: no log holds all committed entries', hint);
   }
-  if (wanted === undefined || wanted === best.nodeId) return best;
+  if (wanted === undefined) return best;
   const chosen = survivors.find(({ nodeId }) => nodeId === wanted);
   if (chosen === undefined) throw new RaftctlError('E_REFUSED', `node ${wanted} is not among the collected files`);
-  if (!complete.includes(chosen)) throw lacksCommitted(chosen, survivors);
-  if (isFurther(best.log, chosen.log) && !acceptedRisks.includes(NOT_LATEST_BASE)) {
-    throw new RaftctlError(
-      'E_REFUSED',
-      `node ${wanted} is not the latest: node ${best.nodeId} has entries that it has not`,
-      {
-        facts: survivors.map(positionOf),
-        hint: `leave --base out, or accept that they are lost: --accept-risk ${NOT_LATEST_BASE}`,
-      },
-    );
+  const witness = survivors.find((other) => !holdsCommitted(chosen, other));
+  if (witness !== undefined) {
+    const reason = `it lacks entries that node ${witness.nodeId} knows to be committed`;
+    throw refuse(`node ${wanted} cannot be the base: ${reason}`, 'leave --base out');
+  }
+  if (isMoreUpToDate(best.log, chosen.log) && !acceptedRisks.includes(NOT_LATEST_BASE)) {
+    const hint = `leave --base out, or accept that they are lost: --accept-risk ${NOT_LATEST_BASE}`;
+    throw refuse(`node ${wanted} is not the latest: node ${best.nodeId} has entries that it lacks`, hint);
   }
   return chosen;
-}
-
-function lacksCommitted(chosen: CollectedNode, survivors: readonly CollectedNode[]): RaftctlError {
-  const knowing = survivors.find((other) => !holdsCommitted(chosen, other));
-  return new RaftctlError(
-    'E_REFUSED',
-    `node ${chosen.nodeId} cannot be the base: it lacks entries that node ${knowing?.nodeId} knows to be committed`,
-    { facts: survivors.map(positionOf), hint: 'leave --base out' },
-  );
 }
 
 /** `node 1: last 48, term 7, commit 44`. */

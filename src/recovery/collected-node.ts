@@ -1,31 +1,43 @@
 import type { ConfState } from '../gen/raft/v1/raft.js';
 
-/** A configuration, and the index of the entry from which on it counts. */
+/** A node and its address. */
+export interface PlacedNode {
+  readonly id: number;
+  readonly address: string;
+}
+
+/** A node with its address and name. */
+export interface NamedNode extends PlacedNode {
+  readonly name: string;
+}
+
+/** A configuration, and the index of the entry that introduced it. */
 export interface ConfigurationAt {
   readonly index: number;
   readonly confState: ConfState;
 }
 
-/** Entries [first, last] of the log are of one term. */
-export interface TermRange {
-  readonly term: number;
+/** The entries [first, last]. */
+export interface EntryRange {
   readonly first: number;
   readonly last: number;
 }
 
-/** An entry, by everything but its content. */
+/** Consecutive entries with the same term. */
+export type TermRange = EntryRange & { readonly term: number };
+
+/** An entry without its data. */
 export interface EntryFacts {
   readonly index: number;
   readonly term: number;
-  /** What it carries: a `command`, a `configuration`, or `nothing`. */
   readonly type: 'command' | 'configuration' | 'nothing';
   /** Bytes of its data. */
   readonly size: number;
 }
 
-/** What a log holds. Invariant: `ranges` are contiguous, ascending, and go from `truncatedIndex + 1` to `last`. */
+/** The shape of a log. Invariant: `ranges` ascend without a gap from `truncatedIndex + 1` to `last`. */
 export interface LogFacts {
-  /** Index and term of the last entry that was compacted away; these, and what is before, were applied. */
+  /** The last compacted entry. It and all earlier entries were applied. */
   readonly truncatedIndex: number;
   readonly truncatedTerm: number;
   readonly last: number;
@@ -33,32 +45,38 @@ export interface LogFacts {
   readonly ranges: readonly TermRange[];
 }
 
-/** A survivor: what was found in the data directory of a node that does not run. */
+/** A survivor: the facts that `recover collect` found in the data directory of a stopped node. */
 export interface CollectedNode {
   readonly clusterId: string;
-  /** Empty where the cluster has none. */
+  /** Empty if the cluster has no name. */
   readonly clusterName: string;
   readonly incarnation: number;
-  /** Incarnation to which the cluster was recovered without this node; absent where it has heard of none. */
+  /** Set if the node has learned that the cluster was recovered without it, to this incarnation. */
   readonly supersededBy?: number | undefined;
   readonly nodeId: number;
   /** Random id of the data directory. */
   readonly instance: string;
   readonly stateMachine: string;
   readonly dataDir: string;
-  /** RFC 3339, for people. */
+  /** RFC 3339. */
   readonly collectedAt: string;
   readonly hardState: { readonly term: number; readonly vote: number; readonly commit: number };
   readonly applied: { readonly index: number; readonly term: number };
   readonly log: LogFacts;
-  /** The applied configuration, then each that an entry behind it makes; the last is the newest in the log. */
+  /** The applied configuration, then one for each later change in the log. */
   readonly configurations: readonly ConfigurationAt[];
   /** Members of the applied configuration, for names and addresses. */
-  readonly members: readonly { readonly id: number; readonly name: string; readonly address: string }[];
-  /** Entries that this node did not know to be committed, the newest of them. */
+  readonly members: readonly NamedNode[];
+  /** The newest entries that this node did not know to be committed. */
   readonly tail: readonly EntryFacts[];
   readonly snapshots: readonly { readonly index: number; readonly term: number; readonly bytes: number }[];
   /** SHA-256 of the log, and of the applied state. */
   readonly logDigest: string;
   readonly stateDigest: string;
+}
+
+/** A node that was fenced off because it learned of the later incarnation `supersededBy`. */
+export interface FencedNode extends Pick<CollectedNode, 'nodeId' | 'clusterId' | 'clusterName' | 'incarnation'> {
+  readonly supersededBy: number;
+  readonly members: readonly PlacedNode[];
 }

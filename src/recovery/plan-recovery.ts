@@ -1,84 +1,73 @@
 import { RaftctlError } from '../base/errors.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
+import { emptyConfState } from '../raft/messages.js';
 import { chooseBase, NOT_LATEST_BASE } from './choose-base.js';
-import type { CollectedNode, ConfigurationAt, LogFacts } from './collected-node.js';
+import type { CollectedNode, ConfigurationAt } from './collected-node.js';
 import { laterIncarnation, laterIndex } from './later-incarnation.js';
-import { firstForeign, isFurther } from './log-order.js';
-import type { EntryRange, JointChoice, PlannedSurvivor, RecoveryPlan } from './recovery-plan.js';
+import { droppedEntries, isMoreUpToDate } from './logs.js';
+import type { JointChoice, Plan, RecoveryPlan } from './plans.js';
 import { checkAccountedFor, checkOneCluster, checkQuorumIsLost, quorumsOf } from './refusals.js';
 import { digestOf } from './sealed-document.js';
 
-/** What the operator says. */
-export interface RecoveryWish {
+/** The operator's input to a recovery. */
+export interface RecoveryRequest extends Pick<Plan, 'by' | 'reason' | 'createdAt'> {
   /** Ids that are gone for good. */
   readonly lost: readonly number[];
-  /** Whose log goes on; left out, the furthest that holds all that is known to be committed. */
+  /** The survivor whose log is kept. Default: see `chooseBase`. */
   readonly base?: number | undefined;
-  /** Voters afterwards, from among the survivors; left out, those that were voters. */
+  /** The survivors that become voters. Default: those that were voters. */
   readonly voters?: readonly number[] | undefined;
-  /** Whose voters go on where the configuration is joint. */
   readonly fromJoint?: JointChoice | undefined;
   readonly acceptedRisks?: readonly string[];
-  readonly by: string;
-  readonly reason: string;
-  /** RFC 3339. */
-  readonly createdAt: string;
 }
 
 /**
- * What to do about a cluster whose quorum is gone for good: whose log goes on, what becomes committed by that, who is a voter
- * afterwards. Decides nothing about nodes that nobody has heard of, and nothing where the survivors can still help themselves.
- * @throws RaftctlError E_REFUSED with the facts; E_JOINT where one half must be chosen, E_NOT_JOINT where there are none
+ * Plans a recovery: which log is kept, which entries become committed, and which survivors become voters.
+ * @throws RaftctlError E_REFUSED; E_JOINT if `fromJoint` is needed, E_NOT_JOINT if it does not apply
  */
-export function planRecovery(collected: readonly CollectedNode[], wish: RecoveryWish): RecoveryPlan {
-  // Of equals the lowest id is the base, in whatever order the files are named.
+export function planRecovery(collected: readonly CollectedNode[], request: RecoveryRequest): RecoveryPlan {
+  // The lowest id wins a tie for the base, whatever the order of the files.
   const survivors = collected.toSorted((a, b) => a.nodeId - b.nodeId);
   const first = checkOneCluster(survivors);
-  const base = chooseBase(survivors, wish.base, wish.acceptedRisks ?? []);
+  const base = chooseBase(survivors, request.base, request.acceptedRisks ?? []);
   const commit = Math.max(...survivors.map(({ hardState }) => hardState.commit));
-  const last = newestConfiguration(base, Number.POSITIVE_INFINITY);
-  // The base holds all that is known to be committed, so its log says which configuration that leads to.
+  const last = newestConfiguration(base);
+  // The base holds all entries known to be committed, so its log has the committed configuration.
   const inForce = newestConfiguration(base, commit);
-  checkAccountedFor(inForce, survivors, wish.lost);
+  checkAccountedFor(inForce, survivors, request.lost);
   checkQuorumIsLost(inForce, survivors);
-  const confState = nextConfiguration(last.confState, survivors, wish);
-  checkRisks(base, survivors, wish.acceptedRisks ?? []);
-  const start = { index: laterIndex(base.log.last, first.incarnation), term: highestTerm(survivors) + 1, confState };
-  const names = new Map([...survivors, base].flatMap(({ members }) => members.map((member) => [member.id, member])));
+  const confState = nextConfiguration(last.confState, survivors, request);
+  checkRisks(base, survivors, request.acceptedRisks ?? []);
+  const term = Math.max(...survivors.flatMap(({ hardState, log }) => [hardState.term, log.lastTerm])) + 1;
+  const start = { index: laterIndex(base.log.last, first.incarnation), term, confState };
+  const contents = survivors.map(contentDigest);
+  const after = laterIncarnation(first.incarnation, { base: base.nodeId, contents, start });
+  const known = new Map([...survivors, base].flatMap(({ members }) => members.map((member) => [member.id, member])));
+  const naming = (id: number) => ({ name: known.get(id)?.name || `n${id}`, address: known.get(id)?.address ?? '' });
   return {
     clusterId: first.clusterId,
     clusterName: first.clusterName,
-    createdAt: wish.createdAt,
-    by: wish.by,
-    reason: wish.reason,
+    createdAt: request.createdAt,
+    by: request.by,
+    reason: request.reason,
     stateMachine: first.stateMachine,
-    incarnation: { before: first.incarnation, after: incarnationAfter(first.incarnation, base, survivors, start) },
+    incarnation: { before: first.incarnation, after },
     lastConfiguration: last,
-    agreed: survivors.every((node) => newestConfiguration(node, Number.POSITIVE_INFINITY).index === last.index),
+    agreed: survivors.every((node) => newestConfiguration(node).index === last.index),
     quorums: quorumsOf(inForce.confState, survivors),
-    survivors: survivors.map((node) => ({ ...positionIn(node, base, confState), ...naming(names, node.nodeId) })),
-    lost: wish.lost.toSorted((a, b) => a - b).map((id) => ({ id, ...naming(names, id) })),
+    survivors: survivors.map((node) => ({ ...planSurvivor(node, base, confState), ...naming(node.nodeId) })),
+    lost: request.lost.toSorted((a, b) => a - b).map((id) => ({ id, ...naming(id) })),
     base: base.nodeId,
     commit,
-    willCommit: rangeOf(commit + 1, base.log.last),
+    willCommit: commit < base.log.last ? { first: commit + 1, last: base.log.last } : null,
     willCommitEntries: base.tail.filter(({ index }) => index > commit),
-    fromJoint: wish.fromJoint ?? null,
-    acceptedRisks: [...(wish.acceptedRisks ?? [])],
+    fromJoint: request.fromJoint ?? null,
+    acceptedRisks: [...(request.acceptedRisks ?? [])],
     start,
   };
 }
 
-function incarnationAfter(
-  before: number,
-  base: CollectedNode,
-  survivors: readonly CollectedNode[],
-  start: RecoveryPlan['start'],
-): number {
-  const contents = survivors.map(contentDigest);
-  return laterIncarnation(before, { base: base.nodeId, contents, start });
-}
-
-/** SHA-256 of all that a plan rests on. The term and the vote are not in it: they change each time a node is started. */
+/** SHA-256 of the facts that a plan depends on. It leaves out term and vote, which change whenever a node starts. */
 export function contentDigest({ clusterId, incarnation, nodeId, instance, ...node }: CollectedNode): string {
   const { hardState, applied, log, configurations, logDigest, stateDigest } = node;
   const { commit } = hardState;
@@ -86,37 +75,30 @@ export function contentDigest({ clusterId, incarnation, nodeId, instance, ...nod
   return digestOf({ ...identity, commit, applied, log, configurations, logDigest, stateDigest });
 }
 
-/** Newest configuration of a log up to an index. */
-function newestConfiguration({ configurations }: CollectedNode, upTo: number): ConfigurationAt {
-  return configurations.findLast(({ index }) => index <= upTo) ?? none;
+function newestConfiguration({ configurations }: CollectedNode, upTo = Number.POSITIVE_INFINITY): ConfigurationAt {
+  return configurations.findLast(({ index }) => index <= upTo) ?? { index: 0, confState: emptyConfState() };
 }
 
-const none: ConfigurationAt = {
-  index: 0,
-  confState: { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
-};
-
-function nextConfiguration(last: ConfState, survivors: readonly CollectedNode[], wish: RecoveryWish): ConfState {
+function nextConfiguration(last: ConfState, survivors: readonly CollectedNode[], request: RecoveryRequest): ConfState {
   const alive = survivors.map(({ nodeId }) => nodeId);
-  const candidates = votersToBe(last, wish.fromJoint);
-  const voters = wish.voters?.toSorted((a, b) => a - b) ?? alive.filter((id) => candidates.includes(id));
-  const stranger = voters.find((id) => !alive.includes(id));
-  if (stranger !== undefined)
-    throw new RaftctlError('E_REFUSED', `node ${stranger} is no survivor: it cannot be a voter`);
+  const candidates = votersAfter(last, request.fromJoint);
+  const voters = request.voters?.toSorted((a, b) => a - b) ?? alive.filter((id) => candidates.includes(id));
+  const absent = voters.find((id) => !alive.includes(id));
+  if (absent !== undefined) throw new RaftctlError('E_REFUSED', `node ${absent} is not a survivor: it cannot vote`);
   if (voters.length === 0) {
     throw new RaftctlError('E_REFUSED', 'no voter survives', {
       facts: [`voters were ${candidates.join(', ')}; collected: ${alive.join(', ')}`],
-      hint: `make voters of those that do: --voters ${alive.join(',')}`,
+      hint: `make the survivors voters: --voters ${alive.join(',')}`,
     });
   }
   const learners = alive.filter((id) => !voters.includes(id));
   return { voters, votersOutgoing: [], learners, learnersNext: [], autoLeave: false };
 }
 
-function votersToBe({ voters, votersOutgoing }: ConfState, choice: JointChoice | undefined): readonly number[] {
+function votersAfter({ voters, votersOutgoing }: ConfState, choice: JointChoice | undefined): readonly number[] {
   const isJoint = votersOutgoing.length > 0;
   if (isJoint && choice === undefined) {
-    throw new RaftctlError('E_JOINT', 'the last configuration is joint: which half goes on?', {
+    throw new RaftctlError('E_JOINT', 'the last configuration is joint: choose the half to keep', {
       facts: [`incoming {${voters.join(',')}}, outgoing {${votersOutgoing.join(',')}}`],
       hint: '--from-joint incoming, outgoing, or survivors for all voters of either half; what the other half has committed may be undone',
     });
@@ -124,32 +106,22 @@ function votersToBe({ voters, votersOutgoing }: ConfState, choice: JointChoice |
   if (!isJoint && choice !== undefined) {
     throw new RaftctlError('E_NOT_JOINT', 'the last configuration is not joint: leave --from-joint out');
   }
-  switch (choice) {
-    case 'outgoing':
-      return votersOutgoing;
-    case 'survivors':
-      return [...voters, ...votersOutgoing];
-    default:
-      return voters;
-  }
+  if (choice === 'survivors') return [...voters, ...votersOutgoing];
+  return choice === 'outgoing' ? votersOutgoing : voters;
 }
 
-/** A risk that is accepted and not there is a mistake: the operator thinks of another situation. */
+/** Accepting a risk that does not exist is refused: the operator has another situation in mind. */
 function checkRisks(base: CollectedNode, survivors: readonly CollectedNode[], accepted: readonly string[]): void {
   const latest = chooseBase(survivors, undefined, []);
-  const needed = isFurther(latest.log, base.log) ? [NOT_LATEST_BASE] : [];
+  const needed = isMoreUpToDate(latest.log, base.log) ? [NOT_LATEST_BASE] : [];
   const idle = accepted.find((risk) => !needed.includes(risk));
   if (idle === undefined) return;
   throw new RaftctlError('E_REFUSED', `--accept-risk ${idle}: there is no such risk here`, {
-    hint: needed.length > 0 ? `the one that is here is ${needed.join(', ')}` : 'leave it out',
+    hint: needed.length > 0 ? `the risk here is ${needed.join(', ')}` : 'leave it out',
   });
 }
 
-function positionIn(
-  node: CollectedNode,
-  base: CollectedNode,
-  { voters }: ConfState,
-): Omit<PlannedSurvivor, 'name' | 'address'> {
+function planSurvivor(node: CollectedNode, base: CollectedNode, { voters }: ConfState) {
   const { nodeId, log, hardState, logDigest } = node;
   return {
     id: nodeId,
@@ -158,29 +130,8 @@ function positionIn(
     commit: hardState.commit,
     role: voters.includes(nodeId) ? 'voter' : 'learner',
     isBase: node === base,
-    dropped: droppedFrom(log, base.log),
+    dropped: droppedEntries(log, base.log),
     content: contentDigest(node),
     logDigest,
-  };
-}
-
-function droppedFrom(log: LogFacts, base: LogFacts): EntryRange | null {
-  const first = firstForeign(log, base);
-  return first === undefined ? null : rangeOf(first, log.last);
-}
-
-function rangeOf(first: number, last: number): EntryRange | null {
-  return first > last ? null : { first, last };
-}
-
-function highestTerm(survivors: readonly CollectedNode[]): number {
-  return Math.max(...survivors.flatMap(({ hardState, log }) => [hardState.term, log.lastTerm]));
-}
-
-function naming(
-  names: ReadonlyMap<number, { readonly name: string; readonly address: string }>,
-  id: number,
-): { readonly name: string; readonly address: string } {
-  const member = names.get(id);
-  return { name: member?.name || `n${id}`, address: member?.address ?? '' };
+  } as const;
 }

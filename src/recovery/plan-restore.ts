@@ -1,57 +1,48 @@
 import { RaftctlError } from '../base/errors.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
+import type { PlacedNode } from './collected-node.js';
 import { laterIncarnation, laterIndex } from './later-incarnation.js';
-import type { PlacedNode, RestoredMember, RestorePlan, SnapshotFacts } from './restore-plan.js';
+import type { Plan, RestoredMember, RestorePlan, SnapshotFacts } from './plans.js';
 
-/** Incarnation of a cluster that was never recovered nor restored. */
+/** Incarnation of a cluster that was never recovered or restored. */
 const FIRST_INCARNATION = 1;
 
-/** The cluster that a copy becomes. */
+/** The identity of a cluster that is restored as a copy. */
 export interface NewCluster {
   /** 32 hex digits that no other cluster has. */
   readonly id: string;
-  /** Left out, that of the snapshot's cluster. */
+  /** Default: the name of the snapshot's cluster. */
   readonly name?: string | undefined;
 }
 
-/** What the operator says. */
-export interface RestoreWish {
-  /** Who votes afterwards, and where; left out, with `learners`, the members of the snapshot where they were. */
+interface RestoreRequest extends Pick<Plan, 'by' | 'reason' | 'createdAt'> {
+  /** Default: the members of the snapshot, at their old addresses. */
   readonly voters?: readonly PlacedNode[] | undefined;
   readonly learners?: readonly PlacedNode[] | undefined;
-  /** The new cluster; left out, the restored cluster replaces the one of the snapshot, and keeps its id. */
+  /** If absent, the restored cluster replaces the snapshot's cluster and keeps its id. */
   readonly newCluster?: NewCluster | undefined;
-  /** The latest incarnation that the cluster was ever of, where that is a later one than the snapshot's. */
+  /** The newest incarnation that the cluster ever had, if it is later than the snapshot's. */
   readonly latestIncarnation?: number | undefined;
-  readonly by: string;
-  readonly reason: string;
-  /** RFC 3339. */
-  readonly createdAt: string;
 }
 
 /**
- * How a cluster is made from a snapshot file. It is a new cluster, which has nothing to do with the old one, or it replaces the old one: then
- * it is of a later incarnation, and nodes of before and after refuse each other. What was written after the snapshot was taken is missing.
- * @throws RaftctlError E_JOINT where the snapshot is of a joint configuration and nobody says who is a member, E_USAGE for members that
- * make no sense, E_REFUSED
+ * Plans a restore from a snapshot file. The result is a new, unrelated cluster, or a later incarnation of the old one.
+ * Either way, old and restored nodes refuse each other. Writes after the snapshot are lost.
+ * @throws RaftctlError E_JOINT if the snapshot has a joint configuration and no members are given, E_USAGE for invalid
+ * members, E_REFUSED
  */
-export function planRestore(facts: SnapshotFacts, wish: RestoreWish): RestorePlan {
+export function planRestore(facts: SnapshotFacts, request: RestoreRequest): RestorePlan {
   const { stateMachine, configuration } = facts;
-  const members = membersToBe(facts, wish);
+  const members = membersAfter(facts, request);
   checkMembers(members);
   const idsOf = (role: RestoredMember['role']) => members.filter((member) => member.role === role).map(({ id }) => id);
-  const confState = {
-    voters: idsOf('voter'),
-    votersOutgoing: [],
-    learners: idsOf('learner'),
-    learnersNext: [],
-    autoLeave: false,
-  };
-  const { createdAt, by, reason, newCluster } = wish;
+  const [voters, learners] = [idsOf('voter'), idsOf('learner')];
+  const confState = { voters, votersOutgoing: [], learners, learnersNext: [], autoLeave: false };
+  const { createdAt, by, reason, newCluster } = request;
   const { sha256, bytes, index, term, clusterId, incarnation } = facts;
   const known = incarnation ?? FIRST_INCARNATION;
-  const before = Math.max(known, wish.latestIncarnation ?? known);
-  // In a term of its own as well: the state there is another one than the snapshot's.
+  const before = Math.max(known, request.latestIncarnation ?? known);
+  // The term is new too, because the state differs from the snapshot's.
   const start = { index: laterIndex(index, known, before), term: term + 1, confState };
   return {
     clusterId: newCluster?.id ?? clusterId,
@@ -69,26 +60,27 @@ export function planRestore(facts: SnapshotFacts, wish: RestoreWish): RestorePla
   };
 }
 
-function membersToBe(facts: SnapshotFacts, { voters, learners }: RestoreWish): readonly RestoredMember[] {
-  const named = (role: RestoredMember['role'], nodes: readonly PlacedNode[]): RestoredMember[] =>
-    nodes.map(({ id, address }) => {
-      const name = facts.members.find((member) => member.id === id)?.name || `n${id}`;
-      return { id, name, address, role };
-    });
-  if (voters !== undefined) {
-    return [...named('voter', voters), ...named('learner', learners ?? [])].sort((a, b) => a.id - b.id);
+/** Whether the restored cluster replaces the snapshot's cluster. */
+export function replacesCluster({ clusterId, snapshot }: Pick<RestorePlan, 'clusterId' | 'snapshot'>): boolean {
+  return clusterId === snapshot.clusterId;
+}
+
+function membersAfter(facts: SnapshotFacts, { voters, learners }: RestoreRequest): readonly RestoredMember[] {
+  if (voters === undefined) {
+    if (learners !== undefined) throw new RaftctlError('E_USAGE', 'learners need voters: name the voters too');
+    const { confState } = facts.configuration;
+    if (confState.votersOutgoing.length > 0) throw joint(confState);
+    voters = facts.members.filter(({ id }) => confState.voters.includes(id));
+    learners = facts.members.filter(({ id }) => confState.learners.includes(id));
   }
-  if (learners !== undefined) throw new RaftctlError('E_USAGE', 'learners alone make no cluster: name the voters too');
-  const { confState } = facts.configuration;
-  if (confState.votersOutgoing.length > 0) throw joint(confState);
-  const placed = (ids: readonly number[]) => facts.members.filter(({ id }) => ids.includes(id));
-  return [...named('voter', placed(confState.voters)), ...named('learner', placed(confState.learners))].sort(
-    (a, b) => a.id - b.id,
-  );
+  const nameOf = (id: number) => facts.members.find((member) => member.id === id)?.name || `n${id}`;
+  const withRole = (role: RestoredMember['role'], nodes: readonly PlacedNode[] = []) =>
+    nodes.map(({ id, address }) => ({ id, name: nameOf(id), address, role }));
+  return [...withRole('voter', voters), ...withRole('learner', learners)].sort((a, b) => a.id - b.id);
 }
 
 function joint({ voters, votersOutgoing }: ConfState): RaftctlError {
-  return new RaftctlError('E_JOINT', 'the snapshot is of a joint configuration: who is a member afterwards?', {
+  return new RaftctlError('E_JOINT', 'the snapshot has a joint configuration, so the new members must be named', {
     facts: [`incoming {${voters.join(',')}}, outgoing {${votersOutgoing.join(',')}}`],
     hint: 'name them: --node ID=HOST:PORT for each voter, --learner ID=HOST:PORT',
   });
@@ -104,7 +96,7 @@ function checkMembers(members: readonly RestoredMember[]): void {
   if (address !== undefined) throw new RaftctlError('E_USAGE', `two nodes have the address ${address}`);
   const lost = members.find((member) => member.address === '');
   if (lost === undefined) return;
-  throw new RaftctlError('E_REFUSED', `the snapshot does not say where node ${lost.id} listens`, {
+  throw new RaftctlError('E_REFUSED', `the snapshot has no address for node ${lost.id}`, {
     hint: 'name all members: --node ID=HOST:PORT',
   });
 }

@@ -5,15 +5,15 @@ import { configuredIds } from '../raft/conf-state.js';
 import { isTermNear } from '../raft/terms.js';
 import { positionOf } from './choose-base.js';
 import type { CollectedNode, ConfigurationAt } from './collected-node.js';
-import type { RecoveryPlan } from './recovery-plan.js';
 
 /**
- * Holds the collected files against each other: one cluster, one incarnation, one machine, each node once, none that was left behind.
+ * Checks that the survivors share cluster, incarnation and state machine, and that none is fenced off or collected
+ * twice. Returns the first one.
  * @throws RaftctlError E_REFUSED
  */
 export function checkOneCluster(survivors: readonly CollectedNode[]): CollectedNode {
   const [first] = survivors;
-  if (first === undefined) throw new RaftctlError('E_REFUSED', 'nothing was collected: there is nobody to go on with');
+  if (first === undefined) throw new RaftctlError('E_REFUSED', 'nothing was collected: a recovery needs a survivor');
   for (const key of ['clusterId', 'incarnation', 'stateMachine'] as const) {
     if (survivors.every((node) => node[key] === first[key])) continue;
     throw new RaftctlError('E_REFUSED', `the collected files are not of one cluster: their ${words[key]} differ`, {
@@ -28,7 +28,7 @@ export function checkOneCluster(survivors: readonly CollectedNode[]): CollectedN
   return first;
 }
 
-/** Why a node takes part in no recovery: there was one already, and it goes on without this node. */
+/** The error for a node that an earlier recovery has left out. */
 export function recoveredWithout(nodeId: number, incarnation: number): RaftctlError {
   return new RaftctlError('E_REFUSED', `the cluster was recovered without node ${nodeId}`, {
     facts: [`node ${nodeId} has heard from a member of incarnation ${incarnation}`],
@@ -39,9 +39,8 @@ export function recoveredWithout(nodeId: number, incarnation: number): RaftctlEr
 const words = { clusterId: 'cluster ids', incarnation: 'incarnations', stateMachine: 'state machines' } as const;
 
 /**
- * Whether every node that could take part is accounted for, and nobody else: the members of the configuration in force, and of each later
- * one that a survivor has in its log. A change that nobody knows to be committed counts both ways, since it may have been overwritten
- * elsewhere: whom it takes out may vote still, and whom it brings in may vote already.
+ * Checks that every possible member is either collected or declared lost, and that no other node is. A change that is
+ * not known to be committed may have been committed or overwritten, so its old and its new members both count.
  * @param inForce the newest configuration that a survivor knows to be committed
  * @throws RaftctlError E_REFUSED
  */
@@ -66,22 +65,16 @@ export function checkAccountedFor(
   const stranger = collected.find((id) => !members.includes(id));
   if (stranger !== undefined) refuse(`node ${stranger} is not a member any more`, 'leave its file out');
   const unheardOf = lost.find((id) => !members.includes(id));
-  if (unheardOf !== undefined) refuse(`node ${unheardOf} is named as lost, and was no member`);
+  if (unheardOf !== undefined) refuse(`node ${unheardOf} is named as lost, but was not a member`);
   const forgotten = members.filter((id) => !collected.includes(id) && !lost.includes(id));
-  if (forgotten.length > 0) {
-    const which = forgotten.join(', ');
-    refuse(
-      `node ${which}: neither collected nor named as lost`,
-      `stop it and collect it, or, if it is gone for good: --lost ${[...lost, ...forgotten].sort((a, b) => a - b).join(',')}`,
-    );
-  }
+  if (forgotten.length === 0) return;
+  const allLost = [...lost, ...forgotten].sort((a, b) => a - b).join(',');
+  const hint = `stop it and collect it, or, if it is gone for good: --lost ${allLost}`;
+  refuse(`node ${forgotten.join(', ')}: neither collected nor named as lost`, hint);
 }
 
-/** The majorities of a configuration, and how many of each are there. */
-export function quorumsOf(
-  { voters, votersOutgoing }: ConfState,
-  survivors: readonly CollectedNode[],
-): RecoveryPlan['quorums'] {
+/** The majorities of a configuration, and how many voters of each survive. */
+export function quorumsOf({ voters, votersOutgoing }: ConfState, survivors: readonly CollectedNode[]) {
   const alive = new Set(survivors.map(({ nodeId }) => nodeId));
   return [voters, votersOutgoing]
     .filter((set) => set.length > 0)
@@ -93,12 +86,12 @@ export function quorumsOf(
 }
 
 /**
- * Refuses if the survivors can elect a leader without a recovery. They cannot if the terms of two of them are so far apart that elections have not led
- * from one to the other: such nodes refuse each other.
+ * Refuses if the survivors can elect a leader without a recovery. They cannot if their terms are so far apart that they
+ * refuse each other.
  *
- * A later configuration, which nobody knows to be committed, is not asked: a node counts by one only once it has applied it. Were a quorum
- * of such a one a reason to refuse, survivors of {1,2,3,4,5} that have {1,2} at the end of their logs could neither elect nor recover.
- * @param committed the newest configuration that a survivor knows to be committed: it decides who elects
+ * Uncommitted configurations do not count, because a node uses a configuration only after applying it. Otherwise the
+ * survivors of {1,2,3,4,5} with {1,2} at the end of their logs could neither elect nor recover.
+ * @param committed the newest configuration that a survivor knows to be committed
  * @throws RaftctlError E_REFUSED
  */
 export function checkQuorumIsLost(committed: ConfigurationAt, survivors: readonly CollectedNode[]): void {

@@ -1,65 +1,44 @@
 import { createHash } from 'node:crypto';
 import { RaftctlError } from '../base/errors.js';
 import type { CollectedNode } from './collected-node.js';
-import type { RecoveryPlan } from './recovery-plan.js';
-import type { RestorePlan } from './restore-plan.js';
+import type { RecoveryPlan, RestorePlan, RestoreResult } from './plans.js';
 
-/** What a restore comes to. */
-export interface RestoreResult {
-  /** SHA-256, hex, of the snapshot file that every node begins with: all of them make the same one. */
-  readonly resultSha256: string;
-}
-
-/** What recovery and restore write into files. */
+/** The kinds of files that recovery and restore write. */
 interface Documents {
   readonly RecoveryFacts: CollectedNode;
   readonly RecoveryPlan: RecoveryPlan;
   readonly RestorePlan: RestorePlan & RestoreResult;
 }
 
-/** Version of the files' form. */
 const FORMAT_VERSION = 1;
 
-/** What says that nobody has changed a file since it was written. */
-interface Seal {
-  /** SHA-256 of all that is before it, as JSON without spaces. */
-  readonly sha256: string;
-}
+/** A document with the SHA-256 of all its other fields, as JSON without spaces. */
+type Sealed<Kind extends keyof Documents> = Documents[Kind] & { readonly sha256: string };
 
-/** A document as it is written to a file: itself, and a checksum over it. */
-export function sealDocument<Kind extends keyof Documents>(
-  kind: Kind,
-  content: Documents[Kind],
-): Documents[Kind] & Seal {
+/** Adds kind, version and checksum to a document, for writing it to a file. */
+export function sealDocument<Kind extends keyof Documents>(kind: Kind, content: Documents[Kind]): Sealed<Kind> {
   const body = { kind, formatVersion: FORMAT_VERSION, ...content };
   return { ...body, sha256: digestOf(body) };
 }
 
-/**
- * Reads what `sealDocument` made.
- * @param name of the file, for people
- * @throws RaftctlError E_USAGE for anything else, or where it was changed
- */
-export function openDocument<Kind extends keyof Documents>(
-  kind: Kind,
-  text: string,
-  name: string,
-): Documents[Kind] & Seal {
+/** Parses and verifies the text of the file `name`. @throws RaftctlError E_USAGE if it is invalid or was changed */
+export function openDocument<Kind extends keyof Documents>(kind: Kind, text: string, name: string): Sealed<Kind> {
+  const unusable = (reason: string) => new RaftctlError('E_USAGE', `${name} cannot be used: ${reason}`);
   const value = parse(text);
   const { sha256, ...body } = { ...(typeof value === 'object' ? value : {}) } as Readonly<Record<string, unknown>>;
-  if (typeof body['kind'] !== 'string') throw unusable(name, 'it is no file of a recovery or a restore');
-  if (body['kind'] !== kind) throw unusable(name, `it holds a ${body['kind']}, not a ${kind}`);
-  if (body['formatVersion'] !== FORMAT_VERSION) throw unusable(name, 'it is of another version of raftctl');
-  if (!isSealedBy(sha256, body)) throw unusable(name, 'its checksum does not match: it was changed, or is cut short');
-  // The checksum says that `sealDocument` has written all of it.
-  return value as Documents[Kind] & Seal;
+  if (typeof body['kind'] !== 'string') throw unusable('it is not a recovery or restore file');
+  if (body['kind'] !== kind) throw unusable(`it holds a ${body['kind']}, not a ${kind}`);
+  if (body['formatVersion'] !== FORMAT_VERSION) throw unusable('it is from another version of raftctl');
+  if (!isSealedBy(sha256, body)) throw unusable('its checksum does not match: it was changed, or is cut short');
+  // The checksum shows that `sealDocument` wrote it.
+  return value as Sealed<Kind>;
 }
 
 function isSealedBy(sha256: unknown, body: object): boolean {
   try {
     return sha256 === digestOf(body);
   } catch (thrown) {
-    // Nested so deep that it cannot be written: nobody has written it.
+    // Nested too deeply to serialize, so `sealDocument` cannot have written it.
     if (thrown instanceof RangeError) return false;
     throw thrown;
   }
@@ -76,8 +55,4 @@ function parse(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-function unusable(name: string, reason: string): RaftctlError {
-  return new RaftctlError('E_USAGE', `${name} cannot be used: ${reason}`);
 }

@@ -1,44 +1,62 @@
-import { messageOf, RaftctlError } from '../base/errors.js';
+import { AssertionError } from '../base/assert.js';
+import { type ErrorDetails, messageOf, RaftctlError } from '../base/errors.js';
 
-/**
- * The way back for a node whose data cannot be trusted any more: its peers have what it has lost, and must not take it for what it was.
- * @param emptying how its directory is emptied
- */
-function rebuildHint(emptying: string): string {
-  return `its peers have what is lost here: raftctl member remove ID, ${emptying}, then start it with --id NEW and raftctl member add ADDRESS`;
+/** How to rebuild a node from its peers. It needs a new id, because it has forgotten its votes. */
+export function rebuildHint(emptying = 'raftctl node reset on this directory'): string {
+  return `rebuild the node from its peers: raftctl member remove ID, ${emptying}, then start it with --id NEW and raftctl member add ADDRESS`;
 }
 
-export const REBUILD_HINT = rebuildHint('raftctl node reset on this directory');
+/** E_CORRUPT for damaged data of this node, with the hint how to rebuild the node. */
+export function damagedData(message: string, details: ErrorDetails = {}): RaftctlError {
+  return new RaftctlError('E_CORRUPT', message, { hint: rebuildHint(), ...details });
+}
 
-/** Where nothing says any more whose directory it is, a reset could not take note of the id. */
-export const NAMELESS_REBUILD_HINT = rebuildHint('move this directory away');
-
-/** An entry that cannot be trusted: the node must neither serve it nor vote on it. */
+/** A damaged log entry. The node must neither serve it nor vote on it. */
 export function damagedEntry(index: number, reason: string, cause?: unknown): RaftctlError {
-  return new RaftctlError('E_CORRUPT', `entry ${index} of the log is damaged: ${reason}`, {
-    cause,
-    hint: REBUILD_HINT,
-  });
+  return damagedData(`entry ${index} of the log is damaged: ${reason}`, { cause });
 }
 
-export function damagedRecord(key: Uint8Array, reason: string): RaftctlError {
-  const name = Buffer.from(key).toString('hex');
-  return new RaftctlError('E_CORRUPT', `the record ${name} of the state is damaged: ${reason}`, { hint: REBUILD_HINT });
+/** A damaged record of the meta table or of a keyspace. */
+export function damagedRecord(table: string, key: Uint8Array, reason = 'its checksum does not match'): RaftctlError {
+  return damagedData(`${recordName(table, key)} is damaged: ${reason}`);
 }
 
+/** Names a record in a message. Keys of the meta table are text; other keys are shown in hex. */
+export function recordName(table: string, key: Uint8Array): string {
+  const bytes = Buffer.from(key);
+  return table === 'meta' ? `the record ${bytes} of the database` : `the record ${bytes.toString('hex')} of the state`;
+}
+
+/** Records that are intact but do not fit together. */
 export function inconsistent(reason: string): RaftctlError {
-  return new RaftctlError('E_CORRUPT', `the database contradicts itself: ${reason}`, { hint: REBUILD_HINT });
+  return damagedData(`the database contradicts itself: ${reason}`);
 }
 
-export function unreadable(thrown: unknown): RaftctlError {
-  if (messageOf(thrown).includes('closed database')) return new RaftctlError('E_STOPPED', 'the store is closed');
-  return new RaftctlError('E_CORRUPT', `the database cannot be read: ${messageOf(thrown)}`, {
-    cause: thrown,
-    hint: REBUILD_HINT,
+/** A member of a cluster has lost its whole database. */
+export function lostDatabase(nodeId: number, finding: string): RaftctlError {
+  return damagedData(`${finding}, but node ${nodeId} is a member of a cluster`, {
+    facts: ['a member that has forgotten its votes can break the cluster'],
   });
 }
 
-/** What is said of a snapshot file that cannot be trusted. */
+/** A damaged snapshot file. The live data is not affected, so the node needs no rebuild. */
 export function damagedSnapshot(reason: string): RaftctlError {
   return new RaftctlError('E_CORRUPT', `the snapshot file is damaged: ${reason}`);
+}
+
+/** Says that a file has a format that this version cannot read. */
+export function otherFormat(name: string, found: number, supported: number): string {
+  const writer = found > supported ? 'a newer' : 'an older';
+  return `${name} was written by ${writer} raftctl: its format is ${found}, this one reads ${supported}`;
+}
+
+/** Wraps an error of the system in E_DISK. Our own errors pass through unchanged. */
+export function diskError(what: string, cause: unknown, details: ErrorDetails = {}): Error {
+  if (cause instanceof RaftctlError || cause instanceof AssertionError) return cause;
+  return new RaftctlError('E_DISK', `${what}: ${messageOf(cause)}`, { cause, ...details });
+}
+
+/** The error for any use of a store after `close`. */
+export function storeClosed(): RaftctlError {
+  return new RaftctlError('E_STOPPED', 'the store is closed');
 }

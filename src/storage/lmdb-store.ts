@@ -1,6 +1,5 @@
 import { assert } from '../base/assert.js';
 import { RaftctlError } from '../base/errors.js';
-import type { Logger } from '../base/logger.js';
 import type { Entry, HardState, Snapshot, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type {
@@ -18,7 +17,7 @@ import { configuredIds } from '../raft/conf-state.js';
 import { SnapshotTemporarilyUnavailableError } from '../raft/errors.js';
 import { emptyConfState } from '../raft/messages.js';
 import type { GetEntriesContext, RaftState } from '../raft/storage.js';
-import type { DatabaseStats, Environment, KeyspaceNumber, WriteBatch } from './database/environment.js';
+import { type DatabaseStats, idleKeyspace, type KeyspaceNumber, type WriteBatch } from './database/environment.js';
 import {
   appliedRecord,
   bootstrapRecord,
@@ -27,104 +26,76 @@ import {
   type StoredState,
 } from './database/meta-records.js';
 import { keyBytes, sealRecord } from './database/sealed-record.js';
-import type { DiskFailure } from './directory/disk-failure.js';
+import type { Table } from './database/table.js';
 import type { DiskSpace } from './directory/disk-space.js';
-import { FIRST_INCARNATION, type StoredIdentity, writeIdentity, writeSettings } from './directory/identity.js';
+import {
+  checkSameCluster,
+  FIRST_INCARNATION,
+  type StoredIdentity,
+  writeIdentity,
+  writeSettings,
+} from './directory/identity.js';
 import type { DirectoryLock } from './directory/lock.js';
-import type { CommitQueue } from './journal/commit-queue.js';
-import type { Journal } from './journal/journal.js';
-import type { Sweeper } from './journal/sweeper.js';
 import type { EntryLog, Leftover } from './log/entry-log.js';
 import { indexOfKey, logKey } from './log/log-record.js';
 import type { DatabaseCheck } from './page-check/page-check.js';
-import type { SnapshotCatalog } from './snapshots/catalog.js';
-import { NodeSnapshots } from './snapshots/node-snapshots.js';
-import { ApplyTxn, HeldKeyspace } from './state/apply-txn.js';
+import { NodeSnapshots, type SnapshotParts } from './snapshots/node-snapshots.js';
+import { ApplyTxn } from './state/apply-txn.js';
 import { KeyspaceReader } from './state/keyspace-reader.js';
 import { Overlay } from './state/overlay.js';
 
-/** What a store is put together from, once its directory is known to be sound. */
-export interface LmdbStoreParts {
+/** The opened and verified parts of a data directory. */
+export interface LmdbStoreParts extends SnapshotParts {
   readonly dataDir: string;
-  readonly environment: Environment;
-  /** What of the database is yet to be looked at; undefined where nothing is. */
+  /** Undefined if the database needs no background check. */
   readonly check: DatabaseCheck | undefined;
-  readonly identity: StoredIdentity;
-  readonly settings: NodeSettings;
-  readonly stored: StoredState;
   readonly log: EntryLog;
-  readonly journal: Journal;
-  readonly commits: CommitQueue;
-  readonly sweeper: Sweeper;
-  readonly catalog: SnapshotCatalog;
-  /** Undefined where somebody else holds the directory. */
+  /** Undefined if the caller holds the lock. */
   readonly lock: DirectoryLock | undefined;
   readonly space: DiskSpace;
-  readonly failure: DiskFailure;
-  readonly logger: Logger;
-  readonly nowMs: () => number;
 }
 
-/** The disk of a node, on LMDB. Made by `openStore`. */
+/** The disk of a node, on LMDB. `openStore` creates it, and `LogStore` documents its members. */
 export class LmdbStore implements LogStore {
   readonly snapshots: NodeSnapshots;
-  #identity: StoredIdentity;
-  #identityWritten: Promise<void> = Promise.resolve();
-  #settings: NodeSettings;
-  #bootstrapSpec: BootstrapSpec | undefined;
-  #hardState: HardState;
-  #applied: AppliedMark;
-  #flushedApplied: number;
+  bootstrapSpec: BootstrapSpec | undefined;
+  applied: AppliedMark;
+  flushedApplied: number;
+  /** The live keyspace. */
+  keyspace: KeyspaceNumber;
   /** Index up to which the database has the state. */
   #settledApplied: number;
-  #keyspace: KeyspaceNumber;
+  #hardState: HardState;
+  #identityWritten: Promise<void> = Promise.resolve();
   #writes = 0;
   #closing: Promise<void> | undefined;
   #stats: DatabaseStats = { dbBytes: 0, mapBytes: 0, readers: 0 };
   readonly #log: EntryLog;
   readonly #overlay = new Overlay();
-  readonly #held = new Set<HeldKeyspace>();
-  readonly #applyTxn: StateTxn;
-  readonly serve = (address: string): void => this.parts.lock?.tellAddress(address);
+  readonly #applyTxn = new ApplyTxn(this.#overlay, new KeyspaceReader(() => this.#liveTable));
 
-  constructor(private readonly parts: LmdbStoreParts) {
-    const { environment, commits, sweeper, catalog, stored, nowMs, failure } = parts;
-    this.#identity = parts.identity;
-    this.#settings = parts.settings;
+  constructor(
+    private readonly parts: LmdbStoreParts,
+    stored: StoredState,
+    public identity: StoredIdentity,
+    public settings: NodeSettings,
+  ) {
     this.#log = parts.log;
-    this.#bootstrapSpec = stored.bootstrapSpec;
+    this.bootstrapSpec = stored.bootstrapSpec;
     this.#hardState = stored.hardState;
-    this.#applied = stored.applied;
-    this.#flushedApplied = stored.applied.index;
+    this.applied = stored.applied;
+    this.flushedApplied = stored.applied.index;
     this.#settledApplied = stored.applied.index;
-    this.#keyspace = stored.keyspace;
-    this.#applyTxn = new ApplyTxn(this.#overlay, new KeyspaceReader(() => environment.states[this.#keyspace]));
-    this.snapshots = new NodeSnapshots({
-      ...{ environment, commits, sweeper, catalog, nowMs, failure, logger: parts.logger },
-      identity: () => this.#identity,
-      live: () => ({ keyspace: this.#keyspace, index: this.#applied.index }),
-      flushedIndex: () => this.#flushedApplied,
-    });
+    this.keyspace = stored.keyspace;
+    this.snapshots = new NodeSnapshots(parts, this);
+    // The previous process may have stopped in the middle of a sweep.
+    this.#sweepLog({ from: 0, to: this.firstIndex() - 1 });
+    this.#sweepLog({ from: this.lastIndex() + 1, to: Number.MAX_SAFE_INTEGER });
+    this.#sweepIdleKeyspace(this.keyspace);
   }
 
-  get identity(): NodeIdentity {
-    return this.#identity;
-  }
-
-  get settings(): NodeSettings {
-    return this.#settings;
-  }
-
-  get bootstrapSpec(): BootstrapSpec | undefined {
-    return this.#bootstrapSpec;
-  }
-
-  get applied(): AppliedMark {
-    return this.#applied;
-  }
-
-  get flushedApplied(): number {
-    return this.#flushedApplied;
+  serve(address: string): void {
+    this.parts.lock?.tellAddress(address);
   }
 
   onFailure(tell: (reason: Error) => void): void {
@@ -136,7 +107,7 @@ export class LmdbStore implements LogStore {
   }
 
   initialState(): RaftState {
-    return { hardState: this.#hardState, confState: this.#applied.confState };
+    return { hardState: this.#hardState, confState: this.applied.confState };
   }
 
   firstIndex(): number {
@@ -157,7 +128,7 @@ export class LmdbStore implements LogStore {
 
   snapshot(requestIndex: number, to: number): Snapshot {
     const newest = this.snapshots.list()[0];
-    // One that ends before the log begins would leave its receiver with a gap; one from before it was a member it would refuse for ever.
+    // A snapshot from before the first log entry leaves a gap. A peer also refuses one that does not list it.
     const useful = Math.max(requestIndex, this.#log.firstIndex - 1);
     if (newest !== undefined && newest.index >= useful && configuredIds(newest.confState).has(to)) {
       const { index, term, confState } = newest;
@@ -176,77 +147,58 @@ export class LmdbStore implements LogStore {
   }
 
   hold(): HeldState {
-    const { environment } = this.parts;
-    const table = environment.states[this.#keyspace];
-    const held = new HeldKeyspace(environment, table, this.#overlay.copy(), (released) => this.#held.delete(released));
-    this.#held.add(held);
-    return held;
+    const table = this.#liveTable;
+    const held = this.parts.environment.hold();
+    const view = new ApplyTxn(this.#overlay.copy(), new KeyspaceReader(() => table, held));
+    return { view, release: () => held.release() };
   }
 
   write(turn: TurnWrites): Promise<void> {
     const write = ++this.#writes;
     const leftovers: Leftover[] = [];
-    const keep = (leftover: Leftover | undefined) => {
-      if (leftover !== undefined) leftovers.push(leftover);
-    };
     const onSettled = () => {
       this.#log.onSettled(write);
       for (const leftover of leftovers) this.#sweepLog(leftover);
-      if (turn.snapshot !== undefined) this.#sweepKeyspace(keyspace);
+      if (turn.snapshot !== undefined) this.#sweepIdleKeyspace(keyspace);
     };
     const flushed = this.parts.commits.commit((batch) => {
-      if (turn.snapshot !== undefined) keep(this.#install(batch, turn.snapshot));
-      if (turn.entries.length > 0) keep(this.#append(batch, turn.entries, write));
+      if (turn.snapshot !== undefined) leftovers.push(this.#install(batch, turn.snapshot));
+      if (turn.entries.length > 0) leftovers.push(this.#append(batch, turn.entries, write));
       if (turn.hardState !== undefined) this.#setHardState(batch, turn.hardState);
       if (turn.applied !== undefined) this.#setApplied(turn.applied);
       assert(!this.#overlay.hasOpenWrites, 'apply has written to the state, but does not say up to which entry');
     }, onSettled);
-    if (turn.applied !== undefined) this.parts.commits.follow((batch) => this.#writeState(batch));
-    const { index } = this.#applied;
-    const keyspace = this.#keyspace;
+    if (turn.applied !== undefined) this.parts.commits.addOnSettle((batch) => this.#writeState(batch));
+    const { index } = this.applied;
+    const keyspace = this.keyspace;
     return flushed.then(() => {
-      this.#flushedApplied = index;
+      this.flushedApplied = index;
     });
   }
 
   async bootstrap(spec: BootstrapSpec, state: readonly StateRecord[]): Promise<void> {
-    const existing = this.#bootstrapSpec;
-    const { clusterId } = this.#identity;
+    const existing = this.bootstrapSpec;
+    const { nodeId, clusterId } = this.identity;
     const isOther = [existing?.clusterId ?? '', clusterId].some((id) => id !== '' && id !== spec.clusterId);
     if (isOther || (existing === undefined && this.lastIndex() > 0)) {
-      throw new RaftctlError(
-        'E_ALREADY_BOOTSTRAPPED',
-        `node ${this.#identity.nodeId} is of cluster ${clusterId || existing?.clusterId} already`,
-      );
+      const own = clusterId || existing?.clusterId;
+      throw new RaftctlError('E_ALREADY_BOOTSTRAPPED', `node ${nodeId} already belongs to cluster ${own}`);
     }
     if (existing === undefined) await this.#writeBootstrap(spec, state);
-    // Where this does not happen any more, the next start makes up for it.
+    // After a crash at this point, the next start completes the identity.
     if (clusterId === '') await this.noteFindings({ clusterId: spec.clusterId, incarnation: FIRST_INCARNATION });
   }
 
   async adopt(clusterId: string, stateMachine: string, incarnation = FIRST_INCARNATION): Promise<void> {
-    const own = this.#identity;
-    if (stateMachine !== own.stateMachine) {
-      throw new RaftctlError(
-        'E_WRONG_STATE_MACHINE',
-        `cluster ${clusterId} runs a ${stateMachine}, node ${own.nodeId} has a ${own.stateMachine}`,
-      );
-    }
-    if (own.clusterId !== '' && own.clusterId !== clusterId) {
-      throw new RaftctlError(
-        'E_WRONG_CLUSTER',
-        `node ${own.nodeId} is of cluster ${own.clusterId}, not of ${clusterId}`,
-      );
-    }
-    if (own.clusterId === '') await this.noteFindings({ clusterId, incarnation });
+    checkSameCluster(this.identity, { clusterId, stateMachine }, 'the peer');
+    if (this.identity.clusterId === '') await this.noteFindings({ clusterId, incarnation });
   }
 
   noteFindings(found: Partial<NodeIdentity>): Promise<void> {
-    // One after the other, so that none takes back what another one has written.
+    // One write at a time, so that none undoes another.
     const written = this.#identityWritten.then(async () => {
-      const identity = { ...this.#identity, ...found };
-      await this.parts.failure.watch(writeIdentity(this.parts.dataDir, identity));
-      this.#identity = identity;
+      const identity = { ...this.identity, ...found };
+      this.identity = await this.parts.failure.watch(writeIdentity(this.parts.dataDir, identity));
     });
     this.#identityWritten = written.catch(() => {});
     return written;
@@ -254,17 +206,17 @@ export class LmdbStore implements LogStore {
 
   async saveSettings(settings: NodeSettings): Promise<void> {
     await this.parts.failure.watch(writeSettings(this.parts.dataDir, settings));
-    this.#settings = settings;
+    this.settings = settings;
   }
 
   async compact(index: number): Promise<void> {
-    assert(index <= this.#applied.index, `cannot compact up to ${index}: applied is ${this.#applied.index}`);
-    // After a crash the state is what the database has, and what the log has behind that.
+    assert(index <= this.applied.index, `cannot compact up to ${index}: applied is ${this.applied.index}`);
+    // After a crash, the state is rebuilt from the database and the later log entries. Those must still exist.
     if (index > this.#settledApplied) await this.settled();
     if (index < this.firstIndex()) return;
     const leftover = this.#log.compact(index);
     await this.parts.commits.commit((batch) => boundsRecord.write(batch, this.parts.environment, this.#log.bounds));
-    if (leftover !== undefined) this.#sweepLog(leftover);
+    this.#sweepLog(leftover);
   }
 
   settled(): Promise<void> {
@@ -276,7 +228,7 @@ export class LmdbStore implements LogStore {
     try {
       this.#stats = environment.stats;
     } catch {
-      // Closed, or damaged: then as it was before. Reads and writes say what is wrong.
+      // The database is closed or damaged. Keep the last values: reads and writes report the error.
     }
     return { dataDir, ...this.#stats, diskFreeBytes: space.freeBytes() ?? 0 };
   }
@@ -291,41 +243,50 @@ export class LmdbStore implements LogStore {
   }
 
   async #close(): Promise<void> {
-    const { commits, journal, sweeper, environment, check, lock } = this.parts;
-    for (const held of this.#held) held.release();
-    // At once: a snapshot that comes in may be waiting for a long sweep.
+    const { commits, sweeper, environment, check, lock } = this.parts;
+    // Concurrently, because an incoming snapshot may be waiting for a long sweep.
     await Promise.all([this.snapshots.close(), sweeper.close()]);
     await check?.close();
-    const isSettled = await commits.close(new RaftctlError('E_STOPPED', 'the store is closed')).then(
+    const isSettled = await commits.close().then(
       () => true,
       () => false,
     );
     this.status();
     await environment.close();
-    await journal.close(isSettled);
+    await commits.journal.close(isSettled);
     await lock?.release();
   }
 
-  #install(batch: WriteBatch, metadata: SnapshotMetadata): Leftover | undefined {
-    const { environment } = this.parts;
+  get #liveTable(): Table {
+    return this.parts.environment.states[this.keyspace];
+  }
+
+  /** Replaces log and state by the staged snapshot. */
+  #install(batch: WriteBatch, metadata: SnapshotMetadata): Leftover {
     assert(!this.#overlay.hasOpenWrites, 'a turn that installs a snapshot applies nothing before it');
-    const { header, keyspace } = this.snapshots.takeStaged(metadata);
+    const { index, term, configIndex, confState, bootstrap } = this.snapshots.takeStaged(metadata);
     this.#overlay.clear();
-    this.#keyspace = keyspace;
-    const { index, term, configIndex } = header;
-    this.#applied = { index, term, configIndex, confState: header.confState ?? this.#applied.confState };
-    appliedRecord.write(batch, environment, { ...this.#applied, keyspace });
-    if (this.#bootstrapSpec === undefined && header.bootstrap !== undefined) {
-      this.#bootstrapSpec = header.bootstrap;
-      bootstrapRecord.write(batch, environment, header.bootstrap);
-    }
-    const leftover = this.#log.restart(index, term);
-    boundsRecord.write(batch, environment, this.#log.bounds);
+    this.keyspace = idleKeyspace(this.keyspace);
     this.#setHardState(batch, { ...this.#hardState, commit: Math.max(this.#hardState.commit, index) });
+    const applied = { index, term, configIndex, confState: confState ?? this.applied.confState };
+    return this.#restartAt(batch, applied, bootstrap);
+  }
+
+  /** Starts an empty log after `applied`, for a bootstrap or a snapshot. */
+  #restartAt(batch: WriteBatch, applied: AppliedMark, spec: BootstrapSpec | undefined): Leftover {
+    const { environment } = this.parts;
+    this.applied = applied;
+    appliedRecord.write(batch, environment, { ...applied, keyspace: this.keyspace });
+    if (this.bootstrapSpec === undefined && spec !== undefined) {
+      this.bootstrapSpec = spec;
+      bootstrapRecord.write(batch, environment, spec);
+    }
+    const leftover = this.#log.restart(applied.index, applied.term);
+    boundsRecord.write(batch, environment, this.#log.bounds);
     return leftover;
   }
 
-  #append(batch: WriteBatch, entries: readonly Entry[], write: number): Leftover | undefined {
+  #append(batch: WriteBatch, entries: readonly Entry[], write: number): Leftover {
     const { environment } = this.parts;
     const { records, leftover } = this.#log.append(entries, write);
     for (const { index, bytes } of records) {
@@ -342,22 +303,21 @@ export class LmdbStore implements LogStore {
   }
 
   #setApplied(applied: AppliedMark): void {
-    assert(applied.index >= this.#applied.index, `applied goes back from ${this.#applied.index} to ${applied.index}`);
-    this.#applied = applied;
+    assert(applied.index >= this.applied.index, `applied goes back from ${this.applied.index} to ${applied.index}`);
+    this.applied = applied;
     this.parts.space.onQueued(this.#overlay.mark());
   }
 
-  /** The state follows from the log, which is durable: the database alone has it, as of the last turn that said up to where it is applied. */
+  /** Writes the applied state to the database. It skips the journal, because it can be rebuilt from the log. */
   #writeState(batch: WriteBatch): () => void {
     const { environment } = this.parts;
-    const { index } = this.#applied;
-    const table = environment.states[this.#keyspace];
+    const { index } = this.applied;
     for (const [text, { value }] of this.#overlay.seal()) {
       const key = keyBytes(text);
-      if (value === undefined) batch.remove(table, key);
-      else batch.put(table, key, sealRecord(key, value));
+      if (value === undefined) batch.remove(this.#liveTable, key);
+      else batch.put(this.#liveTable, key, sealRecord(key, value));
     }
-    appliedRecord.write(batch, environment, { keyspace: this.#keyspace, ...this.#applied });
+    appliedRecord.write(batch, environment, { keyspace: this.keyspace, ...this.applied });
     return () => {
       this.#overlay.onSettled();
       this.#settledApplied = index;
@@ -365,29 +325,23 @@ export class LmdbStore implements LogStore {
   }
 
   async #writeBootstrap(spec: BootstrapSpec, state: readonly StateRecord[]): Promise<void> {
-    const { environment, commits } = this.parts;
     const index = 1;
     const term = 1;
     const confState = { ...emptyConfState(), voters: spec.voters, learners: spec.learners };
-    await commits.commit((batch) => {
-      this.#log.restart(index, term);
-      boundsRecord.write(batch, environment, this.#log.bounds);
-      const { hardState } = this.initialState();
-      // A node that was adopted before may have voted: what it promised stays.
-      this.#setHardState(batch, { ...hardState, term: Math.max(hardState.term, term), commit: index });
-      for (const { key, value } of state) batch.put(environment.states[this.#keyspace], key, sealRecord(key, value));
-      this.#applied = { index, term, confState, configIndex: index };
-      appliedRecord.write(batch, environment, { ...this.#applied, keyspace: this.#keyspace });
-      this.#bootstrapSpec = spec;
-      bootstrapRecord.write(batch, environment, spec);
+    await this.parts.commits.commit((batch) => {
+      // A node that was adopted earlier may have voted. Its term and vote must stay.
+      this.#setHardState(batch, { ...this.#hardState, term: Math.max(this.#hardState.term, term), commit: index });
+      for (const { key, value } of state) batch.put(this.#liveTable, key, sealRecord(key, value));
+      this.#restartAt(batch, { index, term, confState, configIndex: index }, spec);
     });
-    // The state is read from there: apply has not written it.
-    await commits.settled();
-    this.#flushedApplied = index;
+    // These records bypass the overlay, so they can be read only once the database has them.
+    await this.settled();
+    this.flushedApplied = index;
   }
 
-  /** Removes from disk what the log no longer holds, however the log goes on meanwhile. */
+  /** Deletes leftover entries from the database, unless the log has reused their indexes by then. */
   #sweepLog({ from, to }: Leftover): void {
+    if (from > to) return;
     this.parts.sweeper.sweepInBackground({
       table: this.parts.environment.log,
       start: logKey(from),
@@ -396,7 +350,7 @@ export class LmdbStore implements LogStore {
     });
   }
 
-  #sweepKeyspace(live: KeyspaceNumber): void {
-    this.parts.sweeper.sweepInBackground({ table: this.parts.environment.states[live === 0 ? 1 : 0] });
+  #sweepIdleKeyspace(live: KeyspaceNumber): void {
+    this.parts.sweeper.sweepInBackground({ table: this.parts.environment.states[idleKeyspace(live)] });
   }
 }

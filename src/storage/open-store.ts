@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import { REBUILD_HINT } from './damage.js';
+import { diskError, lostDatabase } from './damage.js';
 import { DATA_FILE, type Environment, openEnvironment } from './database/environment.js';
 import { bootRecord, readStoredState, type StoredState } from './database/meta-records.js';
 import { DiskFailure } from './directory/disk-failure.js';
@@ -19,41 +19,39 @@ import {
   writeIdentity,
 } from './directory/identity.js';
 import { DirectoryLock } from './directory/lock.js';
-import { syncFolder } from './directory/small-files.js';
+import { syncPath } from './directory/small-files.js';
 import { CommitQueue, type Later } from './journal/commit-queue.js';
 import { Journal } from './journal/journal.js';
 import { replayJournal } from './journal/replay.js';
 import { Sweeper } from './journal/sweeper.js';
-import { LmdbStore, type LmdbStoreParts } from './lmdb-store.js';
-import { EntryLog } from './log/entry-log.js';
-import { indexOfKey, logKey } from './log/log-record.js';
-import { checkDataFile, DatabaseCheck, dataFileSize, type FoundPages, findPages } from './page-check/page-check.js';
-import { SnapshotCatalog } from './snapshots/catalog.js';
+import { LmdbStore } from './lmdb-store.js';
+import { openLog } from './log/entry-log.js';
+import { checkDataFile, DatabaseCheck, hasDatabase } from './page-check/page-check.js';
+import { SNAPSHOT_FOLDER, SnapshotCatalog } from './snapshots/catalog.js';
 
-/** Folder of the snapshot files within the data directory. */
-export const SNAPSHOT_FOLDER = 'snapshots';
-
+/** Options of `openStore`. */
 export interface StoreOptions {
   readonly dataDir: string;
-  /** Whose directory this is to be. */
+  /** The node that owns the directory. */
   readonly nodeId: number;
-  /** Name of the state machine whose data lies here. */
+  /** Name of the state machine. */
   readonly stateMachine: string;
   readonly logger: Logger;
-  /** Milliseconds since 1970-01-01 UTC, for what people read. Default: `Date.now`. */
+  /** Milliseconds since 1970-01-01 UTC, for timestamps only. Default: `Date.now`. */
   readonly clock?: () => number;
-  /** Free bytes of the file system that a folder is on. Default: what the system says. */
+  /** Default: asks the operating system. */
   readonly freeBytes?: FreeBytes;
-  /** Default: a timer that keeps no process alive. */
+  /** Default: a timer that does not keep the process alive. */
   readonly later?: Later;
-  /** Kind of the file system that a folder is on. Default: what the system says. */
+  /** Default: asks the operating system. */
   readonly fileSystem?: FileSystemType;
 }
 
 /**
- * Opens a node's data directory, or makes one. Looks at everything first that would otherwise be noticed too late, and has made one
- * real write, flushed, before it resolves: a disk that takes none is found before the node votes.
- * @throws RaftctlError E_USAGE (no usable folder), E_REFUSED (a disk over a network), E_DATA_DIR_LOCKED, E_IDENTITY, E_WRONG_STATE_MACHINE, E_CORRUPT, E_DISK
+ * Opens or creates a node's data directory, and checks it. Flushes one real write, so that a broken disk is found
+ * before the node votes.
+ * @throws RaftctlError E_USAGE (unusable folder), E_REFUSED (network file system), E_DATA_DIR_LOCKED, E_IDENTITY,
+ * E_WRONG_STATE_MACHINE, E_CORRUPT, E_DISK
  */
 export async function openStore(options: StoreOptions): Promise<LmdbStore> {
   const { dataDir } = options;
@@ -69,62 +67,59 @@ export async function openStore(options: StoreOptions): Promise<LmdbStore> {
   }
 }
 
-/**
- * The same for whoever holds the directory already.
- * @param lock given to the store, which releases it when it is closed; undefined: it stays with the caller
- * @throws RaftctlError as `openStore`
- */
-export async function openUnderLock(options: StoreOptions, lock: DirectoryLock | undefined): Promise<LmdbStore> {
-  const { dataDir } = options;
-  let environment: Environment | undefined;
-  let pages: FoundPages | undefined;
-  let check: DatabaseCheck | undefined;
+/** Like `openStore`, if the directory is already locked. The store releases `lock`, if given, when it closes. */
+export async function openUnderLock(options: StoreOptions, lock?: DirectoryLock): Promise<LmdbStore> {
+  const { dataDir, nodeId, logger, clock = Date.now } = options;
+  const snapshotFolder = join(dataDir, SNAPSHOT_FOLDER);
   const failure = new DiskFailure();
+  let environment: Environment | undefined;
+  let check: DatabaseCheck | undefined;
   try {
-    await prepareFolder(join(dataDir, SNAPSHOT_FOLDER));
-    const identity = await establishIdentity(options);
-    pages = await findSoundPages(dataDir, identity, options.logger);
+    await prepareFolder(snapshotFolder);
+    const found = await establishIdentity(options);
+    if (found.clusterId === '') await removeIncompleteDatabase(options);
+    else check = await DatabaseCheck.open(dataDir, failure);
     environment = openEnvironment(dataDir);
-    if (pages !== undefined) check = new DatabaseCheck(environment, pages, options.logger, failure);
-    await syncFolder(dataDir);
-    const store = await assemble(options, { lock, environment, check, failure }, identity);
-    check?.begin();
-    return store;
+    check?.guard(environment);
+    await syncPath(dataDir);
+    checkOwner(dataDir, found, environment);
+
+    const journalId = await replayJournal(dataDir, environment, { nodeId, startedMs: clock() });
+    const stored = readStoredState(environment);
+    const identity = await completeIdentity(dataDir, found, stored);
+    const log = openLog(environment, stored);
+    logger.info('the log is verified', { first: log.firstIndex, last: log.lastIndex, verified: log.verifyTail() });
+
+    const settings = await readSettings(dataDir);
+    const space = new DiskSpace(dataDir, logger, options.freeBytes);
+    await space.refresh();
+    const catalog = await SnapshotCatalog.load(snapshotFolder, identity.clusterId, logger, failure);
+    const journal = await Journal.open(dataDir, journalId, environment);
+    const commits = new CommitQueue(environment, journal, logger, options.later, failure);
+    const sweeper = new Sweeper(commits, logger);
+    const parts = { dataDir, lock, environment, check, failure, log, commits, sweeper, catalog, space, logger, clock };
+    check?.begin(logger);
+    return new LmdbStore(parts, stored, identity, settings);
   } catch (thrown) {
-    await (check ?? pages)?.close();
+    await check?.close();
     await environment?.close();
-    if (thrown instanceof RaftctlError) throw thrown;
-    throw new RaftctlError('E_DISK', `${dataDir} cannot be opened: ${messageOf(thrown)}`, { cause: thrown });
+    throw diskError(`${dataDir} cannot be opened`, thrown);
   }
 }
 
 /**
- * Whose directory this is. The identity is written before the database, and the database is never without it: what has a cluster and
- * no database has lost its memory, and what has a database and no identity may be anybody's.
+ * Reads or creates the identity. It is written before the database, so a database without one has an unknown owner. A
+ * member of a cluster without a database has lost its data.
  */
-async function establishIdentity({
-  dataDir,
-  nodeId,
-  stateMachine,
-  clock = Date.now,
-}: StoreOptions): Promise<StoredIdentity> {
+async function establishIdentity(options: StoreOptions): Promise<StoredIdentity> {
+  const { dataDir, nodeId, stateMachine, clock = Date.now } = options;
   const found = await readIdentity(dataDir);
-  const size = (await dataFileSize(dataDir)) ?? 0;
+  const hasData = await hasDatabase(dataDir);
   if (found === undefined) {
-    if (size > 0) {
-      throw new RaftctlError('E_IDENTITY', `${dataDir} has a database, but no ${IDENTITY_FILE} that says whose it is`);
-    }
+    if (hasData) throw new RaftctlError('E_IDENTITY', `${dataDir} has a database, but no ${IDENTITY_FILE}`);
     const createdAt = new Date(clock()).toISOString();
-    const fresh = {
-      nodeId,
-      clusterId: '',
-      incarnation: FIRST_INCARNATION,
-      stateMachine,
-      createdAt,
-      instance: newInstance(),
-    };
-    await writeIdentity(dataDir, fresh);
-    return fresh;
+    const fresh = { nodeId, clusterId: '', incarnation: FIRST_INCARNATION, stateMachine, createdAt };
+    return writeIdentity(dataDir, { ...fresh, instance: newInstance() });
   }
   if (found.nodeId !== nodeId) {
     throw new RaftctlError('E_IDENTITY', `${dataDir} belongs to node ${found.nodeId}, this is node ${nodeId}`);
@@ -132,111 +127,36 @@ async function establishIdentity({
   if (found.stateMachine !== stateMachine) {
     throw new RaftctlError('E_WRONG_STATE_MACHINE', `${dataDir} holds a ${found.stateMachine}, not a ${stateMachine}`);
   }
-  if (size === 0 && found.clusterId !== '') {
-    throw forgotten(nodeId, `${join(dataDir, DATA_FILE)} is missing or empty`);
-  }
-  if (found.instance !== '') return found;
-  const named = { ...found, instance: newInstance() };
-  await writeIdentity(dataDir, named);
-  return named;
+  if (!hasData && found.clusterId !== '') throw lostDatabase(nodeId, `${join(dataDir, DATA_FILE)} is missing or empty`);
+  return found.instance === '' ? writeIdentity(dataDir, { ...found, instance: newInstance() }) : found;
 }
 
-function forgotten(nodeId: number, what: string): RaftctlError {
-  return new RaftctlError('E_CORRUPT', `${what}, but node ${nodeId} is a member of a cluster`, {
-    facts: ['a member that has forgotten what it voted for can break the cluster'],
-    hint: REBUILD_HINT,
-  });
-}
-
-/**
- * Looks at a database before it is opened. One that was being made when the power went away may be there in part: a node of no cluster has
- * promised nothing to anybody, and makes it anew.
- * @returns what is yet to be looked at
- */
-async function findSoundPages(
-  dataDir: string,
-  { clusterId }: StoredIdentity,
-  logger: Logger,
-): Promise<FoundPages | undefined> {
-  if (((await dataFileSize(dataDir)) ?? 0) === 0) return undefined;
-  if (clusterId !== '') return findPages(dataDir);
+/** A power cut during the first start can leave half a database. A node without a cluster can safely start over. */
+async function removeIncompleteDatabase({ dataDir, logger }: StoreOptions): Promise<void> {
+  if (!(await hasDatabase(dataDir))) return;
   try {
     await checkDataFile(dataDir);
   } catch (thrown) {
-    logger.warn('the database was never completed, and is made anew', { reason: messageOf(thrown) });
+    logger.warn('the database was never completed and is created again', { reason: messageOf(thrown) });
     await rm(join(dataDir, DATA_FILE));
-    await syncFolder(dataDir);
+    await syncPath(dataDir);
   }
-  return undefined;
 }
 
-async function assemble(
-  options: StoreOptions,
-  opened: Pick<LmdbStoreParts, 'lock' | 'environment' | 'check' | 'failure'>,
-  found: StoredIdentity,
-): Promise<LmdbStore> {
-  const { environment, failure } = opened;
-  const { dataDir, logger, clock = Date.now } = options;
-  checkBoot(options, found, environment);
-  const journalId = await replayJournal(dataDir, environment, (batch) =>
-    bootRecord.write(batch, environment, { nodeId: found.nodeId, startedMs: clock() }),
-  );
-  const stored = readStoredState(environment);
-  const identity = await completeIdentity(dataDir, found, stored);
-  const log = new EntryLog(stored.bounds, environment.log.bytes, (index) => environment.log.get(logKey(index)));
-  const verified = log.verifyTail();
-  logger.info('the log is verified', { first: log.firstIndex, last: log.lastIndex, verified });
-  const settings = await readSettings(dataDir);
-  const space = new DiskSpace(dataDir, logger, options.freeBytes);
-  await space.refresh();
-  const catalog = await SnapshotCatalog.load(join(dataDir, SNAPSHOT_FOLDER), identity.clusterId, logger, failure);
-  const journal = await Journal.open(dataDir, journalId, environment);
-  const commits = new CommitQueue(environment, journal, logger, options.later, (reason) => failure.report(reason));
-  const sweeper = new Sweeper(commits, logger);
-  sweepLeftovers(sweeper, environment, log, stored);
-  return new LmdbStore({
-    ...opened,
-    ...{ dataDir, identity, settings, stored, log, journal, commits, sweeper, catalog, space, logger },
-    nowMs: clock,
-  });
+/** The database names its owner too, because it may have been copied next to another node's identity. */
+function checkOwner(dataDir: string, { nodeId, clusterId }: StoredIdentity, environment: Environment): void {
+  const path = join(dataDir, DATA_FILE);
+  const owner = bootRecord.read(environment)?.nodeId;
+  if (owner === undefined && clusterId !== '') throw lostDatabase(nodeId, `${path} holds no data`);
+  if (owner === undefined || owner === nodeId) return;
+  throw new RaftctlError('E_IDENTITY', `${path} belongs to node ${owner}, this is node ${nodeId}`);
 }
 
-/** The database says itself whose it is: it may have been copied beside another node's identity. */
-function checkBoot({ dataDir, nodeId }: StoreOptions, { clusterId }: StoredIdentity, environment: Environment): void {
-  const before = bootRecord.read(environment);
-  if (before === undefined && clusterId !== '') {
-    throw forgotten(nodeId, `${join(dataDir, DATA_FILE)} is as good as empty`);
-  }
-  if (before === undefined || before.nodeId === nodeId) return;
-  throw new RaftctlError(
-    'E_IDENTITY',
-    `${join(dataDir, DATA_FILE)} belongs to node ${before.nodeId}, this is node ${nodeId}`,
-  );
-}
-
-/** A bootstrap whose database was written and whose identity was not is completed; otherwise they must speak of the same cluster. */
-async function completeIdentity(
-  dataDir: string,
-  identity: StoredIdentity,
-  stored: StoredState,
-): Promise<StoredIdentity> {
-  const clusterId = stored.bootstrapSpec?.clusterId ?? identity.clusterId;
-  if (clusterId === identity.clusterId) return identity;
-  if (identity.clusterId !== '') {
-    throw new RaftctlError(
-      'E_IDENTITY',
-      `${dataDir} has a database of cluster ${clusterId} and an identity of ${identity.clusterId}`,
-    );
-  }
-  const completed = { ...identity, clusterId };
-  await writeIdentity(dataDir, completed);
-  return completed;
-}
-
-/** What a crash has left: entries outside the log, and records in the keyspace that is not live. */
-function sweepLeftovers(sweeper: Sweeper, environment: Environment, log: EntryLog, stored: StoredState): void {
-  const isLive = (key: Uint8Array) => log.holds(indexOfKey(key));
-  sweeper.sweepInBackground({ table: environment.log, end: logKey(log.firstIndex), isLive });
-  sweeper.sweepInBackground({ table: environment.log, start: logKey(log.lastIndex + 1), isLive });
-  sweeper.sweepInBackground({ table: environment.states[stored.keyspace === 0 ? 1 : 0] });
+/** Completes a bootstrap that wrote the database but not the identity. Otherwise both must name the same cluster. */
+async function completeIdentity(dataDir: string, found: StoredIdentity, stored: StoredState): Promise<StoredIdentity> {
+  const clusterId = stored.bootstrapSpec?.clusterId ?? found.clusterId;
+  if (clusterId === found.clusterId) return found;
+  if (found.clusterId === '') return writeIdentity(dataDir, { ...found, clusterId });
+  const message = `${dataDir} has a database of cluster ${clusterId} and an identity of ${found.clusterId}`;
+  throw new RaftctlError('E_IDENTITY', message);
 }

@@ -194,9 +194,9 @@ describe('nothing is changed where', () => {
     const letters = temporaryFolder();
     await writeFile(join(letters, 'letter.txt'), 'dear reader');
     expect(await refusal(given, letters, 6)).toContain('it has letter.txt');
-    expect(await refusal(given, temporaryFolder())).toContain('is empty: of which node is it to be?');
+    expect(await refusal(given, temporaryFolder())).toContain('is empty, so it needs a node id');
     const fresh = join(temporaryFolder(), 'new');
-    await expect(restore(given, fresh)).rejects.toThrow('is empty: of which node is it to be?');
+    await expect(restore(given, fresh)).rejects.toThrow('is empty, so it needs a node id');
     await expect(readdir(fresh)).rejects.toMatchObject({ code: 'ENOENT' });
     expect(await refusal(given, temporaryFolder(), 9)).toContain('the plan is for nodes 1, 2, 6, not for node 9');
     const one = await stoppedNode(1, { terms: [1], commit: 2, term: 1 });
@@ -223,10 +223,10 @@ describe('nothing is changed where', () => {
     await store.close();
   });
 
-  test('this version makes another state of the snapshot than the plan says', async () => {
+  test('this version restores a different state of the snapshot than the plan says', async () => {
     const given = await prepared();
     const plan = { ...given.plan, resultSha256: '0'.repeat(64) };
-    expect(await refusal({ ...given, plan }, temporaryFolder(), 6)).toContain('makes another state');
+    expect(await refusal({ ...given, plan }, temporaryFolder(), 6)).toContain('restores a different state');
   });
 
   test('the id was retired there', async () => {

@@ -1,5 +1,4 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RaftctlError } from '../../src/base/errors.js';
@@ -14,7 +13,7 @@ import { TokenTable } from '../../src/control/index.js';
 import { CertificateAuthority, checkCertifiedKey, newToken, tokenLine } from '../../src/credentials/index.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
-import { readSnapshot } from '../../src/storage/snapshots/snapshot-file.js';
+import { verifySnapshotFile } from '../../src/storage/offline/snapshot-file.js';
 import { plan as changePlan, event } from '../cli/change-fixture.js';
 import { collected, wish } from '../recovery/collected.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
@@ -81,17 +80,11 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
     tokens: of(tokenLine('admin', 'ops', newToken()), (bytes) => TokenTable.parse(text(bytes), 'tokens')),
     certificate: of(cert, (bytes) => checkCertifiedKey(pem(bytes, 'cert'), pem(key, 'key'), Date.now())),
     key: of(key, (bytes) => checkCertifiedKey(pem(cert, 'cert'), pem(bytes, 'key'), Date.now())),
-    snapshot: { valid: Buffer.from(snapshotFile({ index: 50, term: 2 }, [])), read: (_, path) => readSnapshotAt(path) },
+    snapshot: {
+      valid: Buffer.from(snapshotFile({ index: 50, term: 2 }, [])),
+      read: (_, path) => verifySnapshotFile(path),
+    },
   };
-}
-
-async function readSnapshotAt(path: string): Promise<void> {
-  const handle = await open(path, 'r');
-  try {
-    await readSnapshot(handle);
-  } finally {
-    await handle.close();
-  }
 }
 
 function inOrder(value: unknown): unknown {

@@ -10,7 +10,7 @@ import type { TurnWrites } from '../../src/node/ports.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
 import { type LmdbStore, openStore } from '../../src/storage/index.js';
 import { verifySnapshotFile } from '../../src/storage/offline/snapshot-file.js';
-import { SnapshotFileWriter } from '../../src/storage/snapshots/snapshot-file.js';
+import { writeSnapshot } from '../../src/storage/snapshots/snapshot-file.js';
 
 /*
  * Opens the store of a data directory and says what is in it; then plays random turns until somebody ends it, and says before each what
@@ -215,8 +215,7 @@ async function snapshotFile(
   records: readonly (readonly [string, string])[],
 ): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
-  const sink = { appendFile: async (bytes: Uint8Array) => void parts.push(bytes), sync: async () => {} };
-  const writer = new SnapshotFileWriter(sink);
+  const sink = { appendFile: async (bytes: Uint8Array) => void parts.push(bytes) };
   const { clusterId } = spec;
   const header = {
     clusterId,
@@ -227,9 +226,8 @@ async function snapshotFile(
     createdMs: 0,
     bootstrap: spec,
   };
-  await writer.writeHeader({ ...header, index, term });
-  await writer.writeChunk(records.map(([key, value]) => ({ key: Buffer.from(key), value: Buffer.from(value) })));
-  await writer.writeTrailer();
+  const chunk = records.map(([key, value]) => ({ key: Buffer.from(key), value: Buffer.from(value) }));
+  await writeSnapshot(sink, { ...header, index, term }, [chunk]);
   return Buffer.concat(parts);
 }
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { planRecovery } from '../../src/recovery/index.js';
-import { termAt } from '../../src/recovery/log-order.js';
+import { termAt } from '../../src/recovery/logs.js';
 import { checkQuorumIsLost } from '../../src/recovery/refusals.js';
 import { collected, voters, wish } from './collected.js';
 

@@ -1,5 +1,5 @@
 import type { ConfState } from '../../src/gen/raft/v1/raft.js';
-import type { CollectedNode, RecoveryWish, TermRange } from '../../src/recovery/index.js';
+import type { CollectedNode, RecoveryRequest, TermRange } from '../../src/recovery/index.js';
 
 /** A configuration that is not joint. */
 export function voters(...ids: number[]): ConfState {
@@ -58,6 +58,6 @@ export function collected(survivor: Survivor): CollectedNode {
 }
 
 /** What the operator says where nothing else matters. */
-export function wish(lost: readonly number[], more: Partial<RecoveryWish> = {}): RecoveryWish {
+export function wish(lost: readonly number[], more: Partial<RecoveryRequest> = {}): RecoveryRequest {
   return { lost, by: 'op@host', reason: 'fire', createdAt: '2026-01-01T00:00:00.000Z', ...more };
 }

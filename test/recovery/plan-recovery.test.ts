@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { contentDigest, planRecovery, type RecoveryWish } from '../../src/recovery/index.js';
+import { contentDigest, planRecovery, type RecoveryRequest } from '../../src/recovery/index.js';
 import { collected, voters, wish } from './collected.js';
 
 /** Code and sentence of the refusal; the plan where there is none fails the test. */
@@ -78,7 +78,7 @@ describe('whose log goes on', () => {
     const behind = collected({ id: 2, terms: [1, 1], commit: 2 });
     const asked = wish([3, 4, 5], { base: 2 });
     expect(refusal(() => planRecovery([ahead, behind], asked))).toBe(
-      'E_REFUSED node 2 is not the latest: node 1 has entries that it has not',
+      'E_REFUSED node 2 is not the latest: node 1 has entries that it lacks',
     );
     const plan = planRecovery([ahead, behind], { ...asked, acceptedRisks: ['not-latest-base'] });
     expect([plan.base, plan.acceptedRisks]).toEqual([2, ['not-latest-base']]);
@@ -119,7 +119,7 @@ describe('what is refused', () => {
   test.each([
     ['a node of which nobody knows', [3, 4], 'node 5: neither collected nor named as lost'],
     ['one that is collected and lost', [2, 3, 4, 5], 'node 2 is named as lost, and was collected'],
-    ['a lost one that was never there', [3, 4, 5, 9], 'node 9 is named as lost, and was no member'],
+    ['a lost one that was never there', [3, 4, 5, 9], 'node 9 is named as lost, but was not a member'],
   ])('%s', (_, lost, reason) => {
     expect(refusal(() => planRecovery([n1, n2], wish(lost)))).toContain(reason);
   });
@@ -164,7 +164,7 @@ describe('what is refused', () => {
 
   test('voters that did not survive, and a cluster without one', () => {
     expect(refusal(() => planRecovery([n1, n2], wish([3, 4, 5], { voters: [1, 3] })))).toContain(
-      'node 3 is no survivor',
+      'node 3 is not a survivor',
     );
     const learner = collected({ id: 4, terms: [1], commit: 2, config: { ...voters(1, 2, 3), learners: [4] } });
     expect(refusal(() => planRecovery([learner], wish([1, 2, 3])))).toBe('E_REFUSED no voter survives');
@@ -236,7 +236,7 @@ describe('a joint configuration that neither half can leave', () => {
 
 describe('the incarnation that a plan leads to', () => {
   const survivor = (id: number, incarnation = 1) => ({ ...collected({ id, terms: [1], commit: 2 }), incarnation });
-  const incarnationOf = (ids: readonly number[], more: Partial<RecoveryWish> = {}) => {
+  const incarnationOf = (ids: readonly number[], more: Partial<RecoveryRequest> = {}) => {
     const lost = [1, 2, 3, 4, 5].filter((id) => !ids.includes(id));
     return planRecovery(
       ids.map((id) => survivor(id)),

@@ -177,9 +177,9 @@ describe('a database file', () => {
   const cases: [string, (dataDir: string) => void | Promise<void>, RegExp][] = [
     ['that is gone', (dir) => unlinkSync(path(dir)), /data.mdb is missing or empty/],
     ['of no bytes', (dir) => truncateSync(path(dir), 0), /data.mdb is missing or empty/],
-    ['made anew', makeAnew, /data.mdb is as good as empty/],
-    ['of 100 bytes', (dir) => truncateSync(path(dir), 100), /first page is no LMDB page/],
-    ['of one page', (dir) => truncateSync(path(dir), 4096), /second page is no LMDB page/],
+    ['made anew', makeAnew, /data.mdb holds no data/],
+    ['of 100 bytes', (dir) => truncateSync(path(dir), 100), /first page is not an LMDB page/],
+    ['of one page', (dir) => truncateSync(path(dir), 4096), /second page is not an LMDB page/],
     [
       'cut to half',
       (dir) => truncateSync(path(dir), Math.floor(readFileSync(path(dir)).length / 2)),
@@ -188,12 +188,12 @@ describe('a database file', () => {
     [
       'full of something else',
       (dir) => writeFileSync(path(dir), Buffer.alloc(65536, 'x')),
-      /first page is no LMDB page/,
+      /first page is not an LMDB page/,
     ],
     [
       'without its second meta page',
       (dir) => overwrite(path(dir), 4096, Buffer.alloc(4096)),
-      /second page is no LMDB page/,
+      /second page is not an LMDB page/,
     ],
     [
       'whose newest meta page is old',

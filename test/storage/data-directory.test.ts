@@ -88,7 +88,7 @@ describe('bad input 57: the file system of a node that starts', () => {
     await on(0xef53);
     expect(warnings).toEqual([]);
     await on(0x01021994);
-    expect(warnings).toEqual(['the data directory is on tmpfs, in memory: all of it is gone when this machine ends']);
+    expect(warnings).toEqual(['the data directory is on tmpfs, in memory: it is lost when this machine restarts']);
   });
 
   test('is asked before anything is opened', async () => {

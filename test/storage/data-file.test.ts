@@ -2,7 +2,7 @@ import { statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NO_LIMIT } from '../../src/raft/counts.js';
-import { DATA_FILE, openEnvironment, WriteBatch, writeToDatabase } from '../../src/storage/database/environment.js';
+import { DATA_FILE, openEnvironment, WriteBatch } from '../../src/storage/database/environment.js';
 import { sealRecord } from '../../src/storage/database/sealed-record.js';
 import { logKey } from '../../src/storage/log/log-record.js';
 import { checkDataFile } from '../../src/storage/page-check/page-check.js';
@@ -24,10 +24,10 @@ async function directoryWithShortFile(): Promise<string> {
   try {
     const [filled, emptied] = [new WriteBatch(), new WriteBatch()];
     put(filled, 900);
-    await writeToDatabase(environment, [filled]);
+    await environment.write(filled.writes);
     put(emptied, 901);
     for (const key of keys) emptied.remove(idle, key);
-    await writeToDatabase(environment, [emptied]);
+    await environment.write(emptied.writes);
     expect(statSync(join(dataDir, DATA_FILE)).size).toBeLessThan(environment.stats.dbBytes);
   } finally {
     await environment.close();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LogBounds } from '../../src/gen/raftctl/v1/storage.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
-import { EntryLog, LogTail } from '../../src/storage/log/entry-log.js';
+import { EntryLog } from '../../src/storage/log/entry-log.js';
 import { encodeLogRecord } from '../../src/storage/log/log-record.js';
 import { entry, run, shown } from './store-fixture.js';
 
@@ -40,7 +40,7 @@ class LogOnMap {
       this.reads++;
       return this.disk.get(index);
     };
-    return new EntryLog(bounds, 0, read, new LogTail(this.tailBytes));
+    return new EntryLog(bounds, 0, read, this.tailBytes);
   }
 }
 
@@ -130,7 +130,7 @@ test('a missing entry is named', () => {
 test('appending with a gap is a defect', () => {
   const subject = new LogOnMap();
   subject.append(1, 3, 1);
-  expect(() => subject.append(5, 6, 1)).toThrow('entry 5 is appended behind a log that ends at 3');
+  expect(() => subject.append(5, 6, 1)).toThrow('entry 5 is appended to a log that ends at 3');
   expect(() => subject.log.append([entry(4, 1), entry(6, 1)], 9)).toThrow('entry 6 follows entry 4');
 });
 

@@ -1,8 +1,9 @@
 import { existsSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE } from '../../src/storage/database/environment.js';
 import type { Write } from '../../src/storage/database/table.js';
+import { HOLD_MS_MAX } from '../../src/storage/limits.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
 
@@ -45,8 +46,24 @@ test('a view that is held, and a range that is being read, stay as they are', as
   for (const { value } of range) seen.push(value[0]);
   expect(seen).toEqual(Array.from({ length: 10 }, () => 1));
   expect(table.get(Buffer.of(5), held)).toEqual(Buffer.of(1));
-  held.done();
+  held.release();
   expect(table.get(Buffer.of(5))).toEqual(Buffer.of(4));
+});
+
+test('the first write after its time limit ends a hold, and the file stops growing', async () => {
+  const { environment } = openedEnvironment();
+  const growth = async () => {
+    const before = environment.stats.dbBytes;
+    for (let value = 0; value < 8; value++) await environment.write([put(environment, 1, Buffer.alloc(MIB, value))]);
+    return environment.stats.dbBytes - before;
+  };
+  const held = environment.hold();
+  expect(await growth()).toBeGreaterThan(7 * MIB);
+  expect(environment.states[0].get(Buffer.of(1), held)).toBeUndefined();
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + HOLD_MS_MAX);
+  afterThisTest(() => clock.mockRestore());
+  expect(await growth()).toBeLessThan(3 * MIB);
+  expect(() => environment.states[0].get(Buffer.of(1), held)).toThrow(expect.objectContaining({ code: 'E_ABORTED' }));
 });
 
 test('a file that was removed while it was open is not made anew, and all that it holds is there until the end', async () => {

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { JOURNAL_PAGE_BYTES, Journal, recordAt } from '../../src/storage/journal/journal.js';
+import { Journal } from '../../src/storage/journal/journal.js';
+import { JOURNAL_PAGE_BYTES, recordAt } from '../../src/storage/journal/record.js';
 import { replayJournal } from '../../src/storage/journal/replay.js';
 import { readOffline } from '../../src/storage/offline/reading.js';
 import { afterThisTest } from '../clean-up.js';
@@ -81,14 +82,14 @@ async function openJournal() {
   const environment = openEnvironment(dataDir);
   const { log } = environment;
   afterThisTest(() => environment.close());
-  const journal = await Journal.open(dataDir, await replayJournal(dataDir, environment, () => {}), environment);
+  const journal = await Journal.open(dataDir, await replayJournal(dataDir, environment), environment);
   return {
     journal,
     path: join(dataDir, 'journal-a'),
     append: (key: string) => journal.append([{ table: log, key: bytes(key), value: bytes('x') }]),
     /** What the database has then. */
     replay: async () => {
-      await replayJournal(dataDir, environment, () => {});
+      await replayJournal(dataDir, environment);
       return Array.from(log.keys(), text);
     },
   };
@@ -101,7 +102,7 @@ test.each([
   const { journal, path, append, replay } = await openJournal();
   await append('a');
   await append('b');
-  journal.turnOver();
+  journal.rotate();
   await append('c');
   await journal.close(false);
   damage(path, start);
@@ -115,7 +116,7 @@ describe('of two records that are under way to the disk at once', () => {
       const { journal, path, append, replay } = await openJournal();
       await append('a');
       const first = append('b');
-      if (file === 'the other file') journal.turnOver();
+      if (file === 'the other file') journal.rotate();
       await Promise.all([first, append('c')]);
       await journal.close(false);
       damage(path, JOURNAL_PAGE_BYTES);

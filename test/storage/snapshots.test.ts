@@ -1,13 +1,14 @@
 import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import type { SnapshotSource, StateRecord } from '../../src/node/ports.js';
 import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { SNAPSHOT_CHUNK_BYTES } from '../../src/storage/limits.js';
+import { HOLD_MS_MAX, SNAPSHOT_CHUNK_BYTES } from '../../src/storage/limits.js';
 import {
   apply,
   bootstrappedStore,
@@ -60,6 +61,50 @@ describe('taking', () => {
     expect(file.length).toBe(info.bytes);
     expect(file.includes('before')).toBe(true);
     expect(file.includes('behind')).toBe(false);
+  });
+
+  /** Starts a snapshot of several chunks, and runs `meanwhile` to its end before the second chunk is read. */
+  async function snapshotDuring(meanwhile: (store: LmdbStore) => Promise<void>) {
+    const store = await storeAt(5);
+    const large = 'o'.repeat(SNAPSHOT_CHUNK_BYTES);
+    await apply(store, 5, 1, { x: large, y: large, z: large });
+    const handle = await open(store.status().dataDir);
+    const files = Object.getPrototypeOf(handle);
+    await handle.close();
+    const { appendFile } = files;
+    const spy = vi.spyOn(files, 'appendFile').mockImplementation(async function (this: unknown, frame) {
+      if (spy.mock.calls.length === 2) await meanwhile(store).then(() => store.settled());
+      await appendFile.call(this, frame);
+    });
+    return { store, expected: stateOf(store), created: store.snapshots.create().finally(() => spy.mockRestore()) };
+  }
+
+  test('a snapshot keeps its state while its keyspace is changed, swept and filled again', async () => {
+    const { store, expected, created } = await snapshotDuring(async (store) => {
+      await apply(store, 5, 1, { x: undefined, xx: 'added', y: 'changed' });
+      for (const index of [50, 60]) {
+        await receive(store, metadataOf(index, 2), snapshotFile({ index, term: 2 }, [[record('z', 'new')]]));
+        await store.write({ snapshot: metadataOf(index, 2), entries: [] });
+      }
+    });
+    await created;
+    expect(stateOf(store)).toEqual({ z: 'new' });
+    const target = await bootstrappedStore();
+    await receive(target, metadataOf(5, 1), await readAll(store.snapshots.open(5)));
+    await target.write({ snapshot: metadataOf(5, 1), entries: [] });
+    expect(stateOf(target)).toEqual(expected);
+  });
+
+  test('a snapshot that exceeds the time limit fails, leaves no file, and does not stop the node', async () => {
+    const { store, created } = await snapshotDuring(async (store) => {
+      const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + HOLD_MS_MAX);
+      await apply(store, 5, 1, { x: 'changed' });
+      await store.settled().finally(() => clock.mockRestore());
+    });
+    await expect(created).rejects.toMatchObject({ code: 'E_ABORTED' });
+    store.onFailure((reason) => expect.unreachable(reason.message));
+    expect(readdirSync(join(store.status().dataDir, 'snapshots'))).toEqual([]);
+    expect((await store.snapshots.create()).index).toBe(5);
   });
 
   test('two at once are one; the same state again is the same file', async () => {

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { RaftctlError } from '../../base/errors.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
-import type { ArrivingSnapshot } from '../../daemon/offline/snapshot-files.js';
+import type { SnapshotDecoder } from '../../daemon/offline/snapshot-files.js';
 import { reasonOf } from '../files/read-file.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
 import { formatBytes } from '../terminal/units.js';
@@ -38,15 +38,15 @@ export function saveSnapshotFile(
 export async function streamSnapshot(
   out: Writable,
   parts: AsyncIterable<SaveSnapshotResponse>,
-  arriving: ArrivingSnapshot,
+  arriving: SnapshotDecoder,
 ) {
   const { bytes, sha256 } = await writeParts(parts, async (chunk) => {
-    await arriving.append(chunk);
+    arriving.push(chunk);
     await new Promise<void>((resolve, reject) => {
       out.write(chunk, (error) => (error ? reject(error) : resolve()));
     });
   });
-  const { index, term } = (await arriving.end()).info;
+  const { index, term } = arriving.end().info;
   return { path: standardOutput, index, term, bytes, sha256, verified: true };
 }
 

@@ -1,40 +1,29 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { type Entry, EntryType } from '../../gen/raft/v1/raft.js';
 import { readMembers } from '../../node/state/member-records.js';
-import type { CollectedNode, EntryFacts, TermRange } from '../../recovery/index.js';
-import { configurationsAlong } from '../../recovery/index.js';
+import { type CollectedNode, configurationsAlong, type EntryFacts, type TermRange } from '../../recovery/index.js';
 import { OfflineDirectory, type OfflineReading } from '../../storage/offline/index.js';
 
-/** Entries behind the commit index that are described one by one, the newest of them. */
+/** How many of the newest uncommitted entries are described individually. */
 const TAIL_ENTRIES_MAX = 1000;
 
 /**
- * What a node that does not run has on its disk, all of it read and verified.
- * @throws RaftctlError E_DATA_DIR_LOCKED while it runs, E_USAGE, E_NOT_BOOTSTRAPPED, E_CORRUPT naming what is damaged
+ * Reads and verifies all data of a stopped node, for `recover collect`.
+ * @throws RaftctlError as `OfflineDirectory.open`, E_NOT_BOOTSTRAPPED
  */
-export async function collectNode(dataDir: string, now: Date): Promise<CollectedNode> {
-  const directory = await OfflineDirectory.open(dataDir);
-  try {
-    return await collectFrom(directory, now);
-  } finally {
-    await directory.close();
-  }
+export function collectNode(dataDir: string, now: Date): Promise<CollectedNode> {
+  return OfflineDirectory.use(dataDir, (directory) => collectFrom(directory, now));
 }
 
-/** The same of a directory that is held already. */
+/** Like `collectNode`, for a directory that is already open. */
 export function collectFrom(directory: OfflineDirectory, now: Date): Promise<CollectedNode> {
-  const { nodeId, clusterId } = directory.identity;
+  const { nodeId, clusterId, incarnation, supersededBy, instance, stateMachine } = directory.identity;
   if (clusterId === '') {
-    throw new RaftctlError(
-      'E_NOT_BOOTSTRAPPED',
-      `node ${nodeId} belongs to no cluster: it has nothing to recover from`,
-    );
+    throw new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${nodeId} belongs to no cluster: it has nothing to recover`);
   }
   return directory.read(async (reading) => {
     const snapshots = await reading.snapshots();
-    const { incarnation, supersededBy, instance, stateMachine } = directory.identity;
     const { hardState, applied, bootstrapSpec } = reading.stored;
-    const { changes, ...logFacts } = readLog(reading);
     return {
       ...{ clusterId, clusterName: bootstrapSpec?.name ?? '', incarnation, nodeId, instance, stateMachine },
       ...(supersededBy === undefined ? {} : { supersededBy }),
@@ -42,8 +31,7 @@ export function collectFrom(directory: OfflineDirectory, now: Date): Promise<Col
       collectedAt: now.toISOString(),
       hardState,
       applied: { index: applied.index, term: applied.term },
-      ...logFacts,
-      configurations: along(applied, changes),
+      ...readLog(reading),
       members: readMembers(reading.view).map(({ id, name, address }) => ({ id, name, address })),
       snapshots: snapshots.map(({ index, term, bytes }) => ({ index, term, bytes })),
       logDigest: reading.logDigest(),
@@ -52,19 +40,8 @@ export function collectFrom(directory: OfflineDirectory, now: Date): Promise<Col
   });
 }
 
-function along(applied: OfflineReading['stored']['applied'], changes: readonly Entry[]) {
-  const { configIndex: index, confState } = applied;
-  try {
-    return configurationsAlong({ index, confState }, changes);
-  } catch (cause) {
-    throw new RaftctlError('E_CORRUPT', `the log has a configuration change that makes no sense: ${messageOf(cause)}`, {
-      cause,
-    });
-  }
-}
-
-/** One walk over the log: runs of terms, the entries behind the commit index, and the changes behind the applied one. */
-function readLog(reading: OfflineReading): Pick<CollectedNode, 'log' | 'tail'> & { changes: Entry[] } {
+/** Reads the log once, for its term ranges, its uncommitted entries and its configurations. */
+function readLog(reading: OfflineReading): Pick<CollectedNode, 'log' | 'tail' | 'configurations'> {
   const { bounds, hardState, applied } = reading.stored;
   const ranges: TermRange[] = [];
   const tail: EntryFacts[] = [];
@@ -81,7 +58,12 @@ function readLog(reading: OfflineReading): Pick<CollectedNode, 'log' | 'tail'> &
   }
   const { truncatedIndex, truncatedTerm, lastIndex: last } = bounds;
   const log = { truncatedIndex, truncatedTerm, last, lastTerm: ranges.at(-1)?.term ?? truncatedTerm, ranges };
-  return { log, tail, changes };
+  try {
+    const configurations = configurationsAlong({ index: applied.configIndex, confState: applied.confState }, changes);
+    return { log, tail, configurations };
+  } catch (cause) {
+    throw new RaftctlError('E_CORRUPT', `the log has an invalid configuration change: ${messageOf(cause)}`, { cause });
+  }
 }
 
 function factsOf({ index, term, entryType, data }: Entry): EntryFacts {

@@ -1,67 +1,40 @@
-import { stat, statfs } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { messageOf, RaftctlError } from '../../base/errors.js';
-import { type ConfState, Entry, type HardState } from '../../gen/raft/v1/raft.js';
+import { Entry } from '../../gen/raft/v1/raft.js';
 import type { DescribedEntry } from '../../node/api.js';
-import type { NodeSettings } from '../../node/ports.js';
 import { summarize } from '../../node/report.js';
 import { readMembers } from '../../node/state/member-records.js';
 import { ReplicatedState } from '../../node/state/replicated-state.js';
 import { SESSIONS_MAX } from '../../node/state/sessions.js';
 import { StateHash } from '../../node/state/state-hash.js';
 import {
-  type CompactedDatabase,
   checkDirectory,
   compactDatabase,
   copyDataDirectory,
   copyVerified,
-  type DatabaseDetails,
-  type DirectoryCheck,
-  type FileSystem,
-  type FlushTrial,
-  fileSystemOf,
+  type HintIfRunning,
   OfflineDirectory,
   type OfflineReading,
-  trialBytesMax,
-  tryFlushes,
+  readSettings,
 } from '../../storage/offline/index.js';
 import { loadStateMachine } from '../load-state-machine.js';
-import { backupPath } from './reset.js';
+import { backupPath, timestamp } from './reset.js';
 
-/** Which database was looked at, and as of when. */
-export interface LookedAt {
-  readonly dataDir: string;
-  readonly nodeId: number;
-  readonly database: DatabaseDetails;
-}
+// The `offline` commands. All of them throw RaftctlError as `OfflineDirectory.open`.
 
-/** What a data directory says of its node. */
-export interface OfflineInfo extends LookedAt {
-  readonly clusterId: string;
-  readonly clusterName: string;
-  readonly incarnation: number;
-  readonly supersededBy: number | undefined;
-  readonly instance: string;
-  readonly stateMachine: string;
-  readonly createdAt: string;
-  readonly hardState: HardState;
-  readonly applied: { readonly index: number; readonly term: number };
-  readonly log: { readonly first: number; readonly last: number };
-  readonly configIndex: number;
-  readonly confState: ConfState;
-  readonly members: readonly { readonly id: number; readonly name: string; readonly address: string }[];
-  readonly settings: NodeSettings;
-}
+/** The database that a result comes from. */
+export type LookedAt = ReturnType<typeof sourceOf>;
 
-/** @throws RaftctlError as `OfflineDirectory.open` */
-export function offlineInfo(dataDir: string): Promise<OfflineInfo> {
-  const instead = (id: number, at: string) => `ask the node: raftctl node show ${id}${at}`;
-  return readStopped(dataDir, instead, async (reading, directory) => {
-    const { clusterId, incarnation, supersededBy, instance, stateMachine, createdAt } = directory.identity;
-    const settings = await directory.settings();
+/** The result of `offlineInfo`. */
+export type OfflineInfo = Awaited<ReturnType<typeof offlineInfo>>;
+
+/** `offline info`: identity, settings, log bounds and members of a node. */
+export function offlineInfo(dataDir: string) {
+  const hint: HintIfRunning = (id, at) => `ask the node: raftctl node show ${id}${at}`;
+  return inspect(dataDir, hint, async (reading, { identity }) => {
+    const { clusterId, incarnation, supersededBy, instance, stateMachine, createdAt } = identity;
+    const settings = await readSettings(dataDir);
     const { hardState, applied, bounds, bootstrapSpec } = reading.stored;
     return {
-      ...lookedAt(reading, directory),
       ...{ clusterId, incarnation, supersededBy, instance, stateMachine, createdAt, settings, hardState },
       clusterName: bootstrapSpec?.name ?? '',
       applied: { index: applied.index, term: applied.term },
@@ -73,25 +46,13 @@ export function offlineInfo(dataDir: string): Promise<OfflineInfo> {
   });
 }
 
-/** Which entries; `last` counts from the end. */
-export interface EntryWish {
-  readonly from: number | undefined;
-  readonly to: number | undefined;
-  readonly last: number | undefined;
-}
-
-export interface OfflineEntries extends LookedAt {
-  readonly first: number;
-  readonly lastIndex: number;
-  readonly commit: number;
-  readonly applied: number;
-  readonly entries: readonly DescribedEntry[];
-}
-
-/** Entries of the log, each verified. @throws RaftctlError as `OfflineDirectory.open` */
-export function offlineEntries(dataDir: string, { from, to, last }: EntryWish): Promise<OfflineEntries> {
-  const instead = (id: number, at: string) => `ask the node: raftctl log list --node ${id}${at}`;
-  return readStopped(dataDir, instead, async (reading, directory) => {
+/** `offline entries`: the log entries in [from, to], or the `last` N. */
+export function offlineEntries(
+  dataDir: string,
+  { from, to, last }: Record<'from' | 'to' | 'last', number | undefined>,
+) {
+  const hint: HintIfRunning = (id, at) => `ask the node: raftctl log list --node ${id}${at}`;
+  return inspect(dataDir, hint, async (reading, directory) => {
     const { bounds, hardState, applied } = reading.stored;
     const [first, lastIndex] = [bounds.truncatedIndex + 1, bounds.lastIndex];
     const start = last === undefined ? (from ?? first) : Math.max(first, lastIndex - last + 1);
@@ -102,149 +63,80 @@ export function offlineEntries(dataDir: string, { from, to, last }: EntryWish): 
       const size = Entry.encode(entry).finish().length;
       entries.push({ entry, summary, size, committed: entry.index <= hardState.commit });
     }
-    const { commit } = hardState;
-    return { ...lookedAt(reading, directory), first, lastIndex, commit, applied: applied.index, entries };
+    return { first, lastIndex, commit: hardState.commit, applied: applied.index, entries };
   });
 }
 
-/** Only raftctl's own machines can say what an entry means: one of the user's own is not known by its name alone. */
+/** Only the built-in state machines can be loaded by name to describe their entries. */
 async function replicatedState(machine: string): Promise<ReplicatedState | undefined> {
   if (machine !== 'kv' && machine !== 'register') return undefined;
   return new ReplicatedState(await loadStateMachine(machine), SESSIONS_MAX);
 }
 
-/** Reads everything and names what is damaged. @throws RaftctlError as `OfflineDirectory.open` */
-export function offlineCheck(dataDir: string): Promise<LookedAt & DirectoryCheck> {
-  const instead = (id: number, at: string) =>
+/** `offline fsck`: verifies everything and lists the damage. */
+export function offlineCheck(dataDir: string) {
+  const hint: HintIfRunning = (id, at) =>
     `stop node ${id}, or check a copy of its disk; to compare running nodes: raftctl cluster verify${at}`;
-  return readStopped(dataDir, instead, async (reading, directory) => ({
-    ...(await checkDirectory(reading, directory.identity.clusterId)),
-    ...lookedAt(reading, directory),
-  }));
+  return inspect(dataDir, hint, (reading, { identity }) => checkDirectory(reading, identity.clusterId));
 }
 
-export interface OfflineHash extends LookedAt {
-  /** Where apply stands, and the hash that `cluster verify` would tell of a node which stands there; null on a node without a cluster. */
-  readonly state: {
-    readonly index: number;
-    readonly hash: string;
-    readonly records: number;
-    readonly bytes: number;
-  } | null;
-}
-
-/** The hash of the applied state. @throws RaftctlError as `OfflineDirectory.open`, E_CORRUPT */
-export function offlineHash(dataDir: string): Promise<OfflineHash> {
-  const instead = (_: number, at: string) => `ask the cluster: raftctl cluster verify${at}`;
-  return readStopped(dataDir, instead, async (reading, directory) => {
-    const looked = lookedAt(reading, directory);
+/** `offline hash`: the hash that `cluster verify` gives at the applied index. Null for a node without a cluster. */
+export function offlineHash(dataDir: string) {
+  const hint: HintIfRunning = (_, at) => `ask the cluster: raftctl cluster verify${at}`;
+  return inspect(dataDir, hint, async (reading) => {
     const { applied } = reading.stored;
-    if (applied.index === 0) return { ...looked, state: null };
+    if (applied.index === 0) return { state: null };
     const hash = new StateHash(applied);
     await reading.eachRecord((record) => hash.add(record));
-    const { records, bytes } = hash;
-    return { ...looked, state: { index: applied.index, hash: hash.digest(), records, bytes } };
+    return { state: { index: applied.index, hash: hash.digest(), records: hash.records, bytes: hash.bytes } };
   });
 }
 
-/** Copies the directory and verifies the copy. @throws RaftctlError as `OfflineDirectory.open` and `copyVerified` */
-export async function offlineCopy(
-  dataDir: string,
-  to: string,
-  compact: boolean,
-): Promise<LookedAt & { readonly to: string }> {
-  const directory = await OfflineDirectory.open(dataDir, (_, at) => `save a snapshot: raftctl snapshot save FILE${at}`);
-  try {
-    const looked = await directory.read((reading) => lookedAt(reading, directory));
+/** `offline copy`: copies the directory and verifies the copy. @throws RaftctlError as `copyVerified` */
+export function offlineCopy(dataDir: string, to: string, compact: boolean) {
+  const copy = async (directory: OfflineDirectory) => {
+    const source = await directory.read((reading) => sourceOf(reading, directory));
     await copyVerified(directory, resolve(to), compact);
-    return { ...looked, to };
-  } finally {
-    await directory.close();
-  }
+    return { ...source, to };
+  };
+  return OfflineDirectory.use(dataDir, copy, (_, at) => `save a snapshot: raftctl snapshot save FILE${at}`);
 }
 
-export interface CompactOptions {
+interface CompactOptions {
   readonly dataDir: string;
-  /** Folder for a copy; undefined: the one that the data directory is in. */
+  /** Folder for the backup. Default: the parent of the data directory. */
   readonly backupDir: string | undefined;
   readonly now: Date;
-  /** Throws where it must not be. */
+  /** Throws to refuse. `confirmedBy` is the name that the user must type. */
   readonly permit: (facts: LookedAt & { readonly confirmedBy: string }) => Promise<void>;
 }
 
-/**
- * Writes the database of a stopped node anew, behind a copy of its directory.
- * @throws RaftctlError E_DATA_DIR_LOCKED while the node runs, and as `compactDatabase`
- */
-export async function offlineCompact(
-  options: CompactOptions,
-): Promise<LookedAt & CompactedDatabase & { readonly backup: string }> {
-  const { dataDir, backupDir, now, permit } = options;
-  const directory = await OfflineDirectory.open(dataDir, (id) => `stop node ${id} first`);
-  try {
-    const facts = await directory.read((reading) => {
-      const { nodeId, clusterId } = directory.identity;
-      const confirmedBy = reading.stored.bootstrapSpec?.name || clusterId || `n${nodeId}`;
-      return { ...lookedAt(reading, directory), confirmedBy };
-    });
-    await permit(facts);
-    const backup = backupPath(dataDir, 'compact', now, backupDir);
+/** `offline compact`: makes a backup, then rewrites the database. @throws RaftctlError as `compactDatabase` */
+export function offlineCompact({ dataDir, backupDir, now, permit }: CompactOptions) {
+  const compact = async (directory: OfflineDirectory) => {
+    const { source, name } = await directory.read((reading) => ({
+      source: sourceOf(reading, directory),
+      name: reading.stored.bootstrapSpec?.name,
+    }));
+    await permit({ ...source, confirmedBy: name || directory.identity.clusterId || `n${source.nodeId}` });
+    const backup = backupPath(dataDir, backupDir, `compact-${timestamp(now)}`);
     await copyDataDirectory(resolve(dataDir), backup);
-    const compacted = await compactDatabase(directory.path);
-    const { confirmedBy: _, ...looked } = facts;
-    return { ...looked, ...compacted, backup };
-  } finally {
-    await directory.close();
-  }
+    return { ...source, ...(await compactDatabase(dataDir)), backup };
+  };
+  return OfflineDirectory.use(dataDir, compact, (id) => `stop node ${id} first`);
 }
 
-/** Reads the directory of a stopped node. @param instead what to do while it runs */
-async function readStopped<T>(
+/** Reads the directory of a stopped node, and adds its source to the result. */
+function inspect<T>(
   dataDir: string,
-  instead: (nodeId: number, endpoint: string) => string,
+  hint: HintIfRunning,
   use: (reading: OfflineReading, directory: OfflineDirectory) => Promise<T>,
-): Promise<T> {
-  const directory = await OfflineDirectory.open(dataDir, instead);
-  try {
-    return await directory.read((reading) => use(reading, directory));
-  } finally {
-    await directory.close();
-  }
+) {
+  const read = (directory: OfflineDirectory) =>
+    directory.read(async (reading) => ({ ...sourceOf(reading, directory), ...(await use(reading, directory)) }));
+  return OfflineDirectory.use(dataDir, read, hint);
 }
 
-function lookedAt({ environment }: OfflineReading, { path, identity }: OfflineDirectory): LookedAt {
+function sourceOf({ environment }: OfflineReading, { path, identity }: OfflineDirectory) {
   return { dataDir: path, nodeId: identity.nodeId, database: environment.details };
-}
-
-/** What a folder is on. */
-export interface ExaminedDisk {
-  readonly fileSystem: FileSystem;
-  readonly freeBytes: number;
-  /** Whether it was written to: not over a network, where no database can be opened, nor where there is too little room. */
-  readonly tried: boolean;
-}
-
-/**
- * Looks at what a folder is on, and writes to it as a node would. Leaves nothing behind.
- * @throws RaftctlError E_USAGE where the folder is not there or cannot be written to, E_DISK where a write fails
- */
-export async function examineDisk(trial: FlushTrial): Promise<ExaminedDisk> {
-  const { folder } = trial;
-  const found = await stat(folder).catch(() => undefined);
-  if (!found?.isDirectory()) {
-    throw new RaftctlError('E_USAGE', `there is no folder ${folder}`, {
-      hint: 'name one that is there, on the disk that the node is to have',
-    });
-  }
-  const fileSystem = await fileSystemOf(folder);
-  const { bavail, bsize } = await statfs(folder);
-  const freeBytes = bavail * bsize;
-  const tried = fileSystem.kind !== 'network' && freeBytes >= trialBytesMax;
-  if (tried) await tryFlushes(trial).catch((thrown: unknown) => refuse(thrown, folder));
-  return { fileSystem, freeBytes, tried };
-}
-
-function refuse(thrown: unknown, folder: string): never {
-  if (thrown instanceof RaftctlError) throw thrown;
-  throw new RaftctlError('E_USAGE', `cannot write in ${folder}: ${messageOf(thrown)}`, { cause: thrown });
 }

@@ -1,265 +1,125 @@
-import { basename, dirname, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { assert } from '../../base/assert.js';
 import { RaftctlError } from '../../base/errors.js';
-import { type Logger, silentLogger } from '../../base/logger.js';
+import { silentLogger } from '../../base/logger.js';
 import { applyWholeLog } from '../../node/loop/applier.js';
-import type { NodeSwitches } from '../../node/ports.js';
 import { recoverRecords } from '../../node/state/offline-records.js';
 import { confStateEqual } from '../../raft/conf-change.js';
-import { contentDigest, type PlannedSurvivor, type RecoveryPlan, recoveredWithout } from '../../recovery/index.js';
+import {
+  contentDigest,
+  type PlannedSurvivor,
+  type RecoveryPlan,
+  type RestoredNode,
+  recoveredWithout,
+} from '../../recovery/index.js';
 import {
   copyDataDirectory,
   exists,
   installSnapshotFile,
-  type NewSnapshotHeader,
   OfflineDirectory,
-  type RecoveryNote,
   readRecoveryNote,
+  readSettings,
   verifySnapshotFile,
+  withStore,
   writeOfflineSnapshot,
   writeRecoveryNote,
+  writeSettings,
 } from '../../storage/offline/index.js';
 import { loadStateMachine } from '../load-state-machine.js';
 import { collectFrom } from './collect.js';
+import { backupPath } from './reset.js';
+import { firstHeader } from './restored-snapshot.js';
 
-/** What is done, in this order; each is told before it begins. */
+/** The steps of a recovery, in order. Each is reported before it starts. */
 export type RecoveryStep = 'check' | 'copy' | 'begin' | 'apply' | 'snapshot' | 'install' | 'identity' | 'end';
 
-export interface RecoveryOptions {
+interface RecoveryOptions {
   readonly dataDir: string;
-  /** Checksum of the plan file: by it a run that was torn is known again. */
+  /** Checksum of the plan file. It identifies an interrupted run. */
   readonly planId: string;
-  /** On every node but the base: the snapshot file that was written on the base. */
+  /** The snapshot file that was written on the base. All other survivors need it. */
   readonly snapshot?: string | undefined;
-  /** Folder for the copy, and on the base for the snapshot file. Default: the one that the data directory is in. */
+  /** Folder for the backup, and on the base for the snapshot file. Default: the parent of the data directory. */
   readonly backupDir?: string | undefined;
-  /** As `node start` takes it; needed where the machine is a module of the user's own. */
+  /** As for `node start`. Needed if the state machine is a module of the user. */
   readonly stateMachine?: string | undefined;
   readonly onStep?: (step: RecoveryStep) => void;
-  readonly logger?: Logger;
 }
 
-/** What became of one node. */
-export interface RecoveredNode {
-  readonly id: number;
-  readonly role: 'voter' | 'learner';
+/** The result of applying a recovery plan to one node. */
+export interface RecoveredNode extends Omit<RestoredNode, 'address'> {
   readonly isBase: boolean;
-  /** Nothing was done: this plan was carried out here before. */
-  readonly already: boolean;
-  readonly incarnation: number;
-  readonly index: number;
-  readonly term: number;
-  /** The data directory as it was before. */
   readonly backup: string;
-  /** What the other survivors are rebuilt from. */
+  /** The file that the other survivors are rebuilt from. */
   readonly snapshot: string;
-  /** Settings that kept the node from leading, and no longer do. */
-  readonly lifted: readonly (keyof NodeSwitches)[];
+  /** Settings that kept the node from leading, and are now off. */
+  readonly lifted: readonly ('drained' | 'electionsPaused')[];
 }
 
 /**
- * Carries a plan out on one survivor. All that is decided goes into one snapshot file: on the base it is made of its state, with its whole
- * log applied and the cluster's records brought to the new configuration; on every survivor, base or not, it then takes the place
- * of log and state in one step. So all of them begin at the same index and term with the same state.
+ * Applies a recovery plan to one survivor. The base applies its whole log and writes a snapshot file with the new
+ * configuration. Every survivor, the base too, then installs that file. All start with the same index, term and state.
  *
- * A note in the directory says that it was begun: whatever a crash leaves, a node does not start on it, and the same command finishes it.
+ * A note in the directory marks the recovery as begun. After a crash the node refuses to start, and the same command
+ * finishes the recovery.
  *
- * @throws RaftctlError E_REFUSED, with nothing changed, where the plan is not for this directory, or the directory is not as it was collected
+ * @throws RaftctlError E_REFUSED, with nothing changed, if the directory is not as the plan describes it
  */
-export async function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Promise<RecoveredNode> {
-  const directory = await OfflineDirectory.open(options.dataDir);
-  try {
-    return await new Recovering(plan, options, directory).run();
-  } finally {
-    await directory.close();
-  }
+export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Promise<RecoveredNode> {
+  const { dataDir, planId, onStep } = options;
+  return OfflineDirectory.use(dataDir, async (directory) => {
+    const survivor = survivorOf(plan, directory);
+    const { id, role, isBase } = survivor;
+    const { index, term } = plan.start;
+    const stem = backupPath(dataDir, options.backupDir, `recovery-${shortId(planId)}`);
+    const snapshot = isBase ? `${stem}.snap` : options.snapshot ? resolve(options.snapshot) : '';
+    const note = await noteOfPlan(dataDir, planId);
+    const already = note?.state === 'done';
+    const backup = note?.backup ?? `${stem}.backup`;
+    const result = { id, role, isBase, already, incarnation: plan.incarnation.after, index, term, backup, snapshot };
+    if (already) return { ...result, lifted: [] };
+
+    if (note === undefined) {
+      onStep?.('check');
+      await checkAsCollected(plan, survivor, directory);
+      if (!isBase) await checkSnapshot(plan, id, snapshot);
+      onStep?.('copy');
+      await copyDataDirectory(dataDir, backup);
+      onStep?.('begin');
+      await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'begun', backup });
+    }
+
+    const bounds = await directory.read(({ stored }) => stored.bounds);
+    if (bounds.truncatedIndex !== index || bounds.truncatedTerm !== term) {
+      if (isBase) await writeBaseSnapshot(plan, directory, snapshot, options);
+      else await checkSnapshot(plan, id, snapshot);
+      onStep?.('install');
+      await withStore(dataDir, directory.identity, (store) => installSnapshotFile(store, snapshot));
+    }
+
+    onStep?.('identity');
+    const lifted = await liftSettings(dataDir);
+    // A survivor that was started too early may have been fenced off by this very plan. And lost entries of the old
+    // incarnation do not matter in the new one.
+    await directory.updateIdentity({ incarnation: plan.incarnation.after, supersededBy: undefined, lost: undefined });
+    onStep?.('end');
+    await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup });
+    return { ...result, lifted };
+  });
 }
 
-class Recovering {
-  readonly #survivor: PlannedSurvivor;
-  readonly #files: { readonly backup: string; readonly snapshot: string };
-
-  constructor(
-    private readonly plan: RecoveryPlan,
-    private readonly options: RecoveryOptions,
-    private readonly directory: OfflineDirectory,
-  ) {
-    this.#survivor = survivorOf(plan, directory);
-    const path = resolve(options.dataDir);
-    const stem = join(resolve(options.backupDir ?? dirname(path)), `${basename(path)}.recovery-${shortId(options)}`);
-    const written = this.#survivor.isBase ? `${stem}.snap` : options.snapshot;
-    this.#files = { backup: `${stem}.backup`, snapshot: written === undefined ? '' : resolve(written) };
-  }
-
-  async run(): Promise<RecoveredNode> {
-    const { planId } = this.options;
-    const note = await readRecoveryNote(this.directory.path);
-    if (note?.planId === planId && note.state === 'done') return this.#result(true, note.backup, []);
-    if (note?.state === 'begun' && note.planId !== planId) throw otherPlan(this.directory.path, note);
-    const backup = note?.state === 'begun' ? note.backup : await this.#begin();
-    if (this.#survivor.isBase) await this.#writeSnapshot();
-    else if (!(await this.#isInstalled())) await this.#checkSnapshot();
-    await this.#install();
-    this.#tell('identity');
-    const lifted = await this.#liftSettings();
-    const { identity } = this.directory;
-    await this.directory.setIdentity({
-      ...identity,
-      incarnation: this.plan.incarnation.after,
-      // Started too early, it may have heard from the base, of this same plan; of any other recovery it was refused.
-      supersededBy: undefined,
-      // Earlier acknowledgements do not count in the new incarnation.
-      lost: undefined,
-    });
-    this.#tell('end');
-    await writeRecoveryNote(this.directory.path, { kind: 'recovery', planId, state: 'done', backup });
-    return this.#result(false, backup, lifted);
-  }
-
-  /** Looks whether everything is as the plan has it, and only then changes the first thing. */
-  async #begin(): Promise<string> {
-    const { path } = this.directory;
-    const { backup } = this.#files;
-    this.#tell('check');
-    await this.#checkAsCollected();
-    if (!this.#survivor.isBase) await this.#checkSnapshot();
-    this.#tell('copy');
-    await copyDataDirectory(path, backup);
-    this.#tell('begin');
-    await writeRecoveryNote(path, { kind: 'recovery', planId: this.options.planId, state: 'begun', backup });
-    return backup;
-  }
-
-  async #checkAsCollected(): Promise<void> {
-    const { plan, directory } = this;
-    const { id, isBase, content, logDigest, commit } = this.#survivor;
-    const { clusterId, incarnation, supersededBy } = directory.identity;
-    if (clusterId !== plan.clusterId || incarnation !== plan.incarnation.before) {
-      throw notAsCollected(id, `it is of cluster ${clusterId}, incarnation ${incarnation}`);
-    }
-    if (supersededBy !== undefined && supersededBy !== plan.incarnation.after) throw recoveredWithout(id, supersededBy);
-    // Read here for its refusals alone: further on they would leave the recovery half done.
-    await directory.settings();
-    const now = await collectFrom(directory, new Date(0));
-    const isSame = isBase
-      ? contentDigest(now) === content
-      : now.logDigest === logDigest && now.hardState.commit === commit;
-    if (!isSame || now.hardState.term >= plan.start.term) {
-      const { log, hardState } = now;
-      throw notAsCollected(id, `last ${log.last}, term ${hardState.term}, commit ${hardState.commit} by now`);
-    }
-  }
-
-  /** On the base: what is only in the log goes into the state, and the state into a file. */
-  async #writeSnapshot(): Promise<void> {
-    const { plan, directory } = this;
-    const { snapshot } = this.#files;
-    if (await this.#isInstalled()) return;
-    this.#tell('apply');
-    const { stateMachine = directory.identity.stateMachine } = this.options;
-    const machine = await loadStateMachine(stateMachine);
-    if (machine.name !== directory.identity.stateMachine) {
-      const message = `the cluster runs a ${directory.identity.stateMachine}, --state-machine ${stateMachine} is a ${machine.name}`;
-      throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
-    }
-    const logger = this.#logger;
-    const applied = await directory.withStore(logger, (store) => applyWholeLog(store, machine, logger));
-    const { last } = this.#survivor;
-    assert(applied.index === last, `applied up to ${applied.index}, not ${last}`);
-    this.#tell('snapshot');
-    await directory.read(async (reading) => {
-      const { bootstrapSpec } = reading.stored;
-      const header = { ...this.#header(), bootstrap: bootstrapSpec };
-      const { index, term, confState } = plan.start;
-      const after = { index, term, confState, configIndex: index };
-      await writeOfflineSnapshot(reading, snapshot, header, (txn) =>
-        recoverRecords(txn, applied, after, { ...plan, atMs: header.createdMs, text: this.#story() }),
-      );
-    });
-  }
-
-  async #checkSnapshot(): Promise<void> {
-    const { id } = this.#survivor;
-    const { snapshot } = this.#files;
-    if (snapshot === '' || !(await exists(snapshot))) {
-      throw new RaftctlError('E_USAGE', `node ${id} is rebuilt from node ${this.plan.base}: where is its snapshot?`, {
-        hint: `copy the file that raftctl recover apply has written for node ${this.plan.base}, and name it: --snapshot FILE`,
-      });
-    }
-    const { header } = await verifySnapshotFile(snapshot);
-    const wanted = this.#header();
-    const isSame = (['clusterId', 'stateMachine', 'index', 'term'] as const).every(
-      (key) => header[key] === wanted[key],
-    );
-    if (isSame && header.confState !== undefined && confStateEqual(header.confState, this.plan.start.confState)) return;
-    throw new RaftctlError('E_REFUSED', `${snapshot} is not the snapshot of this plan`, {
-      facts: [
-        `wanted: index ${wanted.index}, term ${wanted.term}; it is of index ${header.index}, term ${header.term}`,
-      ],
-    });
-  }
-
-  async #install(): Promise<void> {
-    if (await this.#isInstalled()) return;
-    const { snapshot } = this.#files;
-    const { header } = await verifySnapshotFile(snapshot);
-    this.#tell('install');
-    await this.directory.withStore(this.#logger, (store) => installSnapshotFile(store, snapshot, header));
-  }
-
-  /** Who was drained or paused before may be all that is left: were it kept from leading, nobody would lead. */
-  async #liftSettings(): Promise<RecoveredNode['lifted']> {
-    const settings = await this.directory.settings();
-    const lifted = (['drained', 'electionsPaused'] as const).filter((key) => settings[key]);
-    if (lifted.length > 0) await this.directory.setSettings({ ...settings, drained: false, electionsPaused: false });
-    return lifted;
-  }
-
-  #isInstalled(): Promise<boolean> {
-    return this.directory.read(({ stored }) => {
-      const { truncatedIndex, truncatedTerm } = stored.bounds;
-      return truncatedIndex === this.plan.start.index && truncatedTerm === this.plan.start.term;
-    });
-  }
-
-  #header(): NewSnapshotHeader {
-    const { clusterId, stateMachine, createdAt, start } = this.plan;
-    const { index, term, confState } = start;
-    const { after: incarnation } = this.plan.incarnation;
-    const createdMs = Date.parse(createdAt);
-    const position = { index, term, confState, configIndex: index };
-    return { clusterId, incarnation, stateMachine, ...position, createdMs, bootstrap: undefined };
-  }
-
-  #story(): string {
-    const { incarnation, start, lost, base } = this.plan;
-    const { voters, learners } = start.confState;
-    const rest = learners.length === 0 ? '' : `, learners ${learners.join(',')}`;
-    const gone = lost.map(({ id }) => id).join(',') || 'nobody';
-    return `recovered without a quorum by plan ${shortId(this.options)}: incarnation ${incarnation.before} -> ${incarnation.after}, from node ${base}, voters ${voters.join(',')}${rest}, lost ${gone}`;
-  }
-
-  #result(already: boolean, backup: string, lifted: RecoveredNode['lifted']): RecoveredNode {
-    const { id, role, isBase } = this.#survivor;
-    const { index, term } = this.plan.start;
-    const { snapshot } = this.#files;
-    const { after: incarnation } = this.plan.incarnation;
-    return { id, role, isBase, already, incarnation, index, term, backup, snapshot, lifted };
-  }
-
-  #tell(step: RecoveryStep): void {
-    this.options.onStep?.(step);
-  }
-
-  get #logger(): Logger {
-    return this.options.logger ?? silentLogger;
-  }
+/** The note of an earlier run of this plan, if any. @throws RaftctlError E_REFUSED if another plan is unfinished */
+export async function noteOfPlan(path: string, planId: string) {
+  const note = await readRecoveryNote(path);
+  if (note?.planId === planId) return note;
+  if (note?.state !== 'begun') return undefined;
+  throw new RaftctlError('E_REFUSED', `${path} is in the middle of a ${note.kind} by another plan, ${note.planId}`, {
+    hint: 'finish that plan first, or put back the copy that it made',
+  });
 }
 
-/** Enough of a plan's checksum to name it. */
-function shortId({ planId }: Pick<RecoveryOptions, 'planId'>): string {
-  return planId.slice(0, 12);
-}
+/** The part of a plan's checksum that appears in file names and events. */
+export const shortId = (planId: string) => planId.slice(0, 12);
 
 function survivorOf(plan: RecoveryPlan, { identity }: OfflineDirectory): PlannedSurvivor {
   const survivor = plan.survivors.find(({ id }) => id === identity.nodeId);
@@ -268,16 +128,79 @@ function survivorOf(plan: RecoveryPlan, { identity }: OfflineDirectory): Planned
   throw new RaftctlError('E_REFUSED', `the plan is for nodes ${ids}; this is the directory of node ${identity.nodeId}`);
 }
 
-function notAsCollected(id: number, fact: string): RaftctlError {
-  return new RaftctlError('E_REFUSED', `the data directory of node ${id} is not as it was collected`, {
-    facts: [fact],
-    hint: 'stop all survivors, then raftctl recover collect and raftctl recover plan again',
+async function checkAsCollected(plan: RecoveryPlan, survivor: PlannedSurvivor, directory: OfflineDirectory) {
+  const { id, isBase, content, logDigest, commit } = survivor;
+  const { clusterId, incarnation, supersededBy } = directory.identity;
+  const changed = (fact: string) =>
+    new RaftctlError('E_REFUSED', `the data directory of node ${id} is not as it was collected`, {
+      facts: [fact],
+      hint: 'stop all survivors, then raftctl recover collect and raftctl recover plan again',
+    });
+  if (clusterId !== plan.clusterId || incarnation !== plan.incarnation.before) {
+    throw changed(`it belongs to cluster ${clusterId}, incarnation ${incarnation}`);
+  }
+  if (supersededBy !== undefined && supersededBy !== plan.incarnation.after) throw recoveredWithout(id, supersededBy);
+  // Damaged settings must fail now, not when the recovery is half done.
+  await readSettings(directory.path);
+  const now = await collectFrom(directory, new Date(0));
+  const { log, hardState } = now;
+  const isSame = isBase ? contentDigest(now) === content : now.logDigest === logDigest && hardState.commit === commit;
+  if (!isSame || hardState.term >= plan.start.term) {
+    throw changed(`last ${log.last}, term ${hardState.term}, commit ${hardState.commit} by now`);
+  }
+}
+
+async function checkSnapshot({ clusterId, stateMachine, start, base }: RecoveryPlan, id: number, path: string) {
+  if (!(await exists(path))) {
+    throw new RaftctlError('E_USAGE', `node ${id} needs the snapshot of node ${base}`, {
+      hint: `copy the file that raftctl recover apply has written for node ${base}, and name it: --snapshot FILE`,
+    });
+  }
+  const { header } = await verifySnapshotFile(path);
+  const isSameCluster = header.clusterId === clusterId && header.stateMachine === stateMachine;
+  const isSameEntry = header.index === start.index && header.term === start.term;
+  if (isSameCluster && isSameEntry && header.confState && confStateEqual(header.confState, start.confState)) return;
+  throw new RaftctlError('E_REFUSED', `${path} is not the snapshot of this plan`, {
+    facts: [`wanted: index ${start.index}, term ${start.term}; found: index ${header.index}, term ${header.term}`],
   });
 }
 
-/** Two plans at once make neither. */
-export function otherPlan(path: string, { kind, planId }: Pick<RecoveryNote, 'kind' | 'planId'>): RaftctlError {
-  return new RaftctlError('E_REFUSED', `${path} is in the middle of a ${kind} by another plan, ${planId}`, {
-    hint: 'finish that one first, or put the copy back that it made',
+/** Applies the whole log of the base, and writes its state with the new configuration to a file. */
+async function writeBaseSnapshot(
+  plan: RecoveryPlan,
+  directory: OfflineDirectory,
+  path: string,
+  { planId, onStep, stateMachine = directory.identity.stateMachine }: RecoveryOptions,
+): Promise<void> {
+  const { identity } = directory;
+  onStep?.('apply');
+  const machine = await loadStateMachine(stateMachine);
+  if (machine.name !== identity.stateMachine) {
+    const message = `the cluster runs a ${identity.stateMachine}, --state-machine ${stateMachine} is a ${machine.name}`;
+    throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
+  }
+  const applied = await withStore(directory.path, identity, (store) => applyWholeLog(store, machine, silentLogger));
+  const { last } = survivorOf(plan, directory);
+  assert(applied.index === last, `applied up to ${applied.index}, not ${last}`);
+  onStep?.('snapshot');
+  await directory.read(({ stored, view }) => {
+    const header = firstHeader(plan, stored.bootstrapSpec);
+    const event = { ...plan, atMs: header.createdMs, text: eventText(plan, planId) };
+    return writeOfflineSnapshot(view, path, header, (txn) => recoverRecords(txn, applied, header, event));
   });
+}
+
+function eventText({ incarnation, start, lost, base }: RecoveryPlan, planId: string): string {
+  const { voters, learners } = start.confState;
+  const rest = learners.length === 0 ? '' : `, learners ${learners.join(',')}`;
+  const gone = lost.map(({ id }) => id).join(',') || 'none';
+  return `recovered without a quorum by plan ${shortId(planId)}: incarnation ${incarnation.before} -> ${incarnation.after}, from node ${base}, voters ${voters.join(',')}${rest}, lost ${gone}`;
+}
+
+/** A drained or paused node may be the only survivor, so it must be allowed to lead. Returns the lifted settings. */
+async function liftSettings(dataDir: string) {
+  const settings = await readSettings(dataDir);
+  const lifted = (['drained', 'electionsPaused'] as const).filter((key) => settings[key]);
+  if (lifted.length > 0) await writeSettings(dataDir, { ...settings, drained: false, electionsPaused: false });
+  return lifted;
 }

@@ -2,59 +2,48 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { readMembers } from '../../node/state/member-records.js';
 import type { FencedNode } from '../../recovery/index.js';
-import { copyDataDirectory, emptyDirectory, OfflineDirectory, readRetiredIds } from '../../storage/offline/index.js';
+import { copyDataDirectory, OfflineDirectory, readRetiredIds } from '../../storage/offline/index.js';
 
-/** Whose data directory is to be emptied, as far as it says. */
+/** The node whose data directory will be emptied. */
 export interface ResetFacts {
   readonly nodeId: number;
-  /** Empty where the node belongs to no cluster. */
+  /** Empty if the node belongs to no cluster. */
   readonly clusterId: string;
   readonly clusterName: string;
   readonly incarnation: number;
-  /** What it was when it last ran; `unknown` where the directory is damaged. */
+  /** Its last role; `unknown` if the directory is damaged. */
   readonly membership: 'voter' | 'learner' | 'none' | 'unknown';
   /** A reset of this directory was interrupted. */
   readonly isBegun: boolean;
-  /** It has heard that its cluster was recovered without it. */
+  /** The node has learned that its cluster was recovered without it. */
   readonly isFenced: boolean;
 }
 
-export interface ResetOptions {
+/** The result of a reset. `backup` is null if none was made. */
+export type ResetNode = ResetFacts & { readonly dataDir: string; readonly backup: string | null };
+
+interface ResetOptions {
   readonly dataDir: string;
-  /** Folder for a copy; undefined: the one that the data directory is in; null: no copy. */
+  /** Folder for the backup, or null for no backup. Default: the parent of the data directory. */
   readonly backupDir?: string | undefined | null;
   readonly now: Date;
-  /** Throws where it must not be. */
+  /** Throws to refuse. */
   readonly permit: (facts: ResetFacts) => Promise<void>;
 }
 
-/** What is left. */
-export interface ResetNode extends ResetFacts {
-  readonly dataDir: string;
-  /** Null where there is no copy. */
-  readonly backup: string | null;
-}
-
 /**
- * Empties the data directory of a node that does not run. What stays is a note of its id, under which no node starts there again.
- * @throws RaftctlError E_USAGE where it is no data directory, E_DATA_DIR_LOCKED, and whatever `permit` throws
+ * Empties the data directory of a stopped node. A note remains, so that no node starts there with the same id.
+ * @throws RaftctlError as `OfflineDirectory.open`, and errors of `permit`
  */
-export async function resetNode({ dataDir, backupDir, now, permit }: ResetOptions): Promise<ResetNode> {
-  const directory = await OfflineDirectory.open(dataDir);
-  try {
+export function resetNode({ dataDir, backupDir, now, permit }: ResetOptions): Promise<ResetNode> {
+  return OfflineDirectory.use(dataDir, async (directory) => {
     const facts = await factsOf(directory);
     await permit(facts);
-    const path = resolve(dataDir);
-    let backup: string | null = null;
-    if (backupDir !== null) {
-      backup = backupPath(path, 'reset', now, backupDir);
-      await copyDataDirectory(path, backup);
-    }
-    await emptyDirectory(directory);
+    const backup = backupDir === null ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
+    if (backup !== null) await copyDataDirectory(resolve(dataDir), backup);
+    await directory.empty();
     return { ...facts, dataDir, backup };
-  } finally {
-    await directory.close();
-  }
+  });
 }
 
 async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {
@@ -75,24 +64,22 @@ async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {
   }
 }
 
-/**
- * Where a data directory is copied to before something is done to it: beside it, unless another folder is named.
- * @param what is done to it
- */
-export function backupPath(dataDir: string, what: string, now: Date, folder: string | undefined): string {
+/** Path for a backup of a data directory: its name with a suffix, in `folder` or next to the directory. */
+export function backupPath(dataDir: string, folder: string | undefined, suffix: string): string {
   const path = resolve(dataDir);
-  const stamp = now.toISOString().replace(/[-:]|\.\d+/g, '');
-  return join(resolve(folder ?? dirname(path)), `${basename(path)}.${what}-${stamp}`);
+  return join(resolve(folder ?? dirname(path)), `${basename(path)}.${suffix}`);
 }
 
+/** A time for file names, such as `20260131T120000Z`. */
+export const timestamp = (now: Date) => now.toISOString().replace(/[-:]|\.\d+/g, '');
+
 /**
- * Lets a stopped node take part again that was fenced off, because a copy of its cluster was taken for the cluster.
+ * Lets a stopped node take part again after it mistook a copy of its cluster for a recovery.
  * @param permit throws if the node must stay fenced off
- * @throws RaftctlError E_REFUSED for a node that is not fenced off, E_DATA_DIR_LOCKED while it runs, and what `permit` throws
+ * @throws RaftctlError as `OfflineDirectory.open`, E_REFUSED if the node is not fenced off
  */
-export async function unfenceNode(dataDir: string, permit: (node: FencedNode) => Promise<void>): Promise<FencedNode> {
-  const directory = await OfflineDirectory.open(dataDir);
-  try {
+export function unfenceNode(dataDir: string, permit: (node: FencedNode) => Promise<void>): Promise<FencedNode> {
+  return OfflineDirectory.use(dataDir, async (directory) => {
     const { nodeId, clusterId, incarnation, supersededBy, copies = [] } = directory.identity;
     if (supersededBy === undefined) {
       throw new RaftctlError('E_REFUSED', `node ${nodeId} is not fenced off`, { hint: 'start it' });
@@ -103,9 +90,7 @@ export async function unfenceNode(dataDir: string, permit: (node: FencedNode) =>
       members: readMembers(view).map(({ id, address }) => ({ id, address })),
     }));
     await permit(node);
-    await directory.setIdentity({ ...directory.identity, supersededBy: undefined, copies: [...copies, supersededBy] });
+    await directory.updateIdentity({ supersededBy: undefined, copies: [...copies, supersededBy] });
     return node;
-  } finally {
-    await directory.close();
-  }
+  });
 }

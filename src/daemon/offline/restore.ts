@@ -1,217 +1,142 @@
-import { open, rm } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
-import { type Logger, silentLogger } from '../../base/logger.js';
 import { type RestoredNode, type RestorePlan, type RestoreResult, replacesCluster } from '../../recovery/index.js';
 import {
   copyDataDirectory,
   exists,
   installSnapshotFile,
-  type RecoveryNote,
   RestoredDirectory,
-  readRecoveryNote,
   refuseRetiredId,
-  verifySnapshotFile,
+  withFile,
+  withStore,
   writeRecoveryNote,
 } from '../../storage/offline/index.js';
-import { otherPlan } from './recover.js';
-import { readRestorable, writeRestored } from './restored-snapshot.js';
+import { noteOfPlan, shortId } from './recover.js';
+import { backupPath } from './reset.js';
+import { readRestorable, restoredSha256 } from './restored-snapshot.js';
 
-/** What is done, in this order; each is told before it begins. */
+/** The steps of a restore, in order. Each is reported before it starts. */
 export type RestoreStep = 'check' | 'build' | 'copy' | 'begin' | 'install' | 'end';
 
-export interface RestoreOptions {
+interface RestoreOptions {
   readonly dataDir: string;
-  /** The snapshot file that the plan is of. */
+  /** The snapshot file of the plan. */
   readonly file: string;
-  /** Checksum of the plan file: by it a run that was torn is known again. */
+  /** Checksum of the plan file. It identifies an interrupted run. */
   readonly planId: string;
-  /** Whose directory it is to be; needed where it is empty. */
+  /** The node that will own the directory. Needed if it is empty. */
   readonly nodeId: number | undefined;
-  /** Folder for the copy. Default: the one that the data directory is in. */
+  /** Folder for the backup. Default: the parent of the data directory. */
   readonly backupDir: string | undefined;
   readonly onStep?: (step: RestoreStep) => void;
-  readonly logger?: Logger;
 }
 
 /**
- * Carries a restore out on one node: its data directory becomes one that begins with the snapshot of the plan, in the new incarnation. What
- * was there is copied first. The new database is made aside, and takes the place of the old one in one step.
+ * Applies a restore plan to one data directory. It builds a new database from the snapshot, makes a backup of the old
+ * content, and then replaces it.
  *
- * A note in the directory says that it was begun: whatever a crash leaves, a node does not start on it, and the same command finishes it.
+ * A note in the directory marks the restore as begun. After a crash the node refuses to start, and the same command
+ * finishes the restore.
  *
- * @throws RaftctlError with nothing changed: E_REFUSED where the plan, the file and the directory do not belong together, E_DATA_DIR_LOCKED
- * while the node runs, E_CORRUPT where the file is damaged
+ * @throws RaftctlError with nothing changed: E_REFUSED if plan, file and directory do not belong together,
+ * E_DATA_DIR_LOCKED if the node runs, E_CORRUPT if the file is damaged
  */
 export async function applyRestore(plan: RestorePlan & RestoreResult, options: RestoreOptions): Promise<RestoredNode> {
-  const directory = await RestoredDirectory.open(options.dataDir);
+  const { file, planId, onStep } = options;
+  const path = resolve(options.dataDir);
+  const directory = await RestoredDirectory.open(path);
   try {
-    return await new Restoring(plan, options, directory).run();
+    const note = await noteOfPlan(path, planId);
+    const { id, role, address } = memberOf(plan, directory, options.nodeId);
+    const already = note?.state === 'done';
+    let backup = note?.backup ?? '';
+    if (!already) {
+      onStep?.('check');
+      await checkFile(plan, file);
+      if (note === undefined) await checkOldContent(plan, directory, id);
+      onStep?.('build');
+      const staging = await directory.createStaging();
+      await build(plan, file, staging, id);
+      if (note === undefined) {
+        if (directory.identity !== undefined) backup = await makeBackup(path, options);
+        onStep?.('begin');
+        await writeRecoveryNote(path, { kind: 'restore', planId, state: 'begun', backup });
+      }
+      onStep?.('install');
+      await directory.install(staging);
+      onStep?.('end');
+      await writeRecoveryNote(path, { kind: 'restore', planId, state: 'done', backup });
+    }
+    const { index, term } = plan.start;
+    return { id, role, address, already, incarnation: plan.incarnation.after, index, term, backup: backup || null };
   } finally {
-    await directory.removeAside();
     await directory.close();
   }
 }
 
-class Restoring {
-  readonly #path: string;
-  readonly #logger: Logger;
-
-  constructor(
-    private readonly plan: RestorePlan & RestoreResult,
-    private readonly options: RestoreOptions,
-    private readonly directory: RestoredDirectory,
-  ) {
-    this.#path = resolve(options.dataDir);
-    this.#logger = options.logger ?? silentLogger;
+/** The member of the plan that owns, or will own, the directory. */
+function memberOf({ members }: RestorePlan, { path, identity }: RestoredDirectory, wanted: number | undefined) {
+  const id = identity?.nodeId ?? wanted;
+  if (wanted !== undefined && id !== wanted) {
+    throw new RaftctlError('E_REFUSED', `${path} is the directory of node ${id}, not of node ${wanted}`);
   }
+  const member = members.find((candidate) => candidate.id === id);
+  if (member !== undefined) return member;
+  const ids = members.map((candidate) => candidate.id).join(', ');
+  if (id !== undefined) throw new RaftctlError('E_REFUSED', `the plan is for nodes ${ids}, not for node ${id}`);
+  throw new RaftctlError('E_USAGE', `${path} is empty, so it needs a node id`, { hint: `--id, one of ${ids}` });
+}
 
-  async run(): Promise<RestoredNode> {
-    const { planId } = this.options;
-    const note = await readRecoveryNote(this.#path);
-    if (note?.state === 'begun' && note.planId !== planId) throw otherPlan(this.#path, note);
-    const member = this.#member();
-    if (note?.planId === planId && note.state === 'done') return this.#result(member, note.backup, true);
-    this.#tell('check');
-    await this.#checkFile();
-    if (note?.state !== 'begun') await this.#checkDirectory(member.id);
-    this.#tell('build');
-    const built = await this.#build(member.id);
-    const backup = note?.state === 'begun' ? note.backup : await this.#begin();
-    this.#tell('install');
-    await this.directory.install(built);
-    this.#tell('end');
-    await writeRecoveryNote(this.#path, this.#note('done', backup));
-    return this.#result(member, backup, false);
+async function checkFile({ snapshot }: RestorePlan, file: string): Promise<void> {
+  const { sha256 } = await readRestorable(file);
+  if (sha256 === snapshot.sha256) return;
+  throw new RaftctlError('E_REFUSED', `${file} is not the snapshot of this plan`, {
+    facts: [`sha256 of the file: ${sha256}`, `of the plan: ${snapshot.sha256}`],
+  });
+}
+
+async function checkOldContent(plan: RestorePlan, { path, identity }: RestoredDirectory, id: number): Promise<void> {
+  await refuseRetiredId(path, id);
+  if (identity === undefined || identity.clusterId === '') return;
+  const { clusterId, incarnation } = identity;
+  if (clusterId !== plan.clusterId) {
+    const message = `${path} belongs to cluster ${clusterId}, and the plan makes cluster ${plan.clusterId}`;
+    const replace = '; or, if the restored cluster replaces this one, make the plan again with --same-cluster';
+    const hint = `name an empty directory, and --id${clusterId === plan.snapshot.clusterId ? replace : ''}`;
+    throw new RaftctlError('E_REFUSED', message, { hint });
   }
-
-  /** All is ready: from here on a node does not start until the end is reached. @returns where the directory was copied to; empty where it was empty */
-  async #begin(): Promise<string> {
-    let backup = '';
-    if (this.directory.identity !== undefined) {
-      this.#tell('copy');
-      backup = await this.#freeBackupPath();
-      await copyDataDirectory(this.#path, backup);
-    }
-    this.#tell('begin');
-    await writeRecoveryNote(this.#path, this.#note('begun', backup));
-    return backup;
+  if (incarnation <= plan.incarnation.before) return;
+  if (!replacesCluster(plan)) {
+    const message = `${path} already belongs to the restored cluster, and has changed since`;
+    throw new RaftctlError('E_REFUSED', message, { hint: 'to copy it once more, make another plan' });
   }
+  const message = `node ${id} has incarnation ${incarnation}, but the plan knows only ${plan.incarnation.before}`;
+  const hint = `make the plan again, with --same-cluster --latest-incarnation ${incarnation}`;
+  throw new RaftctlError('E_REFUSED', message, { hint });
+}
 
-  /** Which of the plan's members this directory is, or is to be, of. */
-  #member(): RestorePlan['members'][number] {
-    const own = this.directory.identity?.nodeId;
-    const { nodeId } = this.options;
-    if (own !== undefined && nodeId !== undefined && own !== nodeId) {
-      throw new RaftctlError('E_REFUSED', `${this.#path} is the directory of node ${own}, not of node ${nodeId}`);
-    }
-    const id = own ?? nodeId;
-    const ids = this.plan.members.map((member) => member.id).join(', ');
-    if (id === undefined) {
-      const message = `${this.#path} is empty: of which node is it to be?`;
-      throw new RaftctlError('E_USAGE', message, { hint: `--id, one of ${ids}` });
-    }
-    const member = this.plan.members.find((candidate) => candidate.id === id);
-    if (member !== undefined) return member;
-    throw new RaftctlError('E_REFUSED', `the plan is for nodes ${ids}, not for node ${id}`);
-  }
-
-  /** A name that nothing has: a run that was torn before it had begun may have left a copy of what the directory was then. */
-  async #freeBackupPath(): Promise<string> {
-    const stem = join(resolve(this.options.backupDir ?? dirname(this.#path)), basename(this.#path));
-    const first = `${stem}.restore-${this.options.planId.slice(0, 12)}.backup`;
-    let path = first;
-    for (let number = 2; await exists(path); number++) path = `${first}-${number}`;
-    return path;
-  }
-
-  async #checkDirectory(id: number): Promise<void> {
-    await refuseRetiredId(this.#path, id);
-    const { plan, directory } = this;
-    if (directory.identity === undefined) return;
-    const { clusterId, incarnation, nodeId } = directory.identity;
-    if (clusterId === '') return;
-    if (clusterId !== plan.clusterId) throw this.#otherCluster(clusterId);
-    if (incarnation <= plan.incarnation.before) return;
-    if (!replacesCluster(plan)) {
-      const message = `${this.#path} is of the restored cluster already, and has gone on since`;
-      throw new RaftctlError('E_REFUSED', message, { hint: 'to copy it once more, make another plan' });
-    }
-    const known = `the plan knows of no later one than ${plan.incarnation.before}`;
-    throw new RaftctlError('E_REFUSED', `node ${nodeId} is of incarnation ${incarnation}: ${known}`, {
-      hint: `make the plan again, with --same-cluster --latest-incarnation ${incarnation}`,
+/** Builds the new data directory in `folder`. */
+async function build(plan: RestorePlan & RestoreResult, source: string, folder: string, nodeId: number): Promise<void> {
+  const file = join(folder, 'restored.snap');
+  if ((await withFile(file, 'wx', (handle) => restoredSha256(source, plan, handle))) !== plan.resultSha256) {
+    throw new RaftctlError('E_REFUSED', 'this version restores a different state than the plan expects', {
+      hint: 'apply the plan with the version that made it, on all nodes',
     });
   }
+  await withStore(folder, { nodeId, stateMachine: plan.stateMachine }, async (store) => {
+    await store.adopt(plan.clusterId, plan.stateMachine, plan.incarnation.after);
+    await installSnapshotFile(store, file);
+  });
+  await rm(file);
+}
 
-  #otherCluster(clusterId: string): RaftctlError {
-    const { snapshot, clusterId: planned } = this.plan;
-    const message = `${this.#path} is of cluster ${clusterId}, and the plan makes cluster ${planned}`;
-    const own = 'name an empty directory, and --id';
-    return new RaftctlError('E_REFUSED', message, {
-      hint:
-        clusterId === snapshot.clusterId
-          ? `${own}; or, if the restored cluster replaces this one, make the plan again with --same-cluster`
-          : own,
-    });
-  }
-
-  async #checkFile(): Promise<void> {
-    const { file } = this.options;
-    const { sha256 } = await readRestorable(file);
-    if (sha256 === this.plan.snapshot.sha256) return;
-    throw new RaftctlError('E_REFUSED', `${file} is not the snapshot of this plan`, {
-      facts: [`sha256 of the file: ${sha256}`, `of the plan: ${this.plan.snapshot.sha256}`],
-    });
-  }
-
-  /** Makes the new directory aside. @returns its folder */
-  async #build(id: number): Promise<string> {
-    const { plan, options } = this;
-    const folder = await this.directory.emptyAside();
-    const file = join(folder, 'restored.snap');
-    const handle = await open(file, 'wx', 0o600);
-    try {
-      const sha256 = await writeRestored(options.file, plan, handle);
-      if (sha256 !== plan.resultSha256) {
-        throw new RaftctlError('E_REFUSED', 'this version makes another state of the snapshot than the plan says', {
-          hint: 'carry the plan out with the version that made it, on all nodes',
-        });
-      }
-    } finally {
-      await handle.close();
-    }
-    const { header } = await verifySnapshotFile(file);
-    await this.directory.fill(
-      folder,
-      { nodeId: id, stateMachine: plan.stateMachine, logger: this.#logger },
-      async (store) => {
-        await store.adopt(plan.clusterId, plan.stateMachine, plan.incarnation.after);
-        await installSnapshotFile(store, file, header);
-      },
-    );
-    await rm(file);
-    return folder;
-  }
-
-  #note(state: RecoveryNote['state'], backup: string): RecoveryNote {
-    return { kind: 'restore', planId: this.options.planId, state, backup };
-  }
-
-  #result({ id, role, address }: RestorePlan['members'][number], backup: string, already: boolean): RestoredNode {
-    const { index, term } = this.plan.start;
-    return {
-      id,
-      role,
-      address,
-      already,
-      incarnation: this.plan.incarnation.after,
-      index,
-      term,
-      backup: backup || null,
-    };
-  }
-
-  #tell(step: RestoreStep): void {
-    this.options.onStep?.(step);
-  }
+/** Copies the directory to an unused path. An interrupted run may have left a backup that is outdated by now. */
+async function makeBackup(path: string, { backupDir, planId, onStep }: RestoreOptions): Promise<string> {
+  onStep?.('copy');
+  const first = backupPath(path, backupDir, `restore-${shortId(planId)}.backup`);
+  let backup = first;
+  for (let number = 2; await exists(backup); number++) backup = `${first}-${number}`;
+  await copyDataDirectory(path, backup);
+  return backup;
 }

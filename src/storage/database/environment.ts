@@ -1,220 +1,157 @@
 import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
-import { messageOf, RaftctlError } from '../../base/errors.js';
-import { REBUILD_HINT } from '../damage.js';
-import { binary, type ReadTransaction, statOf, Table, type Write } from './table.js';
-
-/** For what a database is opened; for reading, nothing is created and nothing can be written. */
-type Mode = 'reading' | 'writing';
-
-/** Room in the address space for the database, in bytes. It takes neither memory nor disk. If it is too small, LMDB maps the file again, and lmdb keeps the old mapping. */
-const MAP_BYTES = 16 * 1024 ** 3;
-
-/** Which of the two keyspaces. */
-export type KeyspaceNumber = 0 | 1;
+import { messageOf } from '../../base/errors.js';
+import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
+import { damagedData } from '../damage.js';
+import { HOLD_MS_MAX } from '../limits.js';
+import { binary, HeldTransaction, statsOf, Table, type Write } from './table.js';
 
 /** Name of the database file within the data directory. */
 export const DATA_FILE = 'data.mdb';
 
-/** Name of the file in which LMDB lists the transactions that read. It is made anew when it is missing. */
+/** Name of the file in which LMDB lists its read transactions. LMDB recreates it if it is missing. */
 export const READERS_FILE = 'lock.mdb';
 
-/** All that a database has. LMDB makes a table that it does not find, and says nothing. */
+/** All tables of a database. LMDB silently creates a table that it does not find. */
 export const TABLE_NAMES: readonly string[] = ['log', 'meta', 'state-a', 'state-b'];
 
-/** Sizes of the environment. */
-export interface DatabaseStats {
-  readonly dbBytes: number;
-  readonly mapBytes: number;
-  readonly readers: number;
-}
+/** Reserved address space; costs neither memory nor disk. Each time it is outgrown, lmdb keeps one more mapping. */
+const MAP_BYTES = 16 * 1024 ** 3;
 
-/** What else is known of an environment, for who looks at it from outside. */
-export interface DatabaseDetails extends DatabaseStats {
-  readonly lastTransaction: number;
-  readonly pageBytes: number;
-  /** Pages that hold the list of free pages, in bytes. */
-  readonly freeListBytes: number;
-}
+/** One of the two keyspaces. The live one has the state; the idle one receives snapshots. */
+export type KeyspaceNumber = 0 | 1;
 
-/** The LMDB environment of a node. Nothing is ever kept in its unnamed root. */
-export class Environment {
-  readonly log: Table;
-  readonly meta: Table;
-  /** The two keyspaces; the applied state says which one is live. */
-  readonly states: readonly [Table, Table];
-  /** The same two for who keeps nothing of what it reads. */
-  readonly passingStates: readonly [Table, Table];
-  readonly tables: readonly Table[];
-  readonly #database: RootDatabase<Uint8Array, Uint8Array>;
-  #isWriting = false;
-  /** The newest transaction, with what is done behind it. */
-  #written: Promise<void> = Promise.resolve();
-  /** Who waits for the end of a transaction. */
-  readonly #waiting: (() => void)[] = [];
+/** The keyspace that is not live. */
+export const idleKeyspace = (live: KeyspaceNumber): KeyspaceNumber => (live === 0 ? 1 : 0);
 
-  /** Made by `openEnvironment`. */
-  constructor(dataDir: string, mode: Mode) {
-    this.#database = openDatabase(dataDir, mode);
-    const table = (name: string, isPassing = false) => new Table(name, this.#database, isPassing);
-    this.log = table('log');
-    this.meta = table('meta');
-    this.states = [table('state-a'), table('state-b')];
-    this.passingStates = [table('state-a', true), table('state-b', true)];
-    this.tables = [this.log, this.meta, ...this.states, ...this.passingStates];
-  }
+/** Sizes of the database, as `status` shows them. */
+export type DatabaseStats = Pick<StorageStatus, 'dbBytes' | 'mapBytes' | 'readers'>;
 
-  get stats(): DatabaseStats {
-    const stats = this.#database.getStats();
-    return {
-      dbBytes: (statOf(stats, 'lastPageNumber') + 1) * statOf(stats, 'pageSize'),
-      mapBytes: statOf(stats, 'mapSize'),
-      readers: statOf(stats, 'numReaders'),
-    };
-  }
-
-  get details(): DatabaseDetails {
-    const stats: { readonly free?: Partial<Record<string, unknown>> } = this.#database.getStats();
-    const free = (name: string) => statOf(stats.free ?? {}, name);
-    const pageBytes = statOf(stats, 'pageSize');
-    const freePages = free('treeBranchPageCount') + free('treeLeafPageCount') + free('overflowPages');
-    return {
-      ...this.stats,
-      lastTransaction: this.#lastTransaction,
-      pageBytes,
-      freeListBytes: freePages * pageBytes,
-    };
-  }
-
-  /** Lets whoever reads next see what was committed meanwhile. */
-  refresh(): void {
-    this.#database.resetReadTxn();
-  }
-
-  /** Keeps all as it is now for whoever reads with what is given back, until it is released. LMDB can reuse no page of it meanwhile. */
-  hold(): ReadTransaction {
-    return this.#database.useReadTransaction();
-  }
-
-  /** Makes one transaction. Resolves when it is flushed, and is what is read from then on. Only one at a time. */
-  write(writes: readonly Write[]): Promise<void> {
-    this.#written = this.#write(writes);
-    return this.#written;
-  }
-
-  async #write(writes: readonly Write[]): Promise<void> {
-    this.#isWriting = true;
-    try {
-      // All are asked for before the first is written: what a guard throws must not leave a part of the transaction behind.
-      for (const { table, key } of writes) {
-        table.guard?.(key);
-        const wait = table.beforeChange?.(key);
-        if (wait !== undefined) await wait;
-      }
-      const last = this.#lastTransaction;
-      await this.meta.write(writes);
-      // LMDB makes no transaction of removals that find nothing.
-      if (writes.some(({ value }) => value !== undefined)) this.#expectNewer(last);
-      // A read that began before the commit must not hide it from what runs next.
-      this.refresh();
-    } finally {
-      this.#isWriting = false;
-      for (const look of this.#waiting.splice(0)) look();
-    }
-  }
-
-  /** Lets somebody look between two transactions, and have what he sets up in force for the next. */
-  between<T>(look: () => T): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const lookNow = () => {
-        try {
-          resolve(look());
-        } catch (thrown) {
-          reject(thrown);
-        }
-      };
-      if (this.#isWriting) this.#waiting.push(lookNow);
-      else lookNow();
-    });
-  }
-
-  /** Writes a copy of the database, without its free pages, into a folder. */
-  async writeCompacted(to: string): Promise<void> {
-    await this.#database.backup(to, true);
-  }
-
-  async close(): Promise<void> {
-    await this.#written.catch(() => undefined);
-    await this.#database.close();
-  }
-
-  /** Number of the newest transaction, from the file itself. */
-  get #lastTransaction(): number {
-    return statOf(this.#database.getStats(), 'lastTxnId');
-  }
-
-  /** Each commit has a higher number. If it has not, LMDB has written it over an earlier one (ITS#9496). */
-  #expectNewer(last: number): void {
-    const now = this.#lastTransaction;
-    if (now > last) return;
-    throw new RaftctlError('E_CORRUPT', `the database went from transaction ${last} to ${now}: one is lost`, {
-      hint: REBUILD_HINT,
-    });
-  }
-}
-
-function openDatabase(dataDir: string, mode: Mode): RootDatabase<Uint8Array, Uint8Array> {
+/**
+ * Opens the environment in a folder. For writing, missing files and tables are created.
+ * @throws RaftctlError E_CORRUPT
+ */
+export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = 'writing'): Environment {
   // Files that LMDB creates get their mode from the umask alone.
   const umask = process.umask(0o077);
   try {
-    return open<Uint8Array, Uint8Array>({
+    const database = open<Uint8Array, Uint8Array>({
       path: dataDir,
-      // A folder whose name has a dot in it would be taken for the name of a file.
+      // Otherwise lmdb takes a folder with a dot in its name for a file.
       noSubdir: false,
       mapSize: MAP_BYTES,
-      // Commits resolve when they are flushed, and what was rejected stays gone; by default neither holds, and a meta page may reach the
-      // disk before the pages it speaks of: that lasted 4 simulated power cuts, this lost nothing in hundreds (docs/internals/durability.md). What
-      // makes LMDB faster by leaving flushes out (noSync, noMetaSync, useWritemap) is never set.
+      // A commit resolves only after its flush. With lmdb's default, a meta page can reach the disk before its data
+      // pages, and a power cut then destroys the database (docs/internals/durability.md). For the same reason, never
+      // set noSync, noMetaSync or useWritemap.
       overlappingSync: false,
-      // What belongs together is written at once (`Environment.write`). Left to itself, lmdb makes a transaction of each turn of the event loop, with a
-      // promise that nobody sees: it would end the process where the flush fails.
+      // lmdb's own batches have a hidden promise, which ends the process if a flush fails.
       eventTurnBatching: false,
       readOnly: mode === 'reading',
       ...binary,
     });
+    return new Environment(database);
+  } catch (cause) {
+    throw damagedData(`${join(dataDir, DATA_FILE)} cannot be opened: ${messageOf(cause)}`, { cause });
   } finally {
     process.umask(umask);
   }
 }
 
-/**
- * Opens, or creates, the environment in a folder. lmdb opens each table in a synchronous transaction, which creates it where it is not there yet; those that only
- * look it up write nothing.
- * @throws RaftctlError E_CORRUPT
- */
-export function openEnvironment(dataDir: string, mode: Mode = 'writing'): Environment {
-  try {
-    return new Environment(dataDir, mode);
-  } catch (thrown) {
-    throw new RaftctlError('E_CORRUPT', `${join(dataDir, DATA_FILE)} cannot be opened: ${messageOf(thrown)}`, {
-      cause: thrown,
-      hint: REBUILD_HINT,
+/** The LMDB environment of a node. */
+export class Environment {
+  readonly log: Table;
+  readonly meta: Table;
+  readonly states: readonly [Table, Table];
+  /** The order is part of the journal's format. */
+  readonly tables: readonly Table[];
+  #lastWrite: Promise<void> = Promise.resolve();
+  #held: HeldTransaction[] = [];
+
+  constructor(private readonly database: RootDatabase<Uint8Array, Uint8Array>) {
+    this.log = new Table('log', database);
+    this.meta = new Table('meta', database);
+    this.states = [new Table('state-a', database), new Table('state-b', database)];
+    this.tables = [this.log, this.meta, ...this.states];
+  }
+
+  get stats(): DatabaseStats {
+    const { lastPageNumber, pageSize, mapSize, numReaders } = statsOf(this.database);
+    return { dbBytes: (lastPageNumber + 1) * pageSize, mapBytes: mapSize, readers: numReaders };
+  }
+
+  /** The sizes that the `offline` commands show. */
+  get details() {
+    const { lastTxnId, pageSize, free } = statsOf(this.database);
+    const freeListBytes = (free.treeBranchPageCount + free.treeLeafPageCount + free.overflowPages) * pageSize;
+    return { ...this.stats, lastTransaction: lastTxnId, pageBytes: pageSize, freeListBytes };
+  }
+
+  /**
+   * Holds the database as it is now, in a read transaction. LMDB cannot reuse freed pages meanwhile, so writes grow the
+   * file. The first write after `limitMs` therefore ends the hold.
+   */
+  hold(limitMs = HOLD_MS_MAX): HeldTransaction {
+    const held = new HeldTransaction(this.database.useReadTransaction(), limitMs);
+    this.#held.push(held);
+    return held;
+  }
+
+  /** Writes one transaction; only one may run at a time. Resolves when it is flushed and visible to reads. */
+  write(writes: readonly Write[]): Promise<void> {
+    for (const held of this.#held) held.releaseIfExpired();
+    this.#held = this.#held.filter((held) => !held.isReleased);
+    this.#lastWrite = this.#commit(this.#withoutOldMetaRecords(writes));
+    return this.#lastWrite;
+  }
+
+  /** Writes a copy of the database, without its free pages, into a folder. */
+  writeCompacted(folder: string): Promise<void> {
+    return this.database.backup(folder, true);
+  }
+
+  async close(): Promise<void> {
+    await this.#lastWrite.catch(() => undefined);
+    for (const held of this.#held) held.release();
+    await this.database.close();
+  }
+
+  /** Every turn rewrites some meta records. Only the last version of each needs to be written. */
+  #withoutOldMetaRecords(writes: readonly Write[]): Write[] {
+    const records: Write[] = [];
+    const metaRecords = new Map<Uint8Array, Write>();
+    for (const write of writes) {
+      if (write.table === this.meta) metaRecords.set(write.key, write);
+      else records.push(write);
+    }
+    return [...records, ...metaRecords.values()];
+  }
+
+  async #commit(writes: readonly Write[]): Promise<void> {
+    // All guards run before the first write, so that one that throws leaves no partial transaction.
+    for (const { table, key } of writes) table.guard?.(key);
+    const before = statsOf(this.database).lastTxnId;
+    await this.database.batch(() => {
+      for (const { table, key, value } of writes) table.queue(key, value);
     });
+    // If the number did not grow, LMDB has overwritten an earlier commit (ITS#9496). Only removals may commit nothing.
+    const after = statsOf(this.database).lastTxnId;
+    if (after <= before && writes.some(({ value }) => value !== undefined)) {
+      throw damagedData(`the database went from transaction ${before} to ${after}: one is lost`);
+    }
+    // lmdb's shared read transaction may be older than this commit.
+    this.database.resetReadTxn();
   }
 }
 
-/** Gathers writes in their order. Keys and values belong to the disk from then on, until the database has them. */
+/** lmdb reports why a commit failed in a second promise. If its rejection is not handled, the process ends. */
+export function onCommitError(thrown: unknown, report: (cause: unknown) => void): void {
+  const cause = thrown instanceof Error && 'commitError' in thrown ? thrown.commitError : undefined;
+  if (cause instanceof Promise) cause.catch(report);
+}
+
+/** Collects writes in order. The caller must not change keys or values until the database has them. */
 export class WriteBatch {
   readonly writes: Write[] = [];
-
-  /**
-   * @param isJournaled false for what can be had again, and goes to the database alone
-   * @param onSettled called when the database has it
-   */
-  constructor(
-    readonly isJournaled = true,
-    readonly onSettled?: () => void,
-  ) {}
 
   put(table: Table, key: Uint8Array, value: Uint8Array): void {
     this.writes.push({ table, key, value });
@@ -223,21 +160,4 @@ export class WriteBatch {
   remove(table: Table, key: Uint8Array): void {
     this.writes.push({ table, key, value: undefined });
   }
-}
-
-/**
- * Hands writes to the database as one transaction. Resolves when it is flushed, and is what is read from then on. Of the records of the meta table, which are
- * written with each turn, it gets the last.
- */
-export async function writeToDatabase(environment: Environment, batches: readonly WriteBatch[]): Promise<void> {
-  const records: Write[] = [];
-  const metaRecords = new Map<Uint8Array, Write>();
-  for (const { writes } of batches) {
-    for (const write of writes) {
-      if (write.table === environment.meta) metaRecords.set(write.key, write);
-      else records.push(write);
-    }
-  }
-  records.push(...metaRecords.values());
-  await environment.write(records);
 }

@@ -4,29 +4,25 @@ import type { StateRecord } from '../../node/ports.js';
 /** Bytes of the checksum in front of every value. */
 export const CHECKSUM_BYTES = 4;
 
-/** A record on its way from one database to another. */
+/** A record that keeps its checksum while it moves from one database to another. */
 export interface CarriedRecord extends StateRecord {
-  /** What it was sealed with where it comes from; 0 or left out: unknown. */
+  /** 0 or absent if unknown. */
   readonly checksum?: number;
 }
 
 /**
- * A value as it lies on disk: a checksum over key and value, then the value. The key is part of it, so that a value that turns up
- * under another key is damage and not an answer.
+ * Returns a value as it is stored: a checksum over key and value, then the value. Because the checksum covers the key,
+ * a value under the wrong key is detected as damage.
+ * @param checksum of a carried record; 0 computes it
  */
-export function sealRecord(key: Uint8Array, value: Uint8Array): Uint8Array {
+export function sealRecord(key: Uint8Array, value: Uint8Array, checksum = 0): Uint8Array {
   const sealed = Buffer.allocUnsafe(CHECKSUM_BYTES + value.length);
-  sealInto(sealed, { key, value });
+  sealed.writeUInt32BE(checksum || crc32(value, crc32(key)), 0);
+  sealed.set(value, CHECKSUM_BYTES);
   return sealed;
 }
 
-/** The same into a buffer that is just as long as the sealed value. */
-export function sealInto(sealed: Buffer, { key, value, checksum }: CarriedRecord): void {
-  sealed.writeUInt32BE(checksum || crc32(value, crc32(key)), 0);
-  sealed.set(value, CHECKSUM_BYTES);
-}
-
-/** The value of a sealed record; undefined where the checksum does not match. */
+/** The value of a sealed record, or undefined if the checksum does not match. */
 export function unsealRecord(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
   if (sealed.length < CHECKSUM_BYTES) return undefined;
   const value = sealed.subarray(CHECKSUM_BYTES);
@@ -35,17 +31,29 @@ export function unsealRecord(key: Uint8Array, sealed: Uint8Array): Uint8Array | 
 
 /** The checksum that a record carries. */
 export function checksumOf(record: Uint8Array): number {
-  // A view of the four bytes would cost more than all else that is done here.
+  // Creating a DataView would cost more than verifying a small record.
   return (((record[0] ?? 0) << 24) | ((record[1] ?? 0) << 16) | ((record[2] ?? 0) << 8) | (record[3] ?? 0)) >>> 0;
 }
 
-/** A key as a string whose order, compared unit by unit, is the order of the bytes. */
+/** A key as a string that sorts like its bytes. */
 export function keyText(key: Uint8Array): string {
   const buffer = Buffer.isBuffer(key) ? key : Buffer.from(key.buffer, key.byteOffset, key.length);
   return buffer.toString('latin1');
 }
 
-/** The bytes of `keyText`. */
+/** The inverse of `keyText`. */
 export function keyBytes(text: string): Uint8Array {
   return Buffer.from(text, 'latin1');
+}
+
+/** Binary search in sorted keys: the number of leading keys for which `isBefore` holds. */
+export function countWhile<Key>(keys: ArrayLike<Key>, isBefore: (key: Key) => boolean): number {
+  let low = 0;
+  let high = keys.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(keys[middle] as Key)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

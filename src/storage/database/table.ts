@@ -1,126 +1,124 @@
-import type { Database, RootDatabase, Transaction } from 'lmdb';
-import { RaftctlError } from '../../base/errors.js';
-import { REBUILD_HINT, unreadable } from '../damage.js';
+import type { Database, RangeOptions, RootDatabase, Transaction } from 'lmdb';
+import { messageOf, RaftctlError } from '../../base/errors.js';
+import type { StateRecord } from '../../node/ports.js';
+import { damagedData, storeClosed } from '../damage.js';
 
-type Bytes = Uint8Array;
-type Handle = Database<Bytes, Bytes>;
-
-/** A held view of the database as of one moment. */
-export type ReadTransaction = Transaction;
-
-/** Which records, as lmdb has it. */
-type RangeOptions = Omit<NonNullable<Parameters<Handle['getRange']>[0]>, 'start'> & {
-  readonly start?: Uint8Array;
-};
-
-/** One record that is put, or removed where it has no value. */
+/** Puts one record, or removes it if `value` is undefined. */
 export interface Write {
   readonly table: Table;
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
 }
 
-/** Told of a key before LMDB looks for it; undefined: of the end of the table. Throws where LMDB must not look there. */
-type TableGuard = (key: Uint8Array | undefined) => void;
+/** A range of keys, in lmdb's terms. */
+export type TableRange = Omit<RangeOptions, 'start' | 'transaction'> & { readonly start?: Uint8Array };
 
-/** How the database and its tables are opened. */
+/** Options for the database and all its tables. */
 export const binary = { keyEncoding: 'binary', encoding: 'binary', cache: false } as const;
 
-/** Gives out lmdb's own buffer, which it would copy otherwise. */
-const passing = {
-  encode: (value: Uint8Array) => value,
-  decode: (buffer: Buffer, length: number) => buffer.subarray(0, length),
-};
-
-/** A named sub-database of plain bytes. */
+/** A named LMDB sub-database of plain bytes. Reads throw RaftctlError E_CORRUPT if LMDB finds a damaged page. */
 export class Table {
-  /** Undefined where the table needs none, as nearly always. */
-  guard: TableGuard | undefined;
-  /** Told of a key before its record is changed or removed, which waits for what it returns. */
-  beforeChange: ((key: Uint8Array) => Promise<void> | undefined) | undefined;
-  readonly #handle: Handle;
-
   /**
-   * @param isPassing for who goes through all of the table and keeps nothing: a value is overwritten when LMDB reads the next one, of
-   * whatever table
+   * Set while the page check runs. Called before LMDB looks up a key, or with undefined for the end of the table.
+   * Throws if the pages there are damaged.
    */
+  guard: ((key: Uint8Array | undefined) => void) | undefined;
+  readonly #handle: Database<Uint8Array, Uint8Array>;
+
   constructor(
     readonly name: string,
-    database: RootDatabase<Bytes, Bytes>,
-    isPassing = false,
+    database: RootDatabase<Uint8Array, Uint8Array>,
   ) {
-    const options = { name, ...binary, ...(isPassing ? { encoder: passing } : {}) };
-    const handle: Handle | undefined = database.openDB<Bytes, Bytes>(options);
-    if (handle === undefined) {
-      throw new RaftctlError('E_CORRUPT', `the database has lost its table ${name}`, { hint: REBUILD_HINT });
-    }
-    this.#handle = handle;
+    this.#handle = database.openDB({ name, ...binary });
+    if (this.#handle === undefined) throw damagedData(`the database has lost its table ${name}`);
   }
 
-  /** Bytes of the pages that hold the records: about what the records have. */
+  /** Bytes of the pages that hold the records. */
   get bytes(): number {
-    const stats = this.#handle.getStats();
-    return (statOf(stats, 'treeLeafPageCount') + statOf(stats, 'overflowPages')) * statOf(stats, 'pageSize');
+    const { treeLeafPageCount, overflowPages, pageSize } = statsOf(this.#handle);
+    return (treeLeafPageCount + overflowPages) * pageSize;
   }
 
-  /** Makes one transaction of writes, to this table or others. Resolves when it is flushed. */
-  async write(writes: readonly Write[]): Promise<void> {
-    await this.#handle.batch(() => {
-      for (const { table, key, value } of writes) {
-        if (value === undefined) void table.#handle.remove(key);
-        else void table.#handle.put(key, value);
-      }
-    });
+  /** Adds a write to the transaction that `Environment.write` has opened. */
+  queue(key: Uint8Array, value: Uint8Array | undefined): void {
+    if (value === undefined) void this.#handle.remove(key);
+    else void this.#handle.put(key, value);
   }
 
-  /**
-   * The record of a key.
-   * @throws RaftctlError E_CORRUPT where LMDB finds that its own pages make no sense
-   */
-  get(key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
+  get(key: Uint8Array, held?: HeldTransaction): Uint8Array | undefined {
     this.guard?.(key);
     try {
-      return this.#handle.get(key, transaction === undefined ? undefined : { transaction });
+      return this.#handle.get(key, held?.readOptions());
     } catch (thrown) {
       throw unreadable(thrown);
     }
   }
 
-  /**
-   * The records of a range, one at a time.
-   * @throws RaftctlError E_CORRUPT, as `get`
-   */
-  *range(options: RangeOptions = {}): Generator<{ key: Uint8Array; value: Uint8Array }> {
-    let records: Iterator<{ key: Uint8Array; value: Uint8Array }> | undefined;
-    const next = (at: Uint8Array | undefined) => {
-      this.guard?.(at);
-      try {
-        records ??= this.#handle.getRange(options)[Symbol.iterator]();
-        return records.next();
-      } catch (thrown) {
-        throw unreadable(thrown);
-      }
-    };
+  /** An unfinished iteration keeps its read transaction open. A running node must not `await` inside it. */
+  *range(range: TableRange = {}, held?: HeldTransaction): Generator<StateRecord> {
+    this.guard?.(range.start ?? (range.reverse === true ? undefined : new Uint8Array()));
     try {
-      const first = options.start ?? (options.reverse === true ? undefined : new Uint8Array());
-      for (let step = next(first); step.done !== true; step = next(step.value.key)) yield step.value;
-    } finally {
-      records?.return?.();
+      for (const record of this.#handle.getRange({ ...held?.readOptions(), ...range })) {
+        yield record;
+        this.guard?.(record.key);
+      }
+    } catch (thrown) {
+      throw unreadable(thrown);
     }
   }
 
-  /** The keys of a range, one at a time, for who goes through them at once. */
-  *keys(options: RangeOptions = {}): Generator<Uint8Array> {
-    this.guard?.(options.start ?? new Uint8Array());
-    for (const key of this.#handle.getKeys(options)) {
+  /** The keys of an ascending range. */
+  *keys(range: TableRange = {}): Generator<Uint8Array> {
+    this.guard?.(range.start ?? new Uint8Array());
+    for (const key of this.#handle.getKeys(range)) {
       yield key;
       this.guard?.(key);
     }
   }
 }
 
-/** One of lmdb's statistics, which it types as an empty object. */
-export function statOf(stats: Partial<Record<string, unknown>>, name: string): number {
-  const value = stats[name];
-  return typeof value === 'number' ? value : 0;
+function unreadable(cause: unknown): RaftctlError {
+  if (cause instanceof RaftctlError) return cause;
+  if (messageOf(cause).includes('closed database')) return storeClosed();
+  return damagedData(`the database cannot be read: ${messageOf(cause)}`, { cause });
+}
+
+/** A past state of the database: a read transaction with a time limit. See `Environment.hold`. */
+export class HeldTransaction {
+  readonly #startedMs = performance.now();
+  #ended: RaftctlError | undefined;
+
+  constructor(
+    private readonly transaction: Transaction,
+    private readonly limitMs: number,
+  ) {}
+
+  get isReleased(): boolean {
+    return this.#ended !== undefined;
+  }
+
+  /** @throws RaftctlError E_STOPPED after `release`, E_ABORTED if it has expired */
+  readOptions(): { transaction: Transaction } {
+    if (this.#ended !== undefined) throw this.#ended;
+    return { transaction: this.transaction };
+  }
+
+  release(reason = new RaftctlError('E_STOPPED', 'the state is not held any more')): void {
+    if (!this.isReleased) this.transaction.done();
+    this.#ended ??= reason;
+  }
+
+  releaseIfExpired(): void {
+    if (performance.now() - this.#startedMs < this.limitMs) return;
+    this.release(new RaftctlError('E_ABORTED', `reading the state took longer than ${this.limitMs / 60_000} minutes`));
+  }
+}
+
+type TreeStats = Record<'pageSize' | 'treeBranchPageCount' | 'treeLeafPageCount' | 'overflowPages', number>;
+type Stats = TreeStats &
+  Record<'lastPageNumber' | 'lastTxnId' | 'mapSize' | 'numReaders', number> & { free: TreeStats };
+
+/** The results of `mdb_stat` and `mdb_env_info`, which lmdb types as an empty object. */
+export function statsOf(database: Database<Uint8Array, Uint8Array>): Stats {
+  return database.getStats() as Stats;
 }

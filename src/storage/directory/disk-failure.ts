@@ -1,54 +1,46 @@
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { RaftctlError } from '../../base/errors.js';
+import { diskError } from '../damage.js';
+import { codeOf } from './small-files.js';
 
-/** What the system says if a disk, or the share of it that a user may have, is full. */
-const FULL: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
-
-/**
- * Whether a write has failed because the disk is full, and nothing was changed. An error that says `changed: unknown` is another one, whatever its cause.
- */
+/** Whether a write failed because the disk or the user's quota is full, and changed nothing. */
 export function isDiskFull(thrown: unknown): boolean {
-  if (!(thrown instanceof Error)) return false;
   if (thrown instanceof RaftctlError) return thrown.changed === 'no' && isDiskFull(thrown.cause);
-  return 'code' in thrown && FULL.includes(thrown.code);
+  return codeOf(thrown) === 'ENOSPC' || codeOf(thrown) === 'EDQUOT';
 }
 
-/**
- * The first write or flush that has failed, or the first damage that was found, anywhere in a data directory. The node ends then: what is on its disk is
- * known again only after the next start.
- */
+/** The error that stops a node after a failed write or flush. */
+export function writeFailed(cause: unknown): Error {
+  return diskError('a write to the data directory failed', cause, {
+    changed: 'unknown',
+    facts: ['the content of the disk is unknown until the node starts again'],
+  });
+}
+
+/** Reports the first failed write, or the first damage, anywhere in a data directory. The node then stops. */
 export class DiskFailure {
   #reason: Error | undefined;
-  #tell: (reason: Error) => void = () => {};
+  #listener: (reason: Error) => void = () => {};
 
-  /** Calls `tell` once, at once if it has happened already. */
-  onFailure(tell: (reason: Error) => void): void {
-    this.#tell = tell;
-    if (this.#reason !== undefined) tell(this.#reason);
+  /** Calls `listener` once; immediately if the failure has already happened. */
+  onFailure(listener: (reason: Error) => void): void {
+    this.#listener = listener;
+    if (this.#reason !== undefined) listener(this.#reason);
   }
 
-  /** Ends the node. Only the first reason is told. */
   report(reason: Error): void {
     if (this.#reason !== undefined) return;
     this.#reason = reason;
-    this.#tell(reason);
+    this.#listener(reason);
   }
 
-  /** Waits for work on files, and ends the node if that fails. A full disk, and work that was refused before it began, fail for the caller alone. */
+  /** Awaits work on files and reports its failure. A full disk or a refusal fails only for the caller. */
   async watch<T>(work: Promise<T>): Promise<T> {
     try {
       return await work;
     } catch (thrown) {
       const isRefusal = thrown instanceof RaftctlError && thrown.code !== 'E_DISK' && thrown.code !== 'E_CORRUPT';
-      if (!isRefusal && !isDiskFull(thrown)) this.report(asOperatingError(thrown));
+      if (!isRefusal && !isDiskFull(thrown)) this.report(writeFailed(thrown));
       throw thrown;
     }
   }
-}
-
-function asOperatingError(thrown: unknown): Error {
-  if (thrown instanceof RaftctlError) return thrown;
-  return new RaftctlError('E_DISK', `a write to the data directory failed: ${messageOf(thrown)}`, {
-    changed: 'unknown',
-    cause: thrown,
-  });
 }

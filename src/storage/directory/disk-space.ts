@@ -4,31 +4,30 @@ import type { Logger } from '../../base/logger.js';
 /** Free bytes of the file system that a folder is on. */
 export type FreeBytes = (folder: string) => Promise<number>;
 
-/** As the system says: what anybody may use, without what it keeps for root. */
-const freeOnFileSystem: FreeBytes = async (folder) => {
+/** Asks the operating system. Space that is reserved for root does not count. */
+export const freeOnFileSystem: FreeBytes = async (folder) => {
   const { bavail, bsize } = await statfs(folder);
   return bavail * bsize;
 };
 
-/** So many looks one after the other take the last answer for good where the node has written little since: what others write shows a second later. */
-const looksWithOneAnswerMax = 10;
-/** Little is less than this share of what was free: it counts as gone meanwhile. */
-const littleShare = 1 / 64;
+/** An answer is reused for this many calls, about a second, unless the node writes this share of the free space. */
+const CALLS_PER_ANSWER_MAX = 10;
+const WRITTEN_SHARE_MAX = 1 / 64;
 
 /**
- * Free bytes of the data directory's file system. Asked in the background: a hung disk must not block whoever wants to know.
+ * Free bytes of the data directory's file system. Measured in the background, so that a hung disk blocks no caller.
  *
- * Between two looks the node goes on writing. What it has queued since the look before the last one counts as gone, in full: a burst is
- * seen when it is queued, and not when the disk is full. Pages that the database uses again are counted too, which errs on the safe side.
+ * Recently queued bytes count as used, so a burst is seen before it fills the disk. That includes pages that the
+ * database reuses, which errs on the safe side.
  */
 export class DiskSpace {
   #answered: number | undefined;
   #asking = false;
-  /** Bytes queued since the last question was asked, and between the one before and it: those may not have been on disk by then. */
+  /** Bytes queued since the last measurement, and in the interval before. The latter may have been in flight. */
   #queuedSince = 0;
   #queuedBefore = 0;
-  #complained = false;
-  #looksSinceAnswer = 0;
+  #hasWarned = false;
+  #callsSinceAnswer = 0;
 
   constructor(
     private readonly dataDir: string,
@@ -36,36 +35,34 @@ export class DiskSpace {
     private readonly ask: FreeBytes = freeOnFileSystem,
   ) {}
 
-  /** As of the last answer, without what was queued since; undefined where there is none. Asks for the next one where that may be another. */
+  /** The current estimate, or undefined before the first answer. Starts a new measurement if one is due. */
   freeBytes(): number | undefined {
-    this.#looksSinceAnswer++;
+    this.#callsSinceAnswer++;
     const answered = this.#answered;
     const queued = this.#queuedBefore + this.#queuedSince;
-    if (answered === undefined || queued > answered * littleShare || this.#looksSinceAnswer >= looksWithOneAnswerMax) {
-      void this.refresh();
-    }
+    const isStale = this.#callsSinceAnswer >= CALLS_PER_ANSWER_MAX;
+    if (answered === undefined || isStale || queued > answered * WRITTEN_SHARE_MAX) void this.refresh();
     return answered === undefined ? undefined : Math.max(0, answered - queued);
   }
 
-  /** So many bytes are on their way to the disk. */
   onQueued(bytes: number): void {
     this.#queuedSince += bytes;
   }
 
-  /** Resolves when there is an answer. */
+  /** Measures now, unless a measurement is running. */
   async refresh(): Promise<void> {
     if (this.#asking) return;
     this.#asking = true;
     const queued = this.#queuedSince;
     try {
       this.#answered = await this.ask(this.dataDir);
-      this.#looksSinceAnswer = 0;
+      this.#callsSinceAnswer = 0;
       this.#queuedBefore = queued;
       this.#queuedSince -= queued;
-      this.#complained = false;
+      this.#hasWarned = false;
     } catch (thrown) {
-      if (!this.#complained) this.logger.warn('the free space of the disk is not known', { reason: String(thrown) });
-      this.#complained = true;
+      if (!this.#hasWarned) this.logger.warn('the free space of the disk is not known', { reason: String(thrown) });
+      this.#hasWarned = true;
     } finally {
       this.#asking = false;
     }

@@ -4,13 +4,14 @@ import { dirname, join, resolve } from 'node:path';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { accessOfOthers, accessText, type FileAccess, isOwner, type ProcessUser } from '../../base/file-access.js';
 import type { Logger } from '../../base/logger.js';
+import { isDiskFull } from './disk-failure.js';
+import { codeOf, exists } from './small-files.js';
 
-/** Nobody but the owner. */
 const FOLDER_MODE = 0o700;
 
 /**
- * Makes sure that a folder is there, is a folder, and may be written to by this process and not by other users. The process closes a folder of its own
- * to them. It refuses one that they can write to if it is not empty, since they may have put anything there, or not its own.
+ * Creates a folder if needed, and makes sure that only this user can write to it. A folder that others can write to is
+ * accepted only if it is empty and ours, because they may have put anything there.
  * @throws RaftctlError E_USAGE
  */
 export async function prepareFolder(path: string, user: ProcessUser = process): Promise<void> {
@@ -24,30 +25,24 @@ export async function prepareFolder(path: string, user: ProcessUser = process): 
     if ((found.mode & 0o077) !== 0 && isOwner(found, user)) await chmod(path, FOLDER_MODE);
   } catch (thrown) {
     if (thrown instanceof RaftctlError) throw thrown;
-    const reason = reasonOf(thrown);
+    const isDenied = codeOf(thrown) === 'EACCES' || codeOf(thrown) === 'EPERM';
+    const reason = isDenied ? 'this user cannot write to it' : reasonOf(thrown);
     throw new RaftctlError('E_USAGE', `the data directory ${path} cannot be used: ${reason}`, {
       cause: thrown,
-      ...(reason === notPermitted
-        ? { hint: `let user ${user.getuid?.()} write there; in Kubernetes, give the pod an fsGroup` }
-        : {}),
+      ...(isDenied && { hint: `let user ${user.getuid?.()} write there; in Kubernetes, give the pod an fsGroup` }),
     });
   }
 }
 
-/** Makes a folder and those above it. Node's own way to do so tries for ever where a parent is there and takes nothing, as below /proc. */
+/** Creates a folder and its parents. Node's recursive `mkdir` loops forever in places such as /proc. */
 async function makeFolder(path: string): Promise<void> {
   try {
     await mkdir(path, { mode: FOLDER_MODE });
   } catch (thrown) {
-    const code = thrown instanceof Error && 'code' in thrown ? thrown.code : undefined;
-    if (code === 'EEXIST' && (await stat(path)).isDirectory()) return;
-    if (code !== 'ENOENT' || dirname(path) === path) throw thrown;
-    const isThere = await stat(dirname(path)).then(
-      () => true,
-      () => false,
-    );
-    if (!isThere) await makeFolder(dirname(path));
-    // Where it is there, another node that starts may have made it just now.
+    if (codeOf(thrown) === 'EEXIST' && (await stat(path)).isDirectory()) return;
+    if (codeOf(thrown) !== 'ENOENT' || dirname(path) === path) throw thrown;
+    // Another node may have created the parent just now.
+    if (!(await exists(dirname(path)))) await makeFolder(dirname(path));
     await mkdir(path, { mode: FOLDER_MODE });
   }
 }
@@ -61,29 +56,15 @@ function writableByOthers(path: string, found: FileAccess, user: ProcessUser): R
   });
 }
 
-const notPermitted = 'it may not be written to by this user';
-
 function reasonOf(thrown: unknown): string {
-  const code = thrown instanceof Error && 'code' in thrown ? thrown.code : undefined;
-  switch (code) {
-    case 'EEXIST':
-    case 'ENOTDIR':
-      return 'it, or a part of its path, is a file';
-    case 'ENOENT':
-      return 'no folder can be made there';
-    case 'EACCES':
-    case 'EPERM':
-      return notPermitted;
-    case 'EROFS':
-      return 'the file system is read-only';
-    case 'ENOSPC':
-      return 'the file system is full';
-    default:
-      return messageOf(thrown);
-  }
+  const code = codeOf(thrown);
+  if (code === 'EEXIST' || code === 'ENOTDIR') return 'it, or a part of its path, is a file';
+  if (code === 'ENOENT') return 'no folder can be made there';
+  if (code === 'EROFS') return 'the file system is read-only';
+  return isDiskFull(thrown) ? 'the file system is full' : messageOf(thrown);
 }
 
-/** File systems over a network, by the number that Linux gives them. LMDB's locks and memory maps do not work there. */
+/** Network file systems, by their Linux type number. LMDB's locks and memory maps do not work on them. */
 const networkTypes: ReadonlyMap<number, string> = new Map([
   [0x6969, 'NFS'],
   [0x517b, 'SMB'],
@@ -95,92 +76,65 @@ const networkTypes: ReadonlyMap<number, string> = new Map([
   [0x0bd00bd0, 'Lustre'],
 ]);
 
-/** File systems in memory: what is acknowledged there is gone with the machine's next start. */
+/** File systems in memory. They lose acknowledged writes when the machine restarts. */
 const memoryTypes: ReadonlyMap<number, string> = new Map([
   [0x01021994, 'tmpfs'],
   [0x858458f6, 'ramfs'],
 ]);
 
-/** What a folder is on. */
-export interface FileSystem {
-  readonly kind: 'disk' | 'network' | 'memory';
-  /** `NFS`, `tmpfs`; of disks all are called `disk`. */
-  readonly name: string;
-}
-
-/** The number of the file system that a folder is on. */
+/** Returns the type number of the file system that a folder is on. */
 export type FileSystemType = (path: string) => Promise<number>;
 
-/** Whether a folder is on a disk of this machine. */
-export async function fileSystemOf(path: string, typeOf: FileSystemType = fileSystemType): Promise<FileSystem> {
+/** A file system that cannot be asked counts as a local disk. */
+const typeFromSystem: FileSystemType = async (path) => (await statfs(path).catch(() => ({ type: 0 }))).type >>> 0;
+
+/** The kind of file system that a folder is on, and its name: `NFS`, `tmpfs`, or `disk` for any local disk. */
+export async function fileSystemOf(path: string, typeOf = typeFromSystem) {
   const type = await typeOf(path);
-  const [network, memory] = [networkTypes.get(type), memoryTypes.get(type)];
-  if (network !== undefined) return { kind: 'network', name: network };
-  return memory === undefined ? { kind: 'disk', name: 'disk' } : { kind: 'memory', name: memory };
+  const kind = networkTypes.has(type) ? 'network' : memoryTypes.has(type) ? 'memory' : 'disk';
+  return { kind, name: networkTypes.get(type) ?? memoryTypes.get(type) ?? 'disk' } as const;
 }
 
-/**
- * Refuses a data directory on a file system over a network.
- * @throws RaftctlError E_REFUSED
- */
-export async function refuseNetworkFolder(path: string, typeOf: FileSystemType = fileSystemType): Promise<void> {
+/** @throws RaftctlError E_REFUSED if the folder is on a network file system */
+export async function refuseNetworkFolder(path: string, typeOf?: FileSystemType): Promise<void> {
   const { kind, name } = await fileSystemOf(path, typeOf);
   if (kind !== 'network') return;
   throw new RaftctlError('E_REFUSED', `${path} is on ${name}: a database cannot be opened over a network`, {
-    hint: 'use a disk of this machine; a directory that is there already is used on the machine that has its disk',
+    hint: 'use a disk of this machine, or run the command on the machine that has the disk',
   });
 }
 
-/** Warns of a folder that is gone when the machine ends. */
-export async function warnOfMemory(path: string, logger: Logger, typeOf: FileSystemType = fileSystemType) {
-  const { kind, name } = await fileSystemOf(path, typeOf);
+/** Logs a warning if the folder is on a file system in memory. */
+export async function warnOfMemory(dataDir: string, logger: Logger, typeOf?: FileSystemType): Promise<void> {
+  const { kind, name } = await fileSystemOf(dataDir, typeOf);
   if (kind !== 'memory') return;
-  logger.warn(`the data directory is on ${name}, in memory: all of it is gone when this machine ends`, {
-    dataDir: path,
-  });
-}
-
-async function fileSystemType(path: string): Promise<number> {
-  // What cannot be asked is not known to be over a network.
-  return statfs(path).then(
-    ({ type }) => type >>> 0,
-    () => 0,
-  );
-}
-
-/** Whose files they are. */
-interface Owner {
-  readonly uid: number;
-  readonly gid: number;
+  logger.warn(`the data directory is on ${name}, in memory: it is lost when this machine restarts`, { dataDir });
 }
 
 /**
- * Gives what root has made in a data directory to the owner of the directory, whose node could not open it otherwise. Linux alone: elsewhere a folder cannot be
- * held while its content is looked at.
+ * Gives the files that root has created to the owner of the data directory, whose node could not open them otherwise.
+ * Linux only, because other systems cannot address a folder by its descriptor.
  * @param folder path of the open directory in /proc/self/fd
  */
 export async function giveToOwner(folder: string): Promise<void> {
   if (process.platform !== 'linux' || process.geteuid?.() !== 0) return;
   const { uid, gid } = await stat(folder);
-  if (uid !== 0) await giveContent(folder, { uid, gid });
+  if (uid !== 0) await giveContent(folder, uid, gid);
 }
 
-async function giveContent(folder: string, owner: Owner): Promise<void> {
-  for (const name of await readdir(folder)) await give(join(folder, name), owner);
-}
-
-/** Follows no link, and leaves files alone that have a second name: the owner could have made them to get a file of root. */
-async function give(path: string, owner: Owner): Promise<void> {
+/** Skips symbolic and hard links. The owner could have planted them to obtain one of root's files. */
+async function giveContent(folder: string, uid: number, gid: number): Promise<void> {
   const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-  // Links and sockets cannot be opened.
-  const file = await open(path, flags).catch(() => undefined);
-  if (file === undefined) return;
-  try {
-    const found = await file.stat();
-    if (found.isDirectory()) await giveContent(`/proc/self/fd/${file.fd}`, owner);
-    const isOnlyHere = found.isDirectory() || found.nlink === 1;
-    if (found.uid === 0 && isOnlyHere) await file.chown(owner.uid, owner.gid);
-  } finally {
-    await file.close();
+  for (const name of await readdir(folder)) {
+    // Symbolic links and sockets cannot be opened.
+    const file = await open(join(folder, name), flags).catch(() => undefined);
+    if (file === undefined) continue;
+    try {
+      const found = await file.stat();
+      if (found.isDirectory()) await giveContent(`/proc/self/fd/${file.fd}`, uid, gid);
+      if (found.uid === 0 && (found.isDirectory() || found.nlink === 1)) await file.chown(uid, gid);
+    } finally {
+      await file.close();
+    }
   }
 }

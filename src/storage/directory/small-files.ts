@@ -1,65 +1,91 @@
-import { open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { type ErrorDetails, RaftctlError } from '../../base/errors.js';
+import { diskError } from '../damage.js';
 
-/** Makes the names in a folder durable: what was created, renamed or removed in it. */
-export async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
+/** Suffix of a file or folder that is still being written. */
+export const PARTIAL = '.partial';
 
 /**
- * Replaces a small file in one step: after a crash it has either its old content or the new one, whole.
- * @throws what the system says, with the file as it was; RaftctlError E_DISK with `changed: unknown` if the new name could not be flushed
+ * Atomically replaces a small file by JSON with a checksum, and flushes it.
+ * @throws RaftctlError E_DISK; the file is unchanged unless the error says `changed: unknown`
  */
-export async function replaceFile(path: string, content: string): Promise<void> {
+export async function writeCheckedJson(path: string, value: object): Promise<void> {
   const temporary = `${path}.tmp`;
-  await rm(temporary, { force: true });
-  const handle = await open(temporary, 'wx', 0o600);
   try {
-    await handle.writeFile(content);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  await rename(temporary, path);
-  await syncFolder(dirname(path)).catch((cause: unknown) => {
-    throw new RaftctlError('E_DISK', `${path} was replaced, but not flushed: ${messageOf(cause)}`, {
-      changed: 'unknown',
-      cause,
+    await rm(temporary, { force: true });
+    await withFile(temporary, 'wx', async (handle) => {
+      await handle.writeFile(`${JSON.stringify({ ...value, checksum: checksumOf(value) }, null, 2)}\n`);
+      await handle.sync();
     });
+    await rename(temporary, path);
+  } catch (thrown) {
+    throw diskError(`${path} cannot be written`, thrown);
+  }
+  await syncPath(dirname(path)).catch((thrown: unknown) => {
+    throw diskError(`${path} was replaced, but not flushed`, thrown, { changed: 'unknown' });
   });
 }
 
-/** Name of the field that guards the others. */
-const CHECKSUM = 'checksum';
-
-/** Replaces a small JSON file by an object and a checksum over it; flushed when it resolves. */
-export async function writeCheckedJson(path: string, value: object): Promise<void> {
-  await replaceFile(path, `${JSON.stringify({ ...value, [CHECKSUM]: checksumOf(value) }, null, 2)}\n`);
+/**
+ * Reads such a file; undefined if it does not exist. A file without a checksum is accepted: it was written by an
+ * earlier version or by hand.
+ * @param validate returns undefined for invalid content
+ * @throws RaftctlError E_CORRUPT with the details `ifDamaged`, E_DISK
+ */
+export async function readCheckedJson<T>(
+  path: string,
+  ifDamaged: ErrorDetails,
+  validate: (value: Record<string, unknown>) => T | undefined,
+): Promise<T | undefined> {
+  const bytes = await readIfExists(path);
+  if (bytes === undefined) return undefined;
+  const value = parseChecked(bytes.toString());
+  const valid = value && validate(value);
+  if (valid !== undefined) return valid;
+  throw new RaftctlError('E_CORRUPT', `${path} is damaged: its content or checksum is invalid`, ifDamaged);
 }
 
-/**
- * The object in such a file. One without a checksum was written by an earlier version, or by hand, and is taken as it is.
- * @returns undefined where it makes no sense, or is not what was written
- */
-export function parseCheckedJson(text: string): Record<string, unknown> | undefined {
-  let value: unknown;
+function parseChecked(text: string): Record<string, unknown> | undefined {
   try {
-    value = JSON.parse(text);
+    const value: unknown = JSON.parse(text);
+    if (typeof value !== 'object' || value === null) return undefined;
+    const { checksum, ...rest }: Record<string, unknown> = { ...value };
+    return checksum === undefined || checksum === checksumOf(rest) ? rest : undefined;
   } catch {
     return undefined;
   }
-  if (typeof value !== 'object' || value === null) return undefined;
-  const { [CHECKSUM]: checksum, ...rest }: Record<string, unknown> = { ...value };
-  return checksum === undefined || checksum === checksumOf(rest) ? rest : undefined;
 }
 
 function checksumOf(value: object): string {
   return crc32(JSON.stringify(value)).toString(16).padStart(8, '0');
+}
+
+/** Reads a whole file; undefined if it does not exist. @throws RaftctlError E_DISK */
+export function readIfExists(path: string): Promise<Buffer | undefined> {
+  return readFile(path).catch((thrown: unknown) => {
+    if (codeOf(thrown) === 'ENOENT') return undefined;
+    throw diskError(`${path} cannot be read`, thrown);
+  });
+}
+
+/** Opens a file for the duration of `use`. A new file is private to its owner. */
+export async function withFile<T>(path: string, flags: string, use: (handle: FileHandle) => Promise<T>): Promise<T> {
+  const handle = await open(path, flags, 0o600);
+  return use(handle).finally(() => handle.close());
+}
+
+/** Flushes the content of a file, or the names in a folder. */
+export const syncPath = (path: string): Promise<void> => withFile(path, 'r', (handle) => handle.sync());
+
+/** Removes a file or folder, if it exists. */
+export const removeAll = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
+
+/** Whether a file or folder exists. */
+export const exists = async (path: string): Promise<boolean> => (await stat(path).catch(() => null)) !== null;
+
+/** The code of a system error, such as `ENOENT`. */
+export function codeOf(thrown: unknown): string | undefined {
+  return thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
 }

@@ -1,50 +1,55 @@
-import { AssertionError } from '../../base/assert.js';
 import { type Deferred, deferred } from '../../base/deferred.js';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import { type Environment, WriteBatch, writeToDatabase } from '../database/environment.js';
+import { storeClosed } from '../damage.js';
+import { type Environment, onCommitError, WriteBatch } from '../database/environment.js';
 import { journalMark } from '../database/meta-records.js';
 import type { Write } from '../database/table.js';
+import { type DiskFailure, writeFailed } from '../directory/disk-failure.js';
 import { JOURNAL_BYTES_MAX, SETTLE_BYTES, SETTLE_DELAY_MS } from '../limits.js';
 import type { Journal } from './journal.js';
 
-/** Runs something in so many milliseconds. */
+/** Calls `run` after a delay. */
 export type Later = (run: () => void, delayMs: number) => void;
 
-/** Keeps no process alive. */
 const timer: Later = (run, delayMs) => void setTimeout(run, delayMs).unref();
 
-/**
- * Puts into a transaction, as its last writes, what is to be in the database besides: what follows from what is durable, as of that moment.
- * @returns called when the database has it
- */
-export type Follower = (batch: WriteBatch) => () => void;
+/** Adds the last writes to a database transaction. Returns a function to call when the database has them. */
+type LastWrites = (batch: WriteBatch) => () => void;
 
-/** What goes to the journal as one record. */
-interface Gathering {
-  readonly batches: WriteBatch[];
+interface Queued {
+  readonly writes: readonly Write[];
+  readonly isJournaled: boolean;
+  readonly onSettled: (() => void) | undefined;
+}
+
+/** The batches that will become the next journal record. */
+interface Pending {
+  readonly batches: Queued[];
   readonly flushed: Deferred<void>;
 }
 
 /**
- * The one way to disk. What is queued begins at once where the journal is not busy; whatever is queued while it is becomes one record of it. When
- * that is flushed, and all before it, the writes are durable. The database follows in transactions of its own, each with all that
- * has come together meanwhile: the writes are *settled*, and can be read from it. Both see them in the order in which they were queued.
+ * All writes pass through this queue, in order: first to the journal, then to the database.
  *
- * After the first write or flush that fails nothing is written any more: what it has left on disk nobody knows.
+ * A write starts at once if the journal is idle. Writes that arrive while it is busy share the next record. They are
+ * *durable* when that record and all earlier ones are flushed. The database takes many records in one later
+ * transaction. The writes are then *settled*, and can be read from it.
+ *
+ * After a failed write or flush, the content of the disk is unknown and nothing more is written.
  */
 export class CommitQueue {
-  /** Why nothing more is taken. */
+  /** Set once new writes are refused: after `close` or a failure. */
   #refusal: Error | undefined;
-  /** Why nothing more is written. */
+  /** Set once queued writes are dropped too. */
   #failure: Error | undefined;
-  #gathering: Gathering | undefined;
-  /** Of the newest record that was begun. */
+  #pending: Pending | undefined;
+  /** Resolves when the newest started record is flushed. */
   #flushed: Promise<void> = Promise.resolve();
-  /** In the journal, or on their way there, and not handed to the database. */
-  #unsettled: WriteBatch[] = [];
-  #follower: Follower | undefined;
-  /** Of the transaction that runs, and of the next one. */
+  /** Batches that were given to the journal, but not yet to the database. */
+  #unsettled: Queued[] = [];
+  #lastWrites: LastWrites | undefined;
+  /** The running database transaction, and the next one. */
   #settling: Promise<void> | undefined;
   #next = newWait();
   #isSettleDue = false;
@@ -52,83 +57,78 @@ export class CommitQueue {
 
   constructor(
     private readonly environment: Environment,
-    private readonly journal: Journal,
+    readonly journal: Journal,
     private readonly logger: Logger,
     private readonly later = timer,
-    private readonly onFailure: (reason: Error) => void = () => {},
+    private readonly diskFailure?: DiskFailure,
   ) {}
 
-  /**
-   * Queues what `queue` puts and removes, synchronously. Resolves when it, and all that was queued before, is durable.
-   * @param onSettled called when the database has it
-   */
-  commit(queue: (batch: WriteBatch) => void, onSettled?: () => void): Promise<void> {
-    return this.#queue(queue, new WriteBatch(true, onSettled));
+  /** Calls `fill` at once and queues its writes. Resolves when they and all earlier writes are durable. */
+  commit(fill: (batch: WriteBatch) => void, onSettled?: () => void): Promise<void> {
+    return this.#queue(fill, true, onSettled);
   }
 
-  /**
-   * The same for much that can be had again: it goes to the database alone. Resolves when it is there; a crash before that may
-   * leave nothing of it.
-   */
-  load(queue: (batch: WriteBatch) => void): Promise<void> {
-    // Where it was not taken, nothing more is: whoever waits hears of it below.
-    this.#queue(queue, new WriteBatch(false)).catch(() => undefined);
+  /** Like `commit`, but skips the journal and resolves when settled. For bulk writes that a crash may lose. */
+  load(fill: (batch: WriteBatch) => void): Promise<void> {
+    // `settled` reports the same failure.
+    this.#queue(fill, false).catch(() => undefined);
     return this.settled();
   }
 
-  /** Asks `follower` for what it has when the next transaction begins, soon. What was queued by now is in that transaction or before it. */
-  follow(follower: Follower): void {
+  /** Calls `lastWrites` when the next transaction begins. It includes all writes that are queued by then. */
+  addOnSettle(lastWrites: LastWrites): void {
     if (this.#refusal !== undefined) return;
-    this.#follower = follower;
+    this.#lastWrites = lastWrites;
     this.#advance();
   }
 
-  /** Resolves when the database has everything that was queued so far, without waiting for company; rejects once the queue has failed. */
+  /** Settles all queued writes without the usual delay. Rejects if the queue has failed or is closed. */
   settled(): Promise<void> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
-    if (this.#gathering === undefined && !this.#hasUnsettled()) return this.#settling ?? Promise.resolve();
+    if (this.#pending === undefined && !this.#hasUnsettled()) return this.#settling ?? Promise.resolve();
     const { promise } = this.#next;
     this.#isSettleDue = true;
     this.#advance();
     return promise;
   }
 
-  /** Refuses everything from now on. What was queued is settled: resolves, or rejects where that fails. */
-  close(reason: RaftctlError): Promise<void> {
+  /** Refuses new writes and settles the queued ones. */
+  close(): Promise<void> {
     const settled = this.settled();
-    this.#refusal ??= reason;
+    this.#refusal ??= storeClosed();
     return settled;
   }
 
-  #queue(queue: (batch: WriteBatch) => void, batch: WriteBatch): Promise<void> {
+  #queue(fill: (batch: WriteBatch) => void, isJournaled: boolean, onSettled?: () => void): Promise<void> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    const batch = new WriteBatch();
     try {
-      queue(batch);
+      fill(batch);
     } catch (thrown) {
-      // What was to be written with it is in memory already.
+      // `fill` may have changed the state in memory, which now differs from the disk.
       return Promise.reject(this.#fail(thrown));
     }
-    if (batch.writes.length === 0) return this.#gathering?.flushed.promise ?? this.#flushed;
-    this.#gathering ??= { batches: [], flushed: newWait() };
-    const { batches, flushed } = this.#gathering;
-    batches.push(batch);
+    if (batch.writes.length === 0) return this.#pending?.flushed.promise ?? this.#flushed;
+    this.#pending ??= { batches: [], flushed: newWait() };
+    const { batches, flushed } = this.#pending;
+    batches.push({ writes: batch.writes, isJournaled, onSettled });
     this.#advance();
     return flushed.promise;
   }
 
-  /** Does what can be done now: the next record, and the next transaction behind all records that were begun. */
+  /** Starts the next journal record and the next database transaction, if they can start now. */
   #advance(): void {
     if (this.#failure !== undefined) return;
     const isFull = this.#settling !== undefined && this.journal.bytes >= JOURNAL_BYTES_MAX;
-    if (this.#gathering !== undefined && !this.journal.isBusy && !isFull) this.#record(this.#gathering);
+    if (this.#pending !== undefined && !this.journal.isBusy && !isFull) this.#record(this.#pending);
     if (this.journal.bytes >= SETTLE_BYTES) this.#isSettleDue = true;
-    if (!this.#hasUnsettled() || this.#gathering !== undefined || this.#settling !== undefined) return;
+    if (!this.#hasUnsettled() || this.#pending !== undefined || this.#settling !== undefined) return;
     if (this.#isSettleDue) this.#settle();
     else this.#settleLater();
   }
 
   #hasUnsettled(): boolean {
-    return this.#unsettled.length > 0 || this.#follower !== undefined;
+    return this.#unsettled.length > 0 || this.#lastWrites !== undefined;
   }
 
   #settleLater(): void {
@@ -141,13 +141,13 @@ export class CommitQueue {
     }, SETTLE_DELAY_MS);
   }
 
-  #record({ batches, flushed }: Gathering): void {
-    this.#gathering = undefined;
+  #record({ batches, flushed }: Pending): void {
+    this.#pending = undefined;
     this.#unsettled.push(...batches);
     const writes: Write[] = [];
     for (const batch of batches) if (batch.isJournaled) for (const write of batch.writes) writes.push(write);
     if (writes.length === 0) {
-      // What was queued before may be under way.
+      // Earlier records may still be in flight.
       this.#flushed.then(flushed.resolve, flushed.reject);
       return;
     }
@@ -162,26 +162,26 @@ export class CommitQueue {
     );
   }
 
-  /** The writes of all records that were begun are in one transaction with what follows from them, and the mark that says so. */
+  /** Writes one transaction: all started records, the last writes, and the journal mark that covers them. */
   #settle(): void {
     const batches = this.#unsettled;
     const wait = this.#next;
     const last = new WriteBatch();
-    const onFollowed = this.#follower?.(last);
+    const onLastSettled = this.#lastWrites?.(last);
     this.#unsettled = [];
-    this.#follower = undefined;
+    this.#lastWrites = undefined;
     this.#next = newWait();
     this.#isSettleDue = false;
-    journalMark.write(last, this.environment, { id: this.journal.id, settled: this.journal.turnOver() });
+    journalMark.write(last, this.environment, { id: this.journal.id, settled: this.journal.rotate() });
     this.#settling = wait.promise;
-    // The next transaction lets the file of these records be written over: none of them may be under way to it by then.
+    // After the next transaction begins, the file of these records is overwritten. None may be in flight by then.
     const flushed = this.#flushed;
-    const settled = writeToDatabase(this.environment, [...batches, last]).then(() => flushed);
+    const settled = this.environment.write([...batches, last].flatMap(({ writes }) => writes)).then(() => flushed);
     settled.then(
       () => {
         this.#settling = undefined;
         for (const { onSettled } of batches) onSettled?.();
-        onFollowed?.();
+        onLastSettled?.();
         wait.resolve();
         this.#advance();
       },
@@ -190,35 +190,20 @@ export class CommitQueue {
   }
 
   #fail(thrown: unknown): Error {
-    this.#observe(thrown);
-    if (thrown instanceof RaftctlError || thrown instanceof AssertionError) this.#failure ??= thrown;
+    onCommitError(thrown, (cause) => this.logger.error('LMDB could not commit', { reason: messageOf(cause) }));
     if (this.#failure === undefined) {
-      const reason = messageOf(thrown);
-      this.#failure = new RaftctlError('E_DISK', `a write to the data directory failed: ${reason}`, {
-        changed: 'unknown',
-        cause: thrown,
-        facts: ['what is on disk after a failed write is unknown until the node starts again'],
-      });
-      this.logger.error('the disk cannot be trusted any more', { reason });
+      this.#failure = writeFailed(thrown);
+      this.logger.error('the store accepts no more writes', { reason: messageOf(thrown) });
     }
     this.#refusal = this.#failure;
-    this.#gathering?.flushed.reject(this.#failure);
+    this.#pending?.flushed.reject(this.#failure);
     this.#next.reject(this.#failure);
-    // Those who wait hear of it; but nobody may be waiting.
-    this.onFailure(this.#failure);
+    this.diskFailure?.report(this.#failure);
     return this.#failure;
-  }
-
-  /** lmdb keeps the cause of a rejected write in a promise of its own, which ends the process where nobody looks at it. */
-  #observe(thrown: unknown): void {
-    if (!(thrown instanceof Error && 'commitError' in thrown && thrown.commitError instanceof Promise)) return;
-    thrown.commitError.catch((cause: unknown) =>
-      this.logger.error('why the write failed', { reason: messageOf(cause) }),
-    );
   }
 }
 
-/** Who waits sees a failure; nobody may be waiting. */
+/** A deferred promise that may be rejected while no caller waits for it. */
 function newWait(): Deferred<void> {
   const wait = deferred<void>();
   wait.promise.catch(() => undefined);

@@ -1,89 +1,67 @@
 import { randomBytes } from 'node:crypto';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { RaftctlError } from '../../base/errors.js';
-import { REBUILD_HINT } from '../damage.js';
-import { type Environment, openEnvironment, WriteBatch, writeToDatabase } from '../database/environment.js';
-import { type JournalMark, journalMark } from '../database/meta-records.js';
-import { JOURNAL_FILES, JOURNAL_PAGE_BYTES, type JournalRecord, recordAt, removeJournal, writesOf } from './journal.js';
+import { damagedData } from '../damage.js';
+import { type Environment, openEnvironment, WriteBatch } from '../database/environment.js';
+import { type BootRecord, bootRecord, type JournalMark, journalMark } from '../database/meta-records.js';
+import { readIfExists } from '../directory/small-files.js';
+import { JOURNAL_FILES, removeJournal } from './journal.js';
+import { JOURNAL_PAGE_BYTES, type JournalRecord, readWrites, recordAt } from './record.js';
 
 /**
- * Brings the database up to what its journal has.
- * @param also is written in the same transaction, which is flushed when this resolves
- * @returns the id of the next journal: what is in the files now counts no more
- * @throws RaftctlError E_CORRUPT where the journal is damaged
+ * Writes the unsettled records of the journal, and `boot` if given, to the database in one flushed transaction.
+ * @returns the id of the next journal; the records now in the files no longer count
+ * @throws RaftctlError E_CORRUPT if the journal is damaged
  */
-export async function replayJournal(
-  dataDir: string,
-  environment: Environment,
-  also: (batch: WriteBatch) => void,
-): Promise<number> {
+export async function replayJournal(dataDir: string, environment: Environment, boot?: BootRecord): Promise<number> {
   const records = await unsettledRecords(dataDir, journalMark.read(environment));
+  const replayed = records.flatMap((record) => [...readWrites(record, environment.tables)]);
   const id = randomBytes(6).readUIntBE(0, 6);
   const batch = new WriteBatch();
   journalMark.write(batch, environment, { id, settled: 0 });
-  also(batch);
-  await writeToDatabase(environment, [...records.map((record) => writesOf(record, environment)), batch]);
+  if (boot !== undefined) bootRecord.write(batch, environment, boot);
+  await environment.write([...replayed, ...batch.writes]);
   return id;
 }
 
-/** Whether there is one: a node that has ended in order leaves none. */
-export async function hasJournal(dataDir: string): Promise<boolean> {
-  const names = await readdir(dataDir);
-  return JOURNAL_FILES.some((name) => names.includes(name));
-}
-
-/**
- * The same for a directory that nobody is going to write to: what a killed node has left in its journal is in the database from then on. The
- * caller holds the lock.
- * @throws RaftctlError E_CORRUPT
- */
+/** Replays and removes the journal that a killed node has left. The caller holds the lock of the directory. */
 export async function settleJournal(dataDir: string): Promise<void> {
-  if (!(await hasJournal(dataDir))) return;
+  const names = await readdir(dataDir);
+  if (!JOURNAL_FILES.some((name) => names.includes(name))) return;
   const environment = openEnvironment(dataDir);
-  try {
-    await replayJournal(dataDir, environment, () => {});
-  } finally {
-    await environment.close();
-  }
+  await replayJournal(dataDir, environment).finally(() => environment.close());
   await removeJournal(dataDir);
 }
 
 /**
- * What was durable and is not in the database, in the order in which it was written. A record that was under way may be missing, or not written to
- * its end: then nobody was told of it, nor of those behind it, and they count for nothing. One that was flushed before another was begun must be
- * whole.
+ * The durable records that the database lacks, in order.
+ *
+ * A record that was in flight at the crash may be missing or torn. Neither it nor a later one was acknowledged, so they
+ * are dropped. But a record that was flushed before another one started must be intact.
  */
 async function unsettledRecords(dataDir: string, mark: JournalMark | undefined): Promise<JournalRecord[]> {
   if (mark === undefined) return [];
   const records: JournalRecord[] = [];
-  for (const name of JOURNAL_FILES) records.push(...unsettledIn(await readIfThere(join(dataDir, name)), mark));
-  records.sort((a, b) => a.place - b.place);
-  const whole = records.findIndex(({ place }, position) => place !== mark.settled + position);
-  if (whole === -1) return records;
-  const missing = mark.settled + whole;
-  if (records.slice(whole).some(({ place, underWay }) => place - underWay > missing)) throw damaged(dataDir, missing);
-  return records.slice(0, whole);
+  for (const name of JOURNAL_FILES) {
+    const file = await readIfExists(join(dataDir, name));
+    if (file !== undefined) records.push(...unsettledIn(file, mark));
+  }
+  records.sort((a, b) => a.sequence - b.sequence);
+  const gap = records.findIndex(({ sequence }, position) => sequence !== mark.settled + position);
+  if (gap === -1) return records;
+  const missing = mark.settled + gap;
+  if (records.slice(gap).some(({ sequence, inFlight }) => sequence - inFlight > missing)) {
+    throw damagedData(`the journal in ${dataDir} is damaged: record ${missing} was flushed, but cannot be read`);
+  }
+  return records.slice(0, gap);
 }
 
-/** The records of a file that can be read and that the database does not have, wherever they begin. */
+/** Searches every page of a file, so that it also finds records after a gap. */
 function* unsettledIn(file: Buffer, { id, settled }: JournalMark): Generator<JournalRecord> {
   for (let at = 0; at < file.length; ) {
     const record = recordAt(file, at);
-    const isUnsettled = record?.id === id && record.place >= settled;
+    const isUnsettled = record?.id === id && record.sequence >= settled;
     if (isUnsettled) yield record;
     at = isUnsettled ? record.end : at + JOURNAL_PAGE_BYTES;
   }
-}
-
-function damaged(dataDir: string, place: number): RaftctlError {
-  const reason = `record ${place} cannot be read, and was flushed before others that can`;
-  return new RaftctlError('E_CORRUPT', `the journal in ${dataDir} is damaged: ${reason}`, { hint: REBUILD_HINT });
-}
-
-async function readIfThere(path: string): Promise<Buffer> {
-  return readFile(path).catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code === 'ENOENT') return Buffer.alloc(0);
-    throw new RaftctlError('E_DISK', `${path} cannot be read: ${thrown.message}`, { cause: thrown });
-  });
 }

@@ -6,18 +6,18 @@ import { SWEEP_KEYS_PER_TURN } from '../limits.js';
 import type { CommitQueue } from './commit-queue.js';
 
 /** Records to remove. */
-export interface Sweep {
+interface Sweep {
   readonly table: Table;
-  /** Keys in [start, end); left out, from the first, or to the last. */
+  /** Keys in [start, end). Default: the whole table. */
   readonly start?: Uint8Array;
   readonly end?: Uint8Array;
-  /** Left out: none is. Asked just before the removal is queued. */
+  /** Protects a key. Called just before its removal is queued. */
   readonly isLive?: (key: Uint8Array) => boolean;
 }
 
 /**
- * Removes in the background what no longer counts, a bounded number of keys a transaction and one sweep at a time, so that turns do not
- * wait behind it. What is not removed when the process ends is found again at the next start.
+ * Deletes obsolete records in the background, in small transactions that do not delay other writes. The next start
+ * finds any records that are left.
  */
 export class Sweeper {
   #last: Promise<void> = Promise.resolve();
@@ -28,44 +28,38 @@ export class Sweeper {
     private readonly logger: Logger,
   ) {}
 
-  /** Queues a sweep. Resolves when its records are gone, or the sweeper is closed; rejects when the disk fails. */
+  /** Queues a sweep. Resolves when its records are gone or the sweeper is closed. Rejects if the disk fails. */
   sweep(sweep: Sweep): Promise<void> {
     const done = this.#last.then(() => this.#run(sweep));
     this.#last = done.catch(() => undefined);
     return done;
   }
 
-  /** The same, for whoever does not wait for it. */
+  /** Like `sweep`, but only logs a failure. */
   sweepInBackground(sweep: Sweep): void {
     this.sweep(sweep).catch((thrown: unknown) => {
-      this.logger.warn('what no longer counts was not removed', { reason: messageOf(thrown) });
+      this.logger.warn('obsolete records were not removed', { reason: messageOf(thrown) });
     });
   }
 
-  /** Stops behind the transaction that runs. */
+  /** Stops after the running transaction. */
   close(): Promise<void> {
     this.#closed = true;
     return this.#last;
   }
 
-  async #run({ table, end, isLive, ...sweep }: Sweep): Promise<void> {
-    let start = sweep.start;
+  async #run({ table, isLive, ...range }: Sweep): Promise<void> {
     while (!this.#closed) {
-      // Only what is in the database can be read, and only what is read is removed.
+      // The scan sees only settled keys.
       await this.commits.settled();
-      const keys = [
-        ...table.keys({
-          limit: SWEEP_KEYS_PER_TURN,
-          ...(start === undefined ? {} : { start }),
-          ...(end === undefined ? {} : { end }),
-        }),
-      ];
-      const dead = isLive === undefined ? keys : keys.filter((key) => !isLive(key));
+      const keys = [...table.keys({ limit: SWEEP_KEYS_PER_TURN, ...range })];
+      const dead = keys.filter((key) => !isLive?.(key));
       await this.commits.load((batch) => {
         for (const key of dead) batch.remove(table, key);
       });
-      if (keys.length < SWEEP_KEYS_PER_TURN) return;
-      start = keys[keys.length - 1];
+      const last = keys[SWEEP_KEYS_PER_TURN - 1];
+      if (last === undefined) return;
+      range.start = last;
       await setImmediate();
     }
   }

@@ -1,52 +1,61 @@
 import { assert } from '../../base/assert.js';
-import { RenewedMap } from '../../base/renewed-map.js';
 import type { Entry } from '../../gen/raft/v1/raft.js';
-import type { LogBounds } from '../../gen/raftctl/v1/storage.js';
+import { LogBounds } from '../../gen/raftctl/v1/storage.js';
 import { CompactedError, UnavailableError } from '../../raft/errors.js';
 import { damagedEntry } from '../damage.js';
+import type { Environment } from '../database/environment.js';
+import type { StoredState } from '../database/meta-records.js';
 import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
-import { LOG_TAIL_BYTES_MAX, OBJECTS_BYTES, VERIFIED_BYTES_MAX, VERIFIED_ENTRIES_MAX } from '../limits.js';
-import { decodeLogRecord, encodeLogRecord, isIntact, type LogRecord } from './log-record.js';
+import { ENTRY_OVERHEAD_BYTES, LOG_TAIL_BYTES_MAX, VERIFIED_BYTES_MAX, VERIFIED_ENTRIES_MAX } from '../limits.js';
+import { decodeLogRecord, encodeLogRecord, isIntact, type LogRecord, logKey } from './log-record.js';
 
-/** Reads the record of an index from the database. */
-export type ReadLogRecord = (index: number) => Uint8Array | undefined;
-
-/** A range of indexes that are on disk and no longer in the log. */
+/** Indexes [from, to] that are still on disk but no longer in the log. Empty if `from > to`. */
 export interface Leftover {
   readonly from: number;
   readonly to: number;
 }
 
+interface LoadedEntry {
+  readonly entry: Entry;
+  /** Encoded size. */
+  readonly bytes: number;
+  readonly checksum: number;
+  /** Number of the write that stores it. */
+  readonly write: number;
+}
+
+/** The log in a database. */
+export function openLog({ log }: Environment, { bounds }: StoredState): EntryLog {
+  return new EntryLog(bounds, log.bytes, (index) => log.get(logKey(index)));
+}
+
 /**
- * The log: bounds that say what is in it, its end in memory, the rest read from disk and verified on every read. What lies outside the
- * bounds is left over from a truncation and counts as not there. Knows nothing of the database: it is told how to read a record and
- * hands out the records to write.
+ * The Raft log. Its bounds say which entries count; records outside them are leftovers. Recent entries are in memory.
+ * Older ones are read from disk and verified on every read. The caller writes the records and the bounds.
  */
 export class EntryLog {
   #bounds: LogBounds;
   #bytes: number;
-  readonly #tail: LogTail;
+  /** The last entries of the log, without a gap. All earlier entries are settled. */
+  #tail: LoadedEntry[] = [];
+  #tailBytes = 0;
 
-  /**
-   * @param bytes of the entries on disk, about
-   * @param tail empty
-   */
+  /** @param bytes approximate size of the entries on disk */
   constructor(
     bounds: LogBounds,
     bytes: number,
-    private readonly read: ReadLogRecord,
-    tail = new LogTail(),
+    private readonly read: (index: number) => Uint8Array | undefined,
+    private readonly tailBytesMax = LOG_TAIL_BYTES_MAX,
   ) {
     this.#bounds = bounds;
     this.#bytes = bytes;
-    this.#tail = tail;
   }
 
   get bounds(): LogBounds {
     return this.#bounds;
   }
 
-  /** Bytes of the entries, about: what is cut off counts as being of average size. */
+  /** Approximate size of the entries. Removed entries are assumed to have the average size. */
   get bytes(): number {
     return Math.round(this.#bytes);
   }
@@ -59,18 +68,21 @@ export class EntryLog {
     return this.#bounds.lastIndex;
   }
 
-  /**
-   * @throws CompactedError below, UnavailableError above, RaftctlError E_CORRUPT
-   */
+  /** @throws CompactedError, UnavailableError, RaftctlError E_CORRUPT */
   term(index: number): number {
     if (index < this.#bounds.truncatedIndex) throw new CompactedError();
     if (index > this.#bounds.lastIndex) throw new UnavailableError();
     if (index === this.#bounds.truncatedIndex) return this.#bounds.truncatedTerm;
-    return this.#tail.get(index)?.entry.term ?? decodeLogRecord(index, this.#readIntact(index)).term;
+    return this.entry(index).term;
+  }
+
+  /** The entry at an index within the bounds. @throws RaftctlError E_CORRUPT */
+  entry(index: number): Entry {
+    return (this.#cached(index) ?? this.#load(index)).entry;
   }
 
   /**
-   * Entries of [low, high), at least one, then no more than `maxBytes` of encoded size.
+   * Entries of [low, high), up to an encoded size of `maxBytes`, but at least one.
    * @throws CompactedError, UnavailableError, RaftctlError E_CORRUPT
    */
   entries(low: number, high: number, maxBytes: number): Entry[] {
@@ -80,34 +92,30 @@ export class EntryLog {
     let bytes = 0;
     let checksum: number | undefined;
     for (let index = low; index < high; index++) {
-      const recent = this.#tail.get(index);
-      const record = recent === undefined ? this.#readIntact(index, checksum) : undefined;
-      bytes += recent?.bytes ?? (record?.length ?? 0) - CHECKSUM_BYTES;
+      const loaded = this.#cached(index) ?? this.#load(index, checksum);
+      bytes += loaded.bytes;
       if (entries.length > 0 && bytes > maxBytes) break;
-      if (recent !== undefined) entries.push(recent.entry);
-      if (record !== undefined) {
-        entries.push(decodeLogRecord(index, record));
-        checksum = checksumOf(record);
-      }
+      entries.push(loaded.entry);
+      checksum = loaded.checksum;
     }
     return entries;
   }
 
   /**
-   * Takes entries in behind the one before the first of them; what the log holds from there on is cut off.
-   * @param write number of the write that carries them to disk
-   * @returns the records to write, and what is left over on disk where the log got shorter
+   * Truncates the log before the first of `entries`, then appends them.
+   * @param write number of the write that stores them; see `onSettled`
+   * @returns the records to write, and the leftover if the log got shorter
    */
-  append(entries: readonly Entry[], write: number): { records: readonly LogRecord[]; leftover: Leftover | undefined } {
-    const from = entries[0]?.index ?? this.lastIndex + 1;
-    assert(
-      from > this.#bounds.truncatedIndex,
-      `entry ${from} is appended, but the log is compacted up to ${this.#bounds.truncatedIndex}`,
-    );
-    assert(from <= this.lastIndex + 1, `entry ${from} is appended behind a log that ends at ${this.lastIndex}`);
-    const oldLast = this.lastIndex;
+  append(entries: readonly Entry[], write: number): { records: readonly LogRecord[]; leftover: Leftover } {
+    const { truncatedIndex, truncatedTerm, truncatedChecksum, lastIndex: oldLast } = this.#bounds;
+    const from = entries[0]?.index ?? oldLast + 1;
+    assert(from > truncatedIndex, `entry ${from} is appended, but the log is compacted up to ${truncatedIndex}`);
+    assert(from <= oldLast + 1, `entry ${from} is appended to a log that ends at ${oldLast}`);
     let checksum = this.#checksumAt(from - 1);
-    this.#cut(from - 1, checksum);
+    if (from <= oldLast) {
+      this.#bytes *= (from - 1 - truncatedIndex) / (oldLast - truncatedIndex);
+      this.#setTail(this.#tail.filter(({ entry }) => entry.index < from));
+    }
     const records: LogRecord[] = [];
     for (const entry of entries) {
       assert(entry.index === from + records.length, `entry ${entry.index} follows entry ${from + records.length - 1}`);
@@ -115,106 +123,85 @@ export class EntryLog {
       checksum = record.checksum;
       const bytes = record.bytes.length - CHECKSUM_BYTES;
       this.#tail.push({ entry, bytes, checksum, write });
+      this.#tailBytes += bytes + ENTRY_OVERHEAD_BYTES;
       this.#bytes += bytes;
       records.push(record);
     }
-    this.#setEnd(from - 1 + records.length, checksum);
-    return { records, leftover: leftover(this.lastIndex + 1, oldLast) };
+    const lastIndex = from - 1 + records.length;
+    this.#bounds = { truncatedIndex, truncatedTerm, truncatedChecksum, lastIndex, lastChecksum: checksum };
+    return { records, leftover: { from: lastIndex + 1, to: oldLast } };
   }
 
-  /** Empties the log: the next entry is the one after `index`. The chain of checksums starts anew. */
-  restart(index: number, term: number): Leftover | undefined {
-    const old = leftover(this.firstIndex, this.lastIndex);
-    this.#tail.clear();
+  /** Empties the log and starts a new checksum chain. The next entry is the one after `index`. */
+  restart(index: number, term: number): Leftover {
+    const leftover = { from: this.firstIndex, to: this.lastIndex };
+    this.#setTail([]);
     this.#bytes = 0;
-    this.#bounds = {
-      truncatedIndex: index,
-      truncatedTerm: term,
-      truncatedChecksum: 0,
-      lastIndex: index,
-      lastChecksum: 0,
-    };
-    return old;
+    this.#bounds = LogBounds.create({ truncatedIndex: index, truncatedTerm: term, lastIndex: index });
+    return leftover;
   }
 
   /** Compacts up to and including `index`, which must be in the log. */
-  compact(index: number): Leftover | undefined {
-    assert(
-      index >= this.firstIndex && index <= this.lastIndex,
-      `cannot compact up to ${index}: the log is [${this.firstIndex}, ${this.lastIndex}]`,
-    );
-    const old = leftover(this.firstIndex, index);
+  compact(index: number): Leftover {
+    assert(this.holds(index), `cannot compact up to ${index}: the log is [${this.firstIndex}, ${this.lastIndex}]`);
+    const leftover = { from: this.firstIndex, to: index };
     this.#bytes *= (this.lastIndex - index) / (this.lastIndex - this.#bounds.truncatedIndex);
     const truncatedTerm = this.term(index);
     const truncatedChecksum = this.#checksumAt(index);
     this.#bounds = { ...this.#bounds, truncatedIndex: index, truncatedTerm, truncatedChecksum };
-    this.#tail.dropThrough(index);
-    return old;
+    this.#setTail(this.#tail.filter(({ entry }) => entry.index > index));
+    return leftover;
   }
 
-  /** The database has `write` and those before it. */
+  /** The database has `write` and all earlier writes. Their entries may now be evicted from memory. */
   onSettled(write: number): void {
-    this.#tail.evict(write);
+    let evicted = 0;
+    for (const oldest of this.#tail) {
+      if (this.#tailBytes <= this.tailBytesMax || oldest.write > write) break;
+      this.#tailBytes -= oldest.bytes + ENTRY_OVERHEAD_BYTES;
+      evicted++;
+    }
+    this.#tail.splice(0, evicted);
   }
 
-  /** Whether an index is in the log: what is on disk and is not may be removed. */
+  /** Whether an index is within the bounds. */
   holds(index: number): boolean {
     return index > this.#bounds.truncatedIndex && index <= this.#bounds.lastIndex;
   }
 
-  /**
-   * Reads the end of the log back to front, verifies it, and keeps it in memory.
-   * @returns how many entries were verified
-   * @throws RaftctlError E_CORRUPT with the index of what is damaged
-   */
+  /** Verifies and caches the end of the log. Returns the number of entries. @throws RaftctlError E_CORRUPT */
   verifyTail(): number {
     const { truncatedIndex, truncatedChecksum, lastIndex, lastChecksum } = this.#bounds;
-    const records: Uint8Array[] = [];
-    let expected = lastChecksum;
-    let bytes = 0;
-    let index = lastIndex;
-    const recordOf = (at: number) => (at > truncatedIndex ? this.#readRecord(at) : undefined);
-    let record = recordOf(index);
-    while (record !== undefined && records.length < VERIFIED_ENTRIES_MAX && bytes < VERIFIED_BYTES_MAX) {
-      const before = recordOf(index - 1);
-      const previous = before === undefined ? truncatedChecksum : checksumOf(before);
-      verifyRecord(index, record, previous);
-      if (checksumOf(record) !== expected) throw damagedEntry(index, 'it is not the one that belongs here');
-      expected = previous;
-      records.push(record);
-      bytes += record.length;
-      record = before;
-      index--;
+    if (lastIndex === truncatedIndex && lastChecksum !== truncatedChecksum) {
+      throw damagedEntry(lastIndex + 1, 'it does not follow the compacted entries');
     }
-    if (index === truncatedIndex && expected !== truncatedChecksum) {
-      throw damagedEntry(index + 1, 'it does not follow what was compacted away');
+    const verified: LoadedEntry[] = [];
+    const lowest = Math.max(this.firstIndex, lastIndex - VERIFIED_ENTRIES_MAX + 1);
+    for (let index = lastIndex, bytes = 0; index >= lowest && bytes < VERIFIED_BYTES_MAX; index--) {
+      const loaded = this.#load(index);
+      verified.push(loaded);
+      bytes += loaded.bytes;
     }
-    for (const record of records.reverse()) {
-      const entry = decodeLogRecord(++index, record);
-      this.#tail.push({ entry, bytes: record.length - CHECKSUM_BYTES, checksum: checksumOf(record), write: 0 });
-    }
-    this.#tail.evict(0);
-    return records.length;
+    this.#setTail(verified.toReversed());
+    this.onSettled(0);
+    return verified.length;
   }
 
-  #cut(lastIndex: number, lastChecksum: number): void {
-    if (lastIndex === this.lastIndex) return;
-    const held = this.lastIndex - this.#bounds.truncatedIndex;
-    this.#bytes *= (lastIndex - this.#bounds.truncatedIndex) / held;
-    this.#tail.truncateFrom(lastIndex + 1);
-    this.#setEnd(lastIndex, lastChecksum);
+  #setTail(tail: LoadedEntry[]): void {
+    this.#tail = tail;
+    this.#tailBytes = tail.reduce((sum, { bytes }) => sum + bytes + ENTRY_OVERHEAD_BYTES, 0);
   }
 
-  #setEnd(lastIndex: number, lastChecksum: number): void {
-    const { truncatedIndex, truncatedTerm, truncatedChecksum } = this.#bounds;
-    this.#bounds = { truncatedIndex, truncatedTerm, truncatedChecksum, lastIndex, lastChecksum };
+  #cached(index: number): LoadedEntry | undefined {
+    const first = this.#tail[0]?.entry.index;
+    return first === undefined || index < first ? undefined : this.#tail[index - first];
   }
 
   #checksumAt(index: number): number {
     const { truncatedIndex, truncatedChecksum, lastIndex, lastChecksum } = this.#bounds;
     if (index === lastIndex) return lastChecksum;
     if (index === truncatedIndex) return truncatedChecksum;
-    return this.#tail.get(index)?.checksum ?? checksumOf(this.#readRecord(index));
+    return this.#cached(index)?.checksum ?? checksumOf(this.#readRecord(index));
   }
 
   #readRecord(index: number): Uint8Array {
@@ -224,86 +211,14 @@ export class EntryLog {
     return record;
   }
 
-  /** @param previous checksum of the entry before, where it is known and verified */
-  #readIntact(index: number, previous = this.#checksumAt(index - 1)): Uint8Array {
+  /** Reads an entry from disk and verifies it. @param previous checksum of the previous entry */
+  #load(index: number, previous = this.#checksumAt(index - 1)): LoadedEntry {
     const record = this.#readRecord(index);
-    verifyRecord(index, record, previous);
-    return record;
-  }
-}
-
-/** @param previous checksum of the entry before. @throws RaftctlError E_CORRUPT */
-function verifyRecord(index: number, record: Uint8Array, previous: number): void {
-  if (!isIntact(previous, index, record)) throw damagedEntry(index, 'its checksum does not match');
-}
-
-function leftover(from: number, to: number): Leftover | undefined {
-  return from <= to ? { from, to } : undefined;
-}
-
-/** An entry in memory. */
-export interface TailEntry {
-  readonly entry: Entry;
-  /** Encoded bytes. */
-  readonly bytes: number;
-  /** Its checksum in the chain. */
-  readonly checksum: number;
-  /** The write that carries it. */
-  readonly write: number;
-}
-
-/**
- * The end of the log in memory: every entry that is not settled (in the database), and recent ones up to a number of bytes.
- *
- * Invariant: its indexes are contiguous, and what is below the first of them is settled.
- */
-export class LogTail {
-  readonly #entries = new RenewedMap<number, TailEntry>();
-  #first = 1;
-  #bytes = 0;
-
-  constructor(private readonly bytesMax = LOG_TAIL_BYTES_MAX) {}
-
-  get(index: number): TailEntry | undefined {
-    return this.#entries.get(index);
-  }
-
-  /** Adds the next entry, or the first one. */
-  push(item: TailEntry): void {
-    if (this.#entries.size === 0) this.#first = item.entry.index;
-    this.#entries.set(item.entry.index, item);
-    this.#bytes += item.bytes + OBJECTS_BYTES;
-  }
-
-  /** Takes off entries from the end, down to and including `index`. */
-  truncateFrom(index: number): void {
-    for (let last = this.#first + this.#entries.size - 1; last >= Math.max(index, this.#first); last--)
-      this.#drop(last);
-  }
-
-  /** Lets go of entries up to and including `index`, whether they are settled or not: the log no longer holds them. */
-  dropThrough(index: number): void {
-    while (this.#entries.size > 0 && this.#first <= index) this.#drop(this.#first++);
-  }
-
-  /** Lets go of the oldest entries that `settledWrite` and writes before it have carried to the database, while there are too many bytes. */
-  evict(settledWrite: number): void {
-    while (this.#bytes > this.bytesMax) {
-      const oldest = this.#entries.get(this.#first);
-      if (oldest === undefined || oldest.write > settledWrite) return;
-      this.#drop(this.#first++);
+    const checksum = checksumOf(record);
+    if (!isIntact(previous, index, record)) throw damagedEntry(index, 'its checksum does not match');
+    if (index === this.lastIndex && checksum !== this.#bounds.lastChecksum) {
+      throw damagedEntry(index, 'it is not the one that belongs here');
     }
-  }
-
-  clear(): void {
-    this.#entries.clear();
-    this.#bytes = 0;
-  }
-
-  #drop(index: number): void {
-    const item = this.#entries.get(index);
-    if (item === undefined) return;
-    this.#bytes -= item.bytes + OBJECTS_BYTES;
-    this.#entries.delete(index);
+    return { entry: decodeLogRecord(index, record), bytes: record.length - CHECKSUM_BYTES, checksum, write: 0 };
   }
 }

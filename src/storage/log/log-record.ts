@@ -4,7 +4,7 @@ import { entryBytes } from '../../wire/index.js';
 import { damagedEntry } from '../damage.js';
 import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
 
-/** A log entry as it lies on disk, with its checksum in the chain. */
+/** A log entry as it is stored. */
 export interface LogRecord {
   readonly index: number;
   /** Checksum, then the encoded entry. */
@@ -19,15 +19,14 @@ export function logKey(index: number): Uint8Array {
   return key;
 }
 
-/** Index of a key of the log. */
+/** The inverse of `logKey`. */
 export function indexOfKey(key: Uint8Array): number {
   return Number(new DataView(key.buffer, key.byteOffset, 8).getBigUint64(0));
 }
 
 /**
- * Puts the bytes of an entry behind its checksum. Each checksum goes over the one before it, so that an entry that is missing, or left over
- * from another time, breaks the chain as surely as a flipped bit.
- * @param previous checksum of the entry before
+ * Encodes an entry. Its checksum also covers the `previous` entry's checksum, so a missing or stale entry breaks the
+ * chain just like a flipped bit.
  */
 export function encodeLogRecord(previous: number, entry: Entry): LogRecord {
   const encoded = entryBytes(entry);
@@ -38,16 +37,12 @@ export function encodeLogRecord(previous: number, entry: Entry): LogRecord {
   return { index: entry.index, bytes, checksum };
 }
 
-/** Whether a record is what was written at `index` behind an entry with the checksum `previous`. */
+/** Whether a record was written at `index`, after an entry with the checksum `previous`. */
 export function isIntact(previous: number, index: number, record: Uint8Array): boolean {
-  if (record.length < CHECKSUM_BYTES) return false;
   return checksumOf(record) === chainChecksum(previous, index, record.subarray(CHECKSUM_BYTES));
 }
 
-/**
- * The entry of a record that is intact.
- * @throws RaftctlError E_CORRUPT where it is not the entry of this index
- */
+/** Decodes an intact record. @throws RaftctlError E_CORRUPT if it is not the entry of this index */
 export function decodeLogRecord(index: number, record: Uint8Array): Entry {
   let entry: Entry;
   try {

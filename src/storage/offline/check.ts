@@ -1,135 +1,81 @@
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { messageOf } from '../../base/errors.js';
+import { recordName } from '../damage.js';
 import { unsealRecord } from '../database/sealed-record.js';
+import type { Table } from '../database/table.js';
 import { readRecoveryNote, readRetiredIds, readSettings } from '../directory/identity.js';
-import { SNAPSHOT_FOLDER } from '../open-store.js';
-import { COMPLETE } from '../snapshots/catalog.js';
 import type { OfflineReading } from './reading.js';
 import { verifySnapshotFile } from './snapshot-file.js';
 
-/** Findings that are named; further ones are counted. */
-const NAMED_MAX = 100;
-/** Records that are looked at before other work, such as Ctrl-C, has its turn. */
+/** Further findings are only counted. */
+const LISTED_MAX = 100;
+/** Records that are checked before the event loop runs again, for example to handle Ctrl-C. */
 const RECORDS_PER_TURN = 1000;
 
-/** What was looked at, and what is wrong with it. */
-export interface DirectoryCheck {
-  readonly entries: number;
-  readonly stateRecords: number;
-  readonly snapshotFiles: number;
-  /** What is damaged, each in a sentence; the first hundred. */
-  readonly damaged: readonly string[];
-  readonly damagedCount: number;
-}
-
 /**
- * Reads everything in a data directory and holds it against its checksums: notes, settings, the log with its chain, the applied state,
- * the snapshot files. Goes on behind what is damaged, as far as that can be.
+ * Verifies all checksums in a data directory: small files, log, state and snapshot files. Continues after damage if it
+ * can. Returns how much it checked, and one sentence for each finding.
  */
-export async function checkDirectory(reading: OfflineReading, clusterId: string): Promise<DirectoryCheck> {
-  return new Checking(reading, clusterId).run();
+export async function checkDirectory(reading: OfflineReading, clusterId: string) {
+  const { dataDir, environment } = reading;
+  const findings = new Findings();
+  for (const read of [readSettings, readRecoveryNote, readRetiredIds]) await findings.attempt(() => read(dataDir));
+  const isReadable = await findings.attempt(() => reading.stored);
+  // Reading meta records by name misses one whose name is damaged.
+  if (isReadable) await checkTable(environment.meta, findings);
+  const entries = isReadable ? await checkLog(reading, findings) : 0;
+  const stateRecords = isReadable ? await checkTable(environment.states[reading.stored.keyspace], findings) : 0;
+  const paths = await reading.snapshotPaths();
+  for (const path of paths) {
+    await findings.attempt(async () => {
+      const { header } = await verifySnapshotFile(path);
+      if (header.clusterId !== clusterId) findings.add(`${path} belongs to cluster ${header.clusterId}`);
+    });
+  }
+  return { entries, stateRecords, snapshotFiles: paths.length, damaged: findings.listed, damagedCount: findings.count };
 }
 
-class Checking {
-  readonly #damaged: string[] = [];
-  #damagedCount = 0;
-
-  constructor(
-    private readonly reading: OfflineReading,
-    private readonly clusterId: string,
-  ) {}
-
-  async run(): Promise<DirectoryCheck> {
-    const { dataDir } = this.reading;
-    await this.#attempt(() => readSettings(dataDir));
-    await this.#attempt(() => readRecoveryNote(dataDir));
-    await this.#attempt(() => readRetiredIds(dataDir));
-    const isReadable = await this.#attempt(() => this.reading.stored);
-    if (isReadable) await this.#attempt(() => this.#checkMeta());
-    const entries = isReadable ? await this.#checkLog() : 0;
-    const stateRecords = isReadable ? await this.#checkState() : 0;
-    const snapshotFiles = await this.#checkSnapshots();
-    return { entries, stateRecords, snapshotFiles, damaged: this.#damaged, damagedCount: this.#damagedCount };
-  }
-
-  /** A record whose name is damaged is one that nobody asks for. */
-  #checkMeta(): void {
-    for (const { key, value } of this.reading.environment.meta.range()) {
-      if (unsealRecord(key, value) === undefined) {
-        this.#name(`the record ${Buffer.from(key).toString()} of the database is damaged`);
-      }
-    }
-  }
-
-  async #checkLog(): Promise<number> {
-    const { truncatedIndex, lastIndex } = this.reading.stored.bounds;
+async function checkLog(reading: OfflineReading, findings: Findings): Promise<number> {
+  const { truncatedIndex, lastIndex } = reading.stored.bounds;
+  let checked = 0;
+  await findings.attempt(async () => {
     for (let index = truncatedIndex + 1; index <= lastIndex; index++) {
-      const isSound = await this.#attempt(() => this.reading.entry(index));
-      // If LMDB cannot read a page, it cannot read the entries after it either.
-      if (!isSound && !this.#isReadable(index)) return index - truncatedIndex - 1;
-      if (index % RECORDS_PER_TURN === 0) await nextTurn();
+      // If LMDB cannot read a page, it cannot read the later entries either. This throws then, and ends the check.
+      reading.record(index);
+      await findings.attempt(() => reading.entry(index));
+      if (++checked % RECORDS_PER_TURN === 0) await nextTurn();
     }
-    return lastIndex - truncatedIndex;
+  });
+  return checked;
+}
+
+async function checkTable(table: Table, findings: Findings): Promise<number> {
+  let checked = 0;
+  await findings.attempt(async () => {
+    for (const { key, value } of table.range({ start: new Uint8Array() })) {
+      if (unsealRecord(key, value) === undefined) findings.add(`${recordName(table.name, key)} is damaged`);
+      if (++checked % RECORDS_PER_TURN === 0) await nextTurn();
+    }
+  });
+  return checked;
+}
+
+class Findings {
+  readonly listed: string[] = [];
+  count = 0;
+
+  add(sentence: string): void {
+    if (this.count++ < LISTED_MAX) this.listed.push(sentence);
   }
 
-  #isReadable(index: number): boolean {
+  /** Runs a check and records its error. Returns whether it passed. */
+  async attempt(check: () => unknown): Promise<boolean> {
     try {
-      this.reading.record(index);
-      return true;
-    } catch {
-      return false;
-    }
-  }
-
-  async #checkState(): Promise<number> {
-    const table = this.reading.environment.states[this.reading.stored.keyspace];
-    let checked = 0;
-    for (let after: Uint8Array | undefined; ; await nextTurn()) {
-      const start = after ?? new Uint8Array();
-      const options = { start, exclusiveStart: after !== undefined, limit: RECORDS_PER_TURN };
-      let records = 0;
-      const isReadable = await this.#attempt(() => {
-        for (const { key, value } of table.range(options)) {
-          records++;
-          after = key;
-          if (unsealRecord(key, value) === undefined) {
-            this.#name(`the record ${Buffer.from(key).toString('hex')} of the state is damaged`);
-          }
-        }
-      });
-      checked += records;
-      if (!isReadable || records < RECORDS_PER_TURN) return checked;
-    }
-  }
-
-  async #checkSnapshots(): Promise<number> {
-    const folder = join(this.reading.dataDir, SNAPSHOT_FOLDER);
-    const names = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith(COMPLETE));
-    for (const name of names) {
-      await this.#attempt(async () => {
-        const { header } = await verifySnapshotFile(join(folder, name));
-        if (header.clusterId === this.clusterId) return;
-        throw new RaftctlError('E_CORRUPT', `${join(folder, name)} is of cluster ${header.clusterId}`);
-      });
-    }
-    return names.length;
-  }
-
-  /** @returns whether it went well; what is damaged is named */
-  async #attempt(look: () => unknown): Promise<boolean> {
-    try {
-      await look();
+      await check();
       return true;
     } catch (thrown) {
-      this.#name(messageOf(thrown));
+      this.add(messageOf(thrown));
       return false;
     }
-  }
-
-  #name(sentence: string): void {
-    this.#damagedCount++;
-    if (this.#damaged.length < NAMED_MAX) this.#damaged.push(sentence);
   }
 }

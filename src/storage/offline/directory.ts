@@ -1,107 +1,86 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
-import type { Logger } from '../../base/logger.js';
-import type { NodeSettings } from '../../node/ports.js';
+import { silentLogger } from '../../base/logger.js';
 import {
   IDENTITY_FILE,
   RETIRED_FILE,
   readIdentity,
-  readSettings,
   retireId,
   type StoredIdentity,
   writeIdentity,
-  writeSettings,
 } from '../directory/identity.js';
 import { addressOfHolder, DirectoryLock, LOCK_FILE } from '../directory/lock.js';
-import { syncFolder } from '../directory/small-files.js';
+import { removeAll, syncPath } from '../directory/small-files.js';
 import type { LmdbStore } from '../lmdb-store.js';
-import { openUnderLock } from '../open-store.js';
-import { dataFileSize } from '../page-check/page-check.js';
+import { openUnderLock, type StoreOptions } from '../open-store.js';
 import { type OfflineReading, readOffline } from './reading.js';
 
-/**
- * The data directory of a node that does not run, held for this process alone: what is read of it, and what is done to it, is done
- * between the same two moments. Let go of it with `close`.
- */
-export class OfflineDirectory {
-  #identity: StoredIdentity;
+/** Returns the hint for a node that is running. @param endpoint a flag that addresses the node, or empty */
+export type HintIfRunning = (nodeId: number, endpoint: string) => string;
 
+/** The data directory of a stopped node, locked until `close`. */
+export class OfflineDirectory {
   private constructor(
     readonly path: string,
-    identity: StoredIdentity,
+    public identity: StoredIdentity,
     private readonly lock: DirectoryLock,
-  ) {
-    this.#identity = identity;
-  }
+  ) {}
 
   /**
-   * @param instead what to do about the node with this id while it runs, and a flag for commands that ask it; default: stop it
-   * @throws RaftctlError E_USAGE if it is not a node's data directory, E_DATA_DIR_LOCKED while a node runs on it, E_REFUSED on a network file system, E_CORRUPT, E_IDENTITY
+   * @throws RaftctlError E_USAGE if it is not a data directory, E_DATA_DIR_LOCKED if a node runs on it, E_REFUSED on a
+   * network file system, E_CORRUPT, E_IDENTITY
    */
-  static async open(path: string, instead?: (nodeId: number, endpoint: string) => string): Promise<OfflineDirectory> {
-    // Looked at before anything is written there: a lock has no place in a folder of somebody else's.
-    const { nodeId } = await requireDataDirectory(path);
+  static async open(path: string, hint?: HintIfRunning): Promise<OfflineDirectory> {
+    // Checked first, so that no lock is left in an unrelated folder.
+    const { nodeId } = await requireIdentity(path);
     const lock = await DirectoryLock.acquire(path).catch(async (thrown: unknown) => {
       const isLocked = thrown instanceof RaftctlError && thrown.code === 'E_DATA_DIR_LOCKED';
-      if (!isLocked || instead === undefined) throw thrown;
-      // Exported variables may mean another cluster than the one of this node.
+      if (!isLocked || hint === undefined) throw thrown;
+      // The user's environment may point to another cluster, so the hint names this node's address.
       const address = await addressOfHolder(path);
-      throw thrown.with({ hint: instead(nodeId, address === undefined ? '' : ` -e ${address}`) });
+      throw thrown.with({ hint: hint(nodeId, address === undefined ? '' : ` -e ${address}`) });
     });
     try {
-      return new OfflineDirectory(path, await requireDataDirectory(path), lock);
+      return new OfflineDirectory(path, await requireIdentity(path), lock);
     } catch (thrown) {
       await lock.release();
       throw thrown;
     }
   }
 
-  get identity(): StoredIdentity {
-    return this.#identity;
+  /** Opens a directory for the duration of `use`. */
+  static async use<T>(path: string, use: (directory: OfflineDirectory) => Promise<T>, hint?: HintIfRunning) {
+    const directory = await OfflineDirectory.open(path, hint);
+    try {
+      return await use(directory);
+    } finally {
+      await directory.close();
+    }
   }
 
-  /** Writes another identity; flushed when it resolves. */
-  async setIdentity(identity: StoredIdentity): Promise<void> {
-    await writeIdentity(this.path, identity);
-    this.#identity = identity;
+  /** Changes fields of the identity, and flushes it. */
+  async updateIdentity(changes: Partial<StoredIdentity>): Promise<void> {
+    this.identity = await writeIdentity(this.path, { ...this.identity, ...changes });
   }
 
-  /** What is set for the node. @throws RaftctlError E_CORRUPT where its file makes no sense, E_DISK */
-  settings(): Promise<NodeSettings> {
-    return readSettings(this.path);
-  }
-
-  /** Writes other settings; flushed when it resolves. @throws RaftctlError E_DISK */
-  setSettings(settings: NodeSettings): Promise<void> {
-    return writeSettings(this.path, settings);
-  }
-
-  /** Whether there is a database in it. */
-  async hasDatabase(): Promise<boolean> {
-    return ((await dataFileSize(this.path)) ?? 0) > 0;
-  }
-
-  /**
-   * Opens the database to look at it, and closes it behind `use`.
-   * @throws RaftctlError E_CORRUPT for whatever is damaged
-   */
+  /** Opens the database read-only for the duration of `use`. @throws RaftctlError E_CORRUPT */
   read<T>(use: (reading: OfflineReading) => T | Promise<T>): Promise<T> {
     return readOffline(this.path, use);
   }
 
-  /**
-   * Opens the store as the node itself does, and closes it behind `use`.
-   * @throws RaftctlError as `openStore`
-   */
-  async withStore<T>(logger: Logger, use: (store: LmdbStore) => Promise<T>): Promise<T> {
-    const { nodeId, stateMachine } = this.#identity;
-    const store = await openUnderLock({ dataDir: this.path, nodeId, stateMachine, logger }, undefined);
-    try {
-      return await use(store);
-    } finally {
-      await store.close();
+  /** Retires the node's id and removes its data. The identity goes last, so that this can be repeated after a crash. */
+  async empty(): Promise<void> {
+    const { path, identity } = this;
+    // A node without a cluster has never voted, so its id stays usable.
+    if (identity.clusterId !== '') await retireId(path, identity.nodeId);
+    for (const name of await readdir(path)) {
+      const isKept = name === RETIRED_FILE || name === IDENTITY_FILE || name.startsWith(LOCK_FILE);
+      if (!isKept) await removeAll(join(path, name));
     }
+    await syncPath(path);
+    await rm(join(path, IDENTITY_FILE), { force: true });
+    await syncPath(path);
   }
 
   close(): Promise<void> {
@@ -109,37 +88,25 @@ export class OfflineDirectory {
   }
 }
 
-/** @throws RaftctlError E_DATA_DIR_LOCKED while a node runs on the directory */
+/** Opens the store of a locked directory for the duration of `use`. @throws RaftctlError as `openStore` */
+export async function withStore<T>(
+  dataDir: string,
+  { nodeId, stateMachine }: Pick<StoreOptions, 'nodeId' | 'stateMachine'>,
+  use: (store: LmdbStore) => Promise<T>,
+): Promise<T> {
+  const store = await openUnderLock({ dataDir, nodeId, stateMachine, logger: silentLogger });
+  return use(store).finally(() => store.close());
+}
+
+/** @throws RaftctlError E_DATA_DIR_LOCKED if a node runs on the directory */
 export async function refuseRunning(path: string): Promise<void> {
   await (await DirectoryLock.acquire(path)).release();
 }
 
-/** Refuses a folder that is anybody else’s. @throws RaftctlError E_USAGE, E_CORRUPT, E_IDENTITY */
-async function requireDataDirectory(path: string): Promise<StoredIdentity> {
+async function requireIdentity(path: string): Promise<StoredIdentity> {
   const identity = await readIdentity(path);
-  if (identity === undefined) throw notADirectory(path);
-  return identity;
-}
-
-function notADirectory(path: string): RaftctlError {
-  return new RaftctlError('E_USAGE', `${path} is no data directory of a node: it does not say whose it is`, {
+  if (identity !== undefined) return identity;
+  throw new RaftctlError('E_USAGE', `${path} is not a data directory: it has no ${IDENTITY_FILE}`, {
     hint: 'name the folder that the node was started with: --data-dir DIR',
   });
-}
-
-/**
- * Removes everything of a node from its data directory but the note that its id must not be used again. The identity goes last, so that
- * what a crash has left can be reset again.
- */
-export async function emptyDirectory(directory: OfflineDirectory): Promise<void> {
-  const { path, identity } = directory;
-  // A node of no cluster has promised nothing to anybody.
-  if (identity.clusterId !== '') await retireId(path, identity.nodeId);
-  const kept = (name: string) => name === RETIRED_FILE || name === IDENTITY_FILE || name.startsWith(LOCK_FILE);
-  for (const name of await readdir(path)) {
-    if (!kept(name)) await rm(join(path, name), { recursive: true, force: true });
-  }
-  await syncFolder(path);
-  await rm(join(path, IDENTITY_FILE), { force: true });
-  await syncFolder(path);
 }

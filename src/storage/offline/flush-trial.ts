@@ -1,66 +1,77 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { RaftctlError } from '../../base/errors.js';
+import { messageOf, RaftctlError } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
-import { openEnvironment } from '../database/environment.js';
+import { type Environment, openEnvironment } from '../database/environment.js';
+import { freeOnFileSystem } from '../directory/disk-space.js';
+import { fileSystemOf } from '../directory/folder.js';
+import { removeAll } from '../directory/small-files.js';
 import { CommitQueue } from '../journal/commit-queue.js';
 import { Journal } from '../journal/journal.js';
+import { logKey } from '../log/log-record.js';
 
-/** Bytes that are written before the same records are written anew: the file grows at first, as that of a node does, and then no more. */
+/** After this many bytes the trial overwrites its records, so the file stops growing, like that of a node. */
 const recordBytesMax = 32 * 1024 ** 2;
-/** Room on the disk that a trial wants: LMDB keeps the old pages until the new ones are flushed. */
-export const trialBytesMax = 4 * recordBytesMax;
+/** Free space that a trial needs. LMDB keeps the old pages until the new ones are flushed. */
+const trialBytesMax = 4 * recordBytesMax;
 
-/** How a folder is tried. */
-export interface FlushTrial {
+interface FlushTrial {
   readonly folder: string;
   /** Bytes of each write. */
   readonly writeBytes: number;
   readonly durationMs: number;
   /** Ends the trial early. */
   readonly signal: AbortSignal;
-  /** A write was flushed, so many milliseconds after it was handed over. */
+  /** Called with the latency of each write. */
   readonly onFlushed: (ms: number) => void;
 }
 
 /**
- * Writes to a folder as a node does, into a database of its own, one flushed write after the other. The database is gone afterwards, however it ends.
- * @throws RaftctlError E_DISK where a write fails
+ * Examines the disk of a folder for `check disk`. Tries writes unless it is on a network or has too little space.
+ * @throws RaftctlError E_USAGE if the folder is missing or not writable, E_DISK if a write fails
  */
+export async function examineDisk(trial: FlushTrial) {
+  const { folder } = trial;
+  if (!(await stat(folder).catch(() => undefined))?.isDirectory()) {
+    const hint = 'name an existing folder on the disk that the node will use';
+    throw new RaftctlError('E_USAGE', `there is no folder ${folder}`, { hint });
+  }
+  const fileSystem = await fileSystemOf(folder);
+  const freeBytes = await freeOnFileSystem(folder);
+  const tried = fileSystem.kind !== 'network' && freeBytes >= trialBytesMax;
+  try {
+    if (tried) await tryFlushes(trial);
+  } catch (cause) {
+    if (cause instanceof RaftctlError) throw cause;
+    throw new RaftctlError('E_USAGE', `cannot write in ${folder}: ${messageOf(cause)}`, { cause });
+  }
+  return { fileSystem, freeBytes, tried };
+}
+
+/** Writes like a node, one flush after the other, into a temporary database that is always removed. */
 export async function tryFlushes(trial: FlushTrial): Promise<void> {
   const path = await mkdtemp(join(trial.folder, '.raftctl-check-disk-'));
   try {
     const environment = openEnvironment(path);
-    try {
-      const journal = await Journal.open(path, 1, environment);
-      const queue = new CommitQueue(environment, journal, silentLogger);
-      try {
-        await writeRecords(trial, (key, value) => queue.commit((batch) => batch.put(environment.log, key, value)));
-      } finally {
-        const isOver = new RaftctlError('E_STOPPED', 'the trial is over');
-        await queue.close(isOver).finally(() => journal.close(false));
-      }
-    } finally {
-      await environment.close();
-    }
+    await writeRecords(path, environment, trial).finally(() => environment.close());
   } finally {
-    await rm(path, { recursive: true, force: true });
+    await removeAll(path);
   }
 }
 
-async function writeRecords(
-  { writeBytes, durationMs, signal, onFlushed }: FlushTrial,
-  write: (key: Uint8Array, value: Uint8Array) => Promise<void>,
-): Promise<void> {
-  const records = Math.ceil(recordBytesMax / writeBytes);
-  const value = randomBytes(writeBytes);
-  const untilMs = performance.now() + durationMs;
-  for (let written = 0; performance.now() < untilMs && !signal.aborted; written++) {
-    const key = Buffer.alloc(8);
-    key.writeUInt32BE(written % records, 4);
-    const beganMs = performance.now();
-    await write(key, value);
-    onFlushed(performance.now() - beganMs);
+async function writeRecords(path: string, environment: Environment, trial: FlushTrial): Promise<void> {
+  const records = Math.ceil(recordBytesMax / trial.writeBytes);
+  const value = randomBytes(trial.writeBytes);
+  const queue = new CommitQueue(environment, await Journal.open(path, 1, environment), silentLogger);
+  const untilMs = performance.now() + trial.durationMs;
+  try {
+    for (let written = 0; performance.now() < untilMs && !trial.signal.aborted; written++) {
+      const startedMs = performance.now();
+      await queue.commit((batch) => batch.put(environment.log, logKey(written % records), value));
+      trial.onFlushed(performance.now() - startedMs);
+    }
+  } finally {
+    await queue.close().finally(() => queue.journal.close(false));
   }
 }

@@ -1,25 +1,18 @@
-/**
- * What commands do to the data directory of a node that does not run. Apart from the room's front door, so that a node loads none of it.
- */
+/** Work on the data directory of a stopped node. It has its own entry point, so that a node loads none of it. */
 
-export type { DatabaseDetails } from '../database/environment.js';
-export { type FileSystem, fileSystemOf } from '../directory/folder.js';
 export {
-  type RecoveryNote,
   readRecoveryNote,
   readRetiredIds,
+  readSettings,
   refuseRetiredId,
   writeRecoveryNote,
+  writeSettings,
 } from '../directory/identity.js';
-export type { NewSnapshotHeader } from '../snapshots/snapshot-file.js';
-export { checkDirectory, type DirectoryCheck } from './check.js';
-export { type CompactedDatabase, compactDatabase, copyDataDirectory, copyVerified, exists } from './copy.js';
-export { emptyDirectory, OfflineDirectory, refuseRunning } from './directory.js';
-export { type FlushTrial, trialBytesMax, tryFlushes } from './flush-trial.js';
+export { exists, withFile } from '../directory/small-files.js';
+export { checkDirectory } from './check.js';
+export { compactDatabase, copyDataDirectory, copyVerified } from './copy.js';
+export { type HintIfRunning, OfflineDirectory, refuseRunning, withStore } from './directory.js';
+export { examineDisk } from './flush-trial.js';
 export type { OfflineReading } from './reading.js';
 export { RestoredDirectory } from './restore.js';
-export {
-  installSnapshotFile,
-  verifySnapshotFile,
-  writeOfflineSnapshot,
-} from './snapshot-file.js';
+export { installSnapshotFile, verifySnapshotFile, writeOfflineSnapshot } from './snapshot-file.js';

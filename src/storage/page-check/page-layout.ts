@@ -1,31 +1,45 @@
-/** Where an LMDB file makes no sense, in words that follow its name. */
+import type { FileHandle } from 'node:fs/promises';
+
+// The file format of lmdb 3.5 (LMDB 0.9.90, 64 bit, little-endian). Readers here throw DamagedPagesError.
+
+/** Damage in an LMDB file. The message completes the sentence "data.mdb is damaged: …". */
 export class DamagedPagesError extends Error {}
 
-/** Layout of the pages that lmdb 3.5 writes (LMDB 0.9.90, 64 bit, little-endian): their number, their transaction, flags, what is in use. */
+/** Shorthand for that error. */
+export const damaged = (reason: string) => new DamagedPagesError(reason);
+
+/** Offsets within a meta page. */
+const META = { magic: 24, version: 28, pageSize: 48, freeTable: 48, mainTable: 96, lastPage: 144, transaction: 152 };
+const META_BYTES = 160;
+const MAGIC = 0xbeefc0de;
+const VERSION = 2;
+const PAGE_SIZES = [512, 1024, 2048, 4096, 8192, 16384, 32768, 65536];
+
+// Offsets within the header of any other page. It starts with the page number.
 const TRANSACTION_AT = 8;
 const FLAGS_AT = 18;
-/** Of a page of keys: end of their list, counted from behind the header. Of the first page of a large value: how many pages it has. */
+/** End of the list of node offsets, counted from the end of the header. In a large value: its number of pages. */
 const LOWER_AT = 20;
-/** Of a page of keys: where its nodes begin, which lie without gaps up to its end; counted from behind the header. */
+/** Start of the nodes, counted from the end of the header. They fill the rest of the page without gaps. */
 const UPPER_AT = 22;
 export const HEADER_BYTES = 24;
 
 const PAGE_FLAGS = { branch: 0x01, leaf: 0x02, 'large value': 0x04 } as const;
 
-/** What stands before each key. */
+/** A node is this header, a key, and in a leaf the value. */
 export const NODE_HEADER_BYTES = 8;
 const BIG_DATA = 0x01;
 const SUB_TABLE = 0x02;
-/** What stands on the page in the place of a large value: its first page, a transaction, how many pages it has. */
+/** Size of the reference to a large value: its first page, a transaction, and its number of pages. */
 const BIG_DATA_BYTES = 24;
 
-/** Of a table without pages. */
+/** Root of an empty table. */
 export const NO_PAGE = 0xffffffffffffffffn;
 const TABLE_BYTES = 48;
-/** A tree of more levels than this has more records than a disk can hold. */
+/** A deeper tree would have more records than any disk can hold. */
 const DEPTH_MAX = 32;
 
-/** What the record of a table says. */
+/** LMDB's description of a table. */
 export interface TableRecord {
   readonly name: string;
   readonly flags: number;
@@ -34,35 +48,67 @@ export interface TableRecord {
   readonly root: bigint;
 }
 
-/** A node of a leaf, by where its parts lie in the page. */
+/** A node of a leaf, as offsets into its page. */
 export interface PageNode {
   readonly keyAt: number;
-  /** Where the key ends, and what belongs to it begins. */
+  /** End of the key and start of the value. */
   readonly dataAt: number;
   /** Bytes of the value. */
   readonly size: number;
-  /** Where the value lies, if not on the page. */
+  /** Location of a value that has its own pages. */
   readonly large: { readonly first: number; readonly pages: number } | undefined;
   readonly isTable: boolean;
 }
 
-/** Transaction that a page is of. @throws DamagedPagesError where it is another page than `number`, or of another kind */
+/** An open file, as its newest meta page describes it. */
+export type PageFile = Awaited<ReturnType<typeof readMetaPage>>;
+
+/** Reads both meta pages, checks that they fit together, and returns the newer one. */
+export async function readPageFile(handle: FileHandle): Promise<PageFile> {
+  const first = await readMetaPage(handle, 0);
+  const second = await readMetaPage(handle, first.pageSize);
+  if (second.pageSize !== first.pageSize) throw damaged(`it has page sizes ${first.pageSize} and ${second.pageSize}`);
+  const apart = Math.abs(first.transaction - second.transaction);
+  if (apart > 1 || (apart === 0 && first.transaction > 0)) {
+    throw damaged(`its two newest transactions are ${first.transaction} and ${second.transaction}: one is lost`);
+  }
+  return first.transaction > second.transaction ? first : second;
+}
+
+async function readMetaPage(handle: FileHandle, at: number) {
+  const page = Buffer.alloc(META_BYTES);
+  const { bytesRead } = await handle.read(page, 0, META_BYTES, at);
+  const pageSize = page.readUInt32LE(META.pageSize);
+  const isLmdb = page.readUInt32LE(META.magic) === MAGIC && page.readUInt16LE(META.version) === VERSION;
+  if (bytesRead < META_BYTES || !isLmdb || !PAGE_SIZES.includes(pageSize)) {
+    throw damaged(`its ${at === 0 ? 'first' : 'second'} page is not an LMDB page of this version`);
+  }
+  return {
+    handle,
+    pageSize,
+    lastPage: Number(page.readBigUInt64LE(META.lastPage)),
+    transaction: Number(page.readBigUInt64LE(META.transaction)),
+    freeTable: page.subarray(META.freeTable, META.mainTable),
+    mainTable: page.subarray(META.mainTable, META.lastPage),
+  };
+}
+
+/** Checks the number and kind of a page, and returns the transaction that wrote it. */
 export function pageTransaction(page: Buffer, number: number, kind: keyof typeof PAGE_FLAGS): number {
-  if (Number(page.readBigUInt64LE(0)) !== number) throw damaged(`page ${number} says that it is another one`);
-  if (page.readUInt16LE(FLAGS_AT) !== PAGE_FLAGS[kind])
-    throw damaged(`page ${number} is no ${kind}, and should be one`);
+  if (Number(page.readBigUInt64LE(0)) !== number) throw damaged(`page ${number} has the wrong page number`);
+  if (page.readUInt16LE(FLAGS_AT) !== PAGE_FLAGS[kind]) throw damaged(`page ${number} should be a ${kind}, but is not`);
   return Number(page.readBigUInt64LE(TRANSACTION_AT));
 }
 
-/** Of the first page of a large value: how many it has. */
+/** The number of pages of a large value, read from its first page. */
 export function largeValuePages(page: Buffer): number {
   return page.readUInt32LE(LOWER_AT);
 }
 
-/** The nodes of a leaf, in their order. @throws DamagedPagesError */
+/** The nodes of a leaf, in order. */
 export function nodesOf(page: Buffer, number: number): PageNode[] {
   const nodes: PageNode[] = [];
-  goThrough(page, number, (at) => {
+  visitNodes(page, number, (at) => {
     const node = readNode(page, at);
     if (node === undefined) return undefined;
     nodes.push(node);
@@ -71,10 +117,10 @@ export function nodesOf(page: Buffer, number: number): PageNode[] {
   return nodes;
 }
 
-/** Where the keys of a branch begin, in their order: each has its length before it (`keyLength`), and the page below (`pageBelow`). @throws DamagedPagesError */
+/** The offsets of the keys of a branch, in order. */
 export function branchKeys(page: Buffer, number: number): number[] {
   const keys: number[] = [];
-  goThrough(page, number, (at) => {
+  visitNodes(page, number, (at) => {
     const keyAt = at + NODE_HEADER_BYTES;
     if (keyAt > page.length) return undefined;
     keys.push(keyAt);
@@ -83,35 +129,31 @@ export function branchKeys(page: Buffer, number: number): number[] {
   return keys;
 }
 
-/** Of the key that begins at `keyAt`, in bytes. */
-export function keyLength(page: Buffer, keyAt: number): number {
-  // What `readUInt16LE` does costs as much as the rest, where there are hundreds of thousands.
+function keyLength(page: Buffer, keyAt: number): number {
+  // The argument checks of `readUInt16LE` would cost as much as comparing the keys.
   return (page[keyAt - 2] ?? 0) + (page[keyAt - 1] ?? 0) * 2 ** 8;
 }
 
-/** Number of the page that a key of a branch leads to. */
+/** The child page of a branch key. */
 export function pageBelow(page: Buffer, keyAt: number): number {
   return page.readUInt32LE(keyAt - NODE_HEADER_BYTES) + page.readUInt16LE(keyAt - 4) * 2 ** 32;
 }
 
 /**
- * Goes through the nodes of a page of keys. They must fill their part of the page to the byte: one that its list does not name is missed.
- * @param take given where a node begins, says where it ends; undefined where it makes no sense
- * @throws DamagedPagesError
+ * Visits the nodes of a page. They must fill their part of it exactly; otherwise the list has lost a node.
+ * @param take returns the end of the node at an offset, or undefined if the node is invalid
  */
-function goThrough(page: Buffer, number: number, take: (nodeAt: number) => number | undefined): void {
+function visitNodes(page: Buffer, number: number, take: (nodeAt: number) => number | undefined): void {
   const lower = page.readUInt16LE(LOWER_AT);
-  if (lower % 2 !== 0 || HEADER_BYTES + lower > page.length) {
-    throw damaged(`the list of keys of page ${number} makes no sense`);
-  }
-  let room = page.length - HEADER_BYTES - page.readUInt16LE(UPPER_AT);
+  if (lower % 2 !== 0 || HEADER_BYTES + lower > page.length) throw damaged(`page ${number} has an invalid key list`);
+  let bytesLeft = page.length - HEADER_BYTES - page.readUInt16LE(UPPER_AT);
   for (let at = HEADER_BYTES; at < HEADER_BYTES + lower; at += 2) {
     const nodeAt = HEADER_BYTES + page.readUInt16LE(at);
     const end = take(nodeAt);
     if (end === undefined || end > page.length) throw damaged(`a key of page ${number} lies outside of it`);
-    room -= end - nodeAt + ((end - nodeAt) % 2);
+    bytesLeft -= end - nodeAt + ((end - nodeAt) % 2);
   }
-  if (room !== 0) throw damaged(`page ${number} has lost a key`);
+  if (bytesLeft !== 0) throw damaged(`page ${number} has lost a key`);
 }
 
 function readNode(page: Buffer, at: number): PageNode | undefined {
@@ -129,9 +171,9 @@ function readNode(page: Buffer, at: number): PageNode | undefined {
   return { keyAt, dataAt, size, large, isTable: flags === SUB_TABLE };
 }
 
-/** @throws DamagedPagesError */
+/** Decodes the description of a table. */
 export function tableRecord(name: string, record: Buffer): TableRecord {
-  if (record.length !== TABLE_BYTES) throw damaged('its table of tables has a record that is none');
+  if (record.length !== TABLE_BYTES) throw damaged(`the description of table ${name} has the wrong size`);
   const count = (at: number) => Number(record.readBigUInt64LE(at));
   const depth = record.readUInt16LE(6);
   const root = record.readBigUInt64LE(40);
@@ -140,13 +182,9 @@ export function tableRecord(name: string, record: Buffer): TableRecord {
   return { name, flags: record.readUInt16LE(4), depth, counts, root };
 }
 
-export function damaged(reason: string): DamagedPagesError {
-  return new DamagedPagesError(reason);
-}
-
 /**
- * Whether the key at `aAt` of page `a` stands before that at `bAt` of page `b`. Keys are compared where they stand: a database has hundreds of
- * thousands on its branches, and a start that made a string of each took a third longer.
+ * Whether the key at `aAt` of page `a` sorts before the key at `bAt` of page `b`. Keys are compared in place:
+ * converting each to a string made the start a third slower.
  */
 export type KeyOrder = (a: Buffer, aAt: number, b: Buffer, bAt: number) => boolean;
 
@@ -161,14 +199,14 @@ export const byBytes: KeyOrder = (a, aAt, b, bAt) => {
   return aLength < bLength;
 };
 
-/** As in the table of free pages. What is no number counts as zero. */
+/** The order of the table of free pages. A key that is not a number counts as zero. */
 export const byNumber: KeyOrder = (a, aAt, b, bAt) => numberAt(a, aAt) < numberAt(b, bAt);
 
 function numberAt(page: Buffer, keyAt: number): bigint {
   return keyLength(page, keyAt) === 8 ? page.readBigUInt64LE(keyAt) : 0n;
 }
 
-/** A key by itself, as it stands on a page: at `NODE_HEADER_BYTES`. */
+/** A page with only this key, at offset `NODE_HEADER_BYTES`. */
 export function loneKey(key: Uint8Array): Buffer {
   const page = Buffer.alloc(NODE_HEADER_BYTES + key.length);
   page.writeUInt16LE(key.length, NODE_HEADER_BYTES - 2);

@@ -1,6 +1,6 @@
 import { readSync } from 'node:fs';
-import type { FileHandle } from 'node:fs/promises';
 import { TABLE_NAMES } from '../database/environment.js';
+import { countWhile } from '../database/sealed-record.js';
 import {
   branchKeys,
   byBytes,
@@ -13,6 +13,7 @@ import {
   NO_PAGE,
   NODE_HEADER_BYTES,
   nodesOf,
+  type PageFile,
   type PageNode,
   pageBelow,
   pageTransaction,
@@ -20,79 +21,59 @@ import {
   tableRecord,
 } from './page-layout.js';
 
-/** A file of pages, as its newest meta page says. */
-export interface PageFile {
-  readonly handle: FileHandle;
-  readonly pageSize: number;
-  readonly lastPage: number;
-  readonly transaction: number;
-  /** Records of the table of free pages and of the table of tables. */
-  readonly tables: readonly [Buffer, Buffer];
-}
-
-/** The leaf pages of a table, in the order of their keys. */
+/** The leaf pages of a table, in key order. */
 export interface TableLeaves {
   readonly table: TableRecord;
   readonly pages: Uint32Array;
-  /** Of each leaf the lowest key that it may have (`KeyPlace`): what it has is below that of the next one. */
+  /** The lowest key that each leaf may have, as a `KeyPlace`. Its keys are below the next leaf's lowest. */
   readonly lows: Float64Array;
 }
 
-/** A key on a branch: `KEYS_APART` times which of the branches that were read it is on, and where on it. */
+/** Location of a branch key: the index of its page in `#branches` times `KEYS_APART`, plus its offset. */
 type KeyPlace = number;
-/** No page is longer. */
+/** The largest page size. */
 const KEYS_APART = 2 ** 16;
 const lowestKey: KeyPlace = NODE_HEADER_BYTES;
 
-/** No page of a file can be numbered higher: a larger number is damage, and no reason to ask for that much memory. */
+/** A higher page count is damage, and must not cause a huge allocation. */
 const PAGES_MAX = 2 ** 32;
 
 /**
- * The trees of an LMDB file down to their leaves, and its list of free pages, held against each other: every page is in one place, the keys of
- * the pages above are in order, and the newest page is of the newest transaction. What the leaves hold is not looked at, which is a hundred times as much.
- * The file may well be shorter than its last page number says, where the last pages are free ones that were never written.
+ * Checks the trees of an LMDB file and its list of free pages, without reading the leaves of the tables. No page may be
+ * used twice, branch keys must be in order, and the newest page must be from the newest transaction. The file may end
+ * before its last page, because free pages need not have been written. All methods throw DamagedPagesError.
  */
 export class PageTrees {
   readonly tables: readonly TableLeaves[];
-  /** Of each page whether it is in use or free: none is twice. */
+  /** For each page, 1 if it was seen in a tree or in the free list. */
   readonly #taken: Uint8Array;
-  /** As they were read: the lowest keys of the leaves stand there. */
+  /** All branch pages. They hold the lowest keys of the leaves. */
   readonly #branches: Buffer[] = [loneKey(Buffer.alloc(0))];
   #newest = 0;
 
-  /** @throws DamagedPagesError */
   constructor(readonly file: PageFile) {
-    const { tables, transaction, lastPage } = file;
+    const { mainTable, freeTable, transaction, lastPage } = file;
     if (lastPage >= PAGES_MAX) throw damaged(`it claims to have ${lastPage} pages`);
     this.#taken = new Uint8Array(lastPage + 1);
-    const main = this.#leavesOf(tableRecord('tables', tables[1]), byBytes);
+    const main = this.#leavesOf(tableRecord('tables', mainTable), byBytes);
     this.tables = this.#records(main, byBytes).map(({ node, page }) => {
       const name = page.toString('latin1', node.keyAt, node.dataAt).replace(/\0$/, '');
-      if (!TABLE_NAMES.includes(name)) throw damaged(`it has a table ${name}, and should have none of that name`);
-      if (!node.isTable) throw damaged(`its table of tables has a record ${name} that is none`);
+      if (!TABLE_NAMES.includes(name)) throw damaged(`it has a table ${name}, which is unknown`);
+      if (!node.isTable) throw damaged(`its record ${name} does not describe a table`);
       const record = tableRecord(name, page.subarray(node.dataAt, node.dataAt + node.size));
-      if (record.flags !== 0) throw damaged(`table ${name} is of another kind`);
+      if (record.flags !== 0) throw damaged(`table ${name} has unexpected flags`);
       return this.#leavesOf(record, byBytes);
     });
-    const free = this.#leavesOf(tableRecord('free pages', tables[0]), byNumber);
+    const free = this.#leavesOf(tableRecord('free pages', freeTable), byNumber);
     for (const { node, page } of this.#records(free, byNumber)) this.#takeFreePages(this.value(node, page, true));
-    // Each transaction writes at least the roots anew.
+    // Every transaction rewrites at least the roots.
     if (main.table.root !== NO_PAGE && this.#newest !== transaction) {
       throw damaged(`its newest page is of transaction ${this.#newest}, not of ${transaction}: one is lost`);
     }
   }
 
-  /**
-   * The nodes of a leaf, whose keys must be in order and within what the page above says.
-   * @param page what stands in the file
-   * @throws DamagedPagesError
-   */
-  nodes(
-    { table, pages, lows }: TableLeaves,
-    leaf: number,
-    page: Buffer,
-    order: KeyOrder = byBytes,
-  ): readonly PageNode[] {
+  /** The nodes of a leaf. Their keys must be in order and within the bounds that the parent page gives. */
+  nodes({ table, pages, lows }: TableLeaves, leaf: number, page: Buffer, order = byBytes): readonly PageNode[] {
     const number = pages[leaf] ?? 0;
     this.#noteTransaction(pageTransaction(page, number, 'leaf'), number);
     const nodes = nodesOf(page, number);
@@ -107,29 +88,19 @@ export class PageTrees {
     return nodes;
   }
 
-  /** The leaf on which a key is, or would be: the last one that does not begin behind it. */
+  /** The leaf that a key belongs on: the last one that starts at or before it. */
   leafOf({ lows }: TableLeaves, key: Uint8Array): number {
     const sought = loneKey(key);
-    let [low, high] = [0, lows.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const place = lows[middle] ?? lowestKey;
-      if (byBytes(sought, NODE_HEADER_BYTES, this.#branchOf(place), place % KEYS_APART)) high = middle;
-      else low = middle + 1;
-    }
-    return Math.max(0, low - 1);
+    const startsAfter = (low: KeyPlace) => byBytes(sought, NODE_HEADER_BYTES, this.#branchOf(low), low % KEYS_APART);
+    return Math.max(0, countWhile(lows, (low) => !startsAfter(low)) - 1);
   }
 
-  /**
-   * The value of a node, which belongs to it alone.
-   * @param isRead otherwise only its pages are looked at
-   * @throws DamagedPagesError
-   */
+  /** The value of a node. Call this once for each node. @param isRead false only checks the pages of a large value */
   value({ dataAt, size, large }: PageNode, page: Buffer, isRead: boolean): Buffer {
     if (large === undefined) return page.subarray(dataAt, dataAt + size);
     const { first, pages } = large;
     const length = HEADER_BYTES + size;
-    // It may have more: of a longer value that it took the place of.
+    // It may have more pages, left from a longer value that it replaced.
     if (pages < Math.ceil(length / this.file.pageSize)) {
       throw damaged(`the large value in page ${first} has only ${pages} pages`);
     }
@@ -140,29 +111,26 @@ export class PageTrees {
     return bytes.subarray(HEADER_BYTES);
   }
 
-  /** Bytes of the file from the beginning of a page on. @throws DamagedPagesError where it has none there */
+  /** Reads bytes from the start of a page. */
   read(number: number, length = this.file.pageSize): Buffer {
     const { handle, pageSize } = this.file;
     const bytes = Buffer.allocUnsafe(length);
-    if (readSync(handle.fd, bytes, 0, length, number * pageSize) !== length) {
-      throw damaged(`page ${number} lies outside of the file, which is cut short`);
-    }
+    if (readSync(handle.fd, bytes, 0, length, number * pageSize) !== length) throw cutShort(number);
     return bytes;
   }
 
-  /** A run of pages, read while others have their turn. @throws DamagedPagesError where the file ends before */
+  /** Reads consecutive pages without blocking the event loop. */
   async readPages(first: number, count: number): Promise<Buffer> {
     const { handle, pageSize } = this.file;
     const bytes = Buffer.allocUnsafeSlow(count * pageSize);
     const { bytesRead } = await handle.read(bytes, 0, bytes.length, first * pageSize);
-    if (bytesRead < bytes.length)
-      throw damaged(`page ${first + count - 1} lies outside of the file, which is cut short`);
+    if (bytesRead < bytes.length) throw cutShort(first + count - 1);
     return bytes;
   }
 
   #leavesOf(table: TableRecord, order: KeyOrder): TableLeaves {
-    const room = Math.min(table.counts.leaves, this.file.lastPage);
-    const [pages, lows] = [new Uint32Array(room), new Float64Array(room)];
+    const capacity = Math.min(table.counts.leaves, this.file.lastPage);
+    const [pages, lows] = [new Uint32Array(capacity), new Float64Array(capacity)];
     let [branches, leaves] = [0, 0];
     const descend = (number: number, level: number, low: KeyPlace, high: KeyPlace | undefined): void => {
       this.#take(number);
@@ -176,9 +144,8 @@ export class PageTrees {
       this.#noteTransaction(pageTransaction(page, number, 'branch'), number);
       const keys = branchKeys(page, number);
       const pageAt = (this.#branches.push(page) - 1) * KEYS_APART;
-      // The first key of a branch stands for everything below the second.
+      // The first key of a branch is implicit: its child has everything below the second key.
       let key = low;
-      // A loop without frills: a start waits for it, and a large database has hundreds of thousands of these.
       for (let at = 0; at < keys.length; at++) {
         const next = at + 1 < keys.length ? pageAt + (keys[at + 1] ?? 0) : high;
         if (next !== undefined && !this.#areInOrder(key, next, order)) throw outOfOrder(number, table);
@@ -210,7 +177,7 @@ export class PageTrees {
     return records;
   }
 
-  /** A list of page numbers behind its length. A negative number says of how many pages from the next one on it speaks. */
+  /** The list is a count followed by page numbers. A negative number -N makes the next number a run of N pages. */
   #takeFreePages(list: Buffer): void {
     const numbers = list.length >= 8 ? Number(list.readBigInt64LE(0)) : -1;
     if (numbers < 0 || (numbers + 1) * 8 > list.length) throw damaged('its list of free pages is cut short');
@@ -232,24 +199,16 @@ export class PageTrees {
   }
 
   #noteTransaction(transaction: number, number: number): void {
-    if (transaction > this.file.transaction) throw damaged(`page ${number} is of a transaction that never was`);
+    if (transaction > this.file.transaction) throw damaged(`page ${number} is newer than the newest transaction`);
     this.#newest = Math.max(this.#newest, transaction);
   }
 }
 
-const whatCounts = {
-  branches: 'branch pages',
-  leaves: 'leaf pages',
-  overflow: 'pages of large values',
-  records: 'records',
-};
-
-/** @throws DamagedPagesError where a table does not have what it says */
-export function expectCount({ name, counts }: TableRecord, what: keyof typeof whatCounts, found: number): void {
-  if (found === counts[what]) return;
-  throw damaged(`table ${name} has ${found} ${whatCounts[what]} and should have ${counts[what]}`);
+/** @throws DamagedPagesError if a count differs from the description of the table */
+export function expectCount({ name, counts }: TableRecord, what: keyof TableRecord['counts'], found: number): void {
+  const noun = what === 'overflow' ? 'pages of large values' : what;
+  if (found !== counts[what]) throw damaged(`table ${name} has ${found} ${noun} and should have ${counts[what]}`);
 }
 
-function outOfOrder(number: number, { name }: TableRecord): Error {
-  return damaged(`the keys of page ${number}, of table ${name}, are out of order`);
-}
+const cutShort = (page: number) => damaged(`page ${page} lies outside of the file, which is cut short`);
+const outOfOrder = (page: number, { name }: TableRecord) => damaged(`page ${page} of table ${name} has unsorted keys`);

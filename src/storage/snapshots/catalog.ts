@@ -5,19 +5,22 @@ import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import type { SnapshotSource } from '../../node/ports.js';
-import { damagedSnapshot } from '../damage.js';
+import { damagedSnapshot, diskError } from '../damage.js';
+import type { CarriedRecord } from '../database/sealed-record.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
-import { syncFolder } from '../directory/small-files.js';
+import { PARTIAL, syncPath } from '../directory/small-files.js';
 import { SNAPSHOT_CHUNK_BYTES, SNAPSHOTS_KEPT } from '../limits.js';
 import { readInto } from './frames.js';
-import { type SnapshotSummary, summarise } from './snapshot-file.js';
+import { type NewSnapshotHeader, readSummary, writeSnapshot } from './snapshot-file.js';
 
-/** Ending of the name of a complete file. */
+/** Folder of the snapshot files within the data directory. */
+export const SNAPSHOT_FOLDER = 'snapshots';
+
+/** Suffix of a complete snapshot file. */
 export const COMPLETE = '.snap';
-const PARTIAL = '.partial';
 const REJECTED = '.rejected';
 
-/** A complete file. It stays open, so that it can be read to its end after it was removed. */
+/** A complete file. It stays open, so that a reader can finish after the file is removed. */
 interface CatalogEntry {
   readonly path: string;
   readonly handle: FileHandle;
@@ -36,7 +39,7 @@ export class SnapshotCatalog {
     private readonly failure: DiskFailure,
   ) {}
 
-  /** Looks through the folder: parts are removed, files that cannot be trusted put aside. */
+  /** Scans the folder. Removes partial files and renames damaged ones. */
   static async load(folder: string, clusterId: string, logger: Logger, failure: DiskFailure): Promise<SnapshotCatalog> {
     const catalog = new SnapshotCatalog(folder, logger, failure);
     for (const name of await readdir(folder)) {
@@ -48,27 +51,38 @@ export class SnapshotCatalog {
     return catalog;
   }
 
-  /** Where a file is written before it is complete. */
-  partialPath(name: string): string {
-    return join(this.folder, `${name}${PARTIAL}`);
-  }
-
   list(): readonly SnapshotInfo[] {
     return this.#entries.map(({ info }) => info);
   }
 
-  /** Names a file that is complete and flushed by its index and term, and takes it in. The handle is the catalog's from now on. */
-  async add(partialPath: string, handle: FileHandle, info: SnapshotInfo): Promise<void> {
-    const path = join(this.folder, `${info.index}-${info.term}${COMPLETE}`);
-    await rename(partialPath, path);
-    await syncFolder(this.folder);
-    const same = this.#entries.filter((entry) => entry.path === path);
-    this.#insert({ path, handle, info, readers: 0, removed: false });
-    for (const entry of same) await this.#forget(entry);
-    await this.#prune();
+  /**
+   * Writes a new snapshot file, and removes the oldest. The file gets its name only when it is complete and flushed.
+   * @throws RaftctlError E_DISK, and errors of `chunks`
+   */
+  async add(header: NewSnapshotHeader, chunks: Iterable<CarriedRecord[]>): Promise<SnapshotInfo> {
+    const stem = join(this.folder, `${header.index}-${header.term}`);
+    const [partial, path] = [`${stem}${PARTIAL}`, `${stem}${COMPLETE}`];
+    let handle: FileHandle | undefined;
+    try {
+      await rm(partial, { force: true });
+      handle = await open(partial, 'wx+', 0o600);
+      const info = await writeSnapshot(handle, header, chunks);
+      await handle.sync();
+      await rename(partial, path);
+      await syncPath(this.folder);
+      const replaced = this.#entries.find((entry) => entry.path === path);
+      this.#insert(path, handle, info);
+      if (replaced !== undefined) await this.#forget(replaced);
+      await this.#prune();
+      return info;
+    } catch (thrown) {
+      await handle?.close();
+      await rm(partial, { force: true });
+      throw diskError('the snapshot cannot be written', thrown);
+    }
   }
 
-  /** The newest of at least `index`. */
+  /** The newest snapshot, if its index is at least `index`. */
   open(index: number): SnapshotSource | undefined {
     const entry = this.#entries[0];
     if (entry === undefined || entry.info.index < index) return undefined;
@@ -81,19 +95,18 @@ export class SnapshotCatalog {
 
   async #loadFile(path: string, clusterId: string): Promise<void> {
     const handle = await open(path, 'r');
-    let summary: SnapshotSummary;
     try {
-      summary = await summarise(handle);
-      if (summary.header.clusterId !== clusterId) throw new Error(`it is of cluster ${summary.header.clusterId}`);
+      const { header, info } = await readSummary(handle);
+      if (header.clusterId !== clusterId) throw new Error(`it belongs to cluster ${header.clusterId}`);
+      this.#insert(path, handle, info);
     } catch (thrown) {
       await handle.close();
       await this.#putAside(path, messageOf(thrown));
-      return;
     }
-    this.#insert({ path, handle, info: summary.info, readers: 0, removed: false });
   }
 
-  #insert(entry: CatalogEntry): void {
+  #insert(path: string, handle: FileHandle, info: SnapshotInfo): void {
+    const entry = { path, handle, info, readers: 0, removed: false };
     this.#entries = [...this.#entries, entry].sort((a, b) => b.info.index - a.info.index || b.info.term - a.info.term);
   }
 
@@ -109,7 +122,7 @@ export class SnapshotCatalog {
     await this.failure.watch(rename(path, `${path}${REJECTED}`));
   }
 
-  /** Takes an entry out; its handle is closed behind the last one that reads it. */
+  /** Removes an entry from the list. Its last reader closes the handle. */
   async #forget(entry: CatalogEntry): Promise<void> {
     this.#entries = this.#entries.filter((other) => other !== entry);
     entry.removed = true;
@@ -123,7 +136,7 @@ export class SnapshotCatalog {
     }
     entry.readers++;
     try {
-      // One is read while the other one is on its way.
+      // The next chunk is read while the caller sends the current one.
       const buffers = isPassing ? [newChunk(), newChunk()] : [];
       const read = (at: number) => readChunk(entry, at, buffers[(at / SNAPSHOT_CHUNK_BYTES) % 2] ?? newChunk());
       let checksum = 0;
@@ -134,7 +147,7 @@ export class SnapshotCatalog {
         if (at < info.bytes) next = read(at);
         if (!isPassing) {
           checksum = crc32(chunk, checksum);
-          // The last chunk is held back, so that a damaged file is not complete anywhere.
+          // The last chunk is held back, so that no reader gets a complete damaged file.
           if (at === info.bytes && checksum !== info.checksum) {
             await this.#reject(entry, damagedSnapshot('its checksum does not match'));
           }
@@ -147,7 +160,7 @@ export class SnapshotCatalog {
     }
   }
 
-  /** Puts a file aside that cannot be read to its end, or not as it was written. */
+  /** Puts a damaged or unreadable file aside, and throws. */
   async #reject(entry: CatalogEntry, failure: unknown): Promise<never> {
     const reason = messageOf(failure);
     if (!entry.removed) {
@@ -162,11 +175,9 @@ function newChunk(): Buffer {
   return Buffer.allocUnsafeSlow(SNAPSHOT_CHUNK_BYTES);
 }
 
-/** Reads what comes next into a buffer. @returns as much of that as there was */
 function readChunk({ handle, info }: CatalogEntry, at: number, buffer: Buffer): Promise<Uint8Array> {
-  const chunk = buffer.subarray(0, info.bytes - at);
-  const read = readInto(chunk, handle, at).then(() => chunk);
-  // Whoever asks for it hears of a failure; nobody may ask any more.
+  const read = readInto(buffer.subarray(0, info.bytes - at), handle, at);
+  // The reader may stop before it awaits this chunk.
   read.catch(() => undefined);
   return read;
 }

@@ -1,102 +1,84 @@
-import { RaftctlError } from '../../base/errors.js';
-import type { StateRange, StateRecord, StateView } from '../../node/ports.js';
+import type { StateRange, StateView } from '../../node/ports.js';
 import { damagedRecord } from '../damage.js';
 import { type CarriedRecord, checksumOf, unsealRecord } from '../database/sealed-record.js';
-import type { ReadTransaction, Table } from '../database/table.js';
-import { STATE_KEY_BYTES_MAX } from '../limits.js';
+import type { HeldTransaction, Table, TableRange } from '../database/table.js';
+import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
 
-const NOTHING = new Uint8Array();
-
-/** The records of a keyspace that the database has, each verified as it is read. */
+/** Reads a keyspace from the database and verifies each record. Reads throw RaftctlError E_CORRUPT. */
 export class KeyspaceReader implements StateView {
   /**
-   * @param table asked for at each read: which keyspace is live may change
-   * @param transaction reads as of this moment; left out, as of now
+   * @param table called for each read, because the live keyspace can change
+   * @param held reads this past state instead of the current one
    */
   constructor(
     private readonly table: () => Table,
-    private readonly transaction?: ReadTransaction,
+    private readonly held?: HeldTransaction,
   ) {}
 
-  /** @throws RaftctlError E_CORRUPT */
   get(key: Uint8Array): Uint8Array | undefined {
-    // LMDB refuses what cannot be a key.
+    // LMDB throws on such keys.
     if (key.length === 0 || key.length > STATE_KEY_BYTES_MAX) return undefined;
-    const sealed = this.table().get(key, this.transaction);
+    const sealed = this.table().get(key, this.held);
     if (sealed !== undefined) return unseal(key, sealed);
-    this.#verifyGap(key, key);
+    this.#verifyNeighbour(key, 'before');
+    this.#verifyNeighbour(key, 'after');
     return undefined;
   }
 
-  /** @throws RaftctlError E_CORRUPT */
-  *range({ start, end, limit, reverse }: StateRange): Generator<StateRecord> {
+  *range({ start, end, limit = Number.POSITIVE_INFINITY, reverse = false }: StateRange): Generator<CarriedRecord> {
     if (limit === 0) return;
-    if (reverse !== true && start.length > 0) this.#verifyGap(start, undefined);
-    const bounds =
-      reverse === true
-        ? {
-            reverse,
-            ...(end === undefined ? {} : { start: end, exclusiveStart: true }),
-            end: start,
-            inclusiveEnd: true,
-          }
-        : { start, ...(end === undefined ? {} : { end }) };
-    const options = {
-      ...bounds,
-      ...(limit === undefined ? {} : { limit }),
-      ...(this.transaction === undefined ? {} : { transaction: this.transaction }),
-    };
-    yield* inOrder(this.table().range(options), reverse === true);
-  }
-
-  /** Records behind `after`, or from the first one on. */
-  *following(after: Uint8Array | undefined): Generator<CarriedRecord> {
-    const options = {
-      start: after ?? NOTHING,
-      exclusiveStart: after !== undefined,
-      ...(this.transaction === undefined ? {} : { transaction: this.transaction }),
-    };
-    yield* inOrder(this.table().range(options), false);
+    if (!reverse && start.length > 0) this.#verifyNeighbour(start, 'before');
+    const range: TableRange = reverse
+      ? { limit, reverse, end: start, inclusiveEnd: true, ...(end && { start: end, exclusiveStart: true }) }
+      : { limit, start, ...(end && { end }) };
+    let previous: Uint8Array | undefined;
+    for (const { key, value } of this.table().range(range, this.held)) {
+      const record = { key, value: unseal(key, value), checksum: checksumOf(value) };
+      if (previous !== undefined) checkOrder(previous, key, reverse);
+      previous = key;
+      yield record;
+    }
   }
 
   /**
-   * Where LMDB finds no record, looks at those on both sides of the place. A key or a page that was damaged under a running node leads a
-   * search astray, and that ends beside what is damaged, or between records that should not be neighbours.
-   * @param above left out: only what is before `below` is looked at
+   * Verifies the record next to a key. A damaged key or page can misdirect LMDB's search and hide a record. Such a
+   * search ends next to the damage, or between records that are out of order.
    */
-  #verifyGap(below: Uint8Array, above: Uint8Array | undefined): void {
-    const transaction = this.transaction === undefined ? {} : { transaction: this.transaction };
-    const before = { start: below, exclusiveStart: true, reverse: true, limit: 1, ...transaction };
-    for (const { key, value } of this.table().range(before)) {
+  #verifyNeighbour(start: Uint8Array, side: 'before' | 'after'): void {
+    const reverse = side === 'before';
+    for (const { key, value } of this.table().range({ start, reverse, exclusiveStart: reverse, limit: 1 }, this.held)) {
       unseal(key, value);
-      if (Buffer.compare(key, below) >= 0) throw outOfOrder(key);
-    }
-    if (above === undefined) return;
-    for (const { key, value } of this.table().range({ start: above, limit: 1, ...transaction })) {
-      unseal(key, value);
-      if (Buffer.compare(key, above) <= 0) throw outOfOrder(key);
+      checkOrder(start, key, reverse);
     }
   }
 }
 
-/** Verifies records as they come, and that each is behind the one before. */
-function* inOrder(records: Iterable<StateRecord>, isReverse: boolean): Generator<CarriedRecord> {
-  let before: Uint8Array | undefined;
-  for (const { key, value } of records) {
-    const record = { key, value: unseal(key, value), checksum: checksumOf(value) };
-    if (before !== undefined && Buffer.compare(before, key) * (isReverse ? -1 : 1) >= 0) throw outOfOrder(key);
-    before = key;
-    yield record;
-  }
-}
-
-/** The value of a record that was read. @throws RaftctlError E_CORRUPT */
-export function unseal(key: Uint8Array, sealed: Uint8Array): Uint8Array {
+function unseal(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   const value = unsealRecord(key, sealed);
-  if (value === undefined) throw damagedRecord(key, 'its checksum does not match');
+  if (value === undefined) throw damagedRecord('state', key);
   return value;
 }
 
-function outOfOrder(key: Uint8Array): RaftctlError {
-  return damagedRecord(key, 'it is not where it belongs');
+function checkOrder(previous: Uint8Array, key: Uint8Array, reverse: boolean): void {
+  if (Buffer.compare(previous, key) !== (reverse ? 1 : -1)) throw damagedRecord('state', key, 'it is out of order');
+}
+
+/** Upper bound of the field tags, lengths and checksum of an encoded record. */
+const RECORD_OVERHEAD_BYTES = 20;
+
+/** Reads a whole keyspace in chunks that fit a snapshot frame. No cursor stays open between two chunks. */
+export function* chunksOf(view: StateView): Generator<CarriedRecord[]> {
+  for (let start: Uint8Array = new Uint8Array(); ; ) {
+    const chunk: CarriedRecord[] = [];
+    let bytes = 0;
+    for (const record of view.range({ start })) {
+      bytes += record.key.length + record.value.length + RECORD_OVERHEAD_BYTES;
+      if (chunk.length > 0 && bytes > SNAPSHOT_CHUNK_BYTES) break;
+      chunk.push(record);
+    }
+    const last = chunk.at(-1);
+    if (last === undefined) return;
+    start = Buffer.concat([last.key, Buffer.of(0)]);
+    yield chunk;
+  }
 }

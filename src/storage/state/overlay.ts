@@ -1,25 +1,26 @@
 import { RenewedMap } from '../../base/renewed-map.js';
-import { keyText } from '../database/sealed-record.js';
+import { countWhile, keyText } from '../database/sealed-record.js';
 import { RECENT_STATE_BYTES } from '../limits.js';
 
-/** What is known of a key: its value, or that it is deleted. */
+/** The newest value of a key; undefined if the key is deleted. */
 export interface OverlayEntry {
   readonly value: Uint8Array | undefined;
 }
 
 /**
- * Writes of apply that are not in the database yet, in key order. A key is held once, with its newest value, until the database has this value.
- * What was overwritten before it came there never goes to the disk.
+ * Applied writes that the database does not have yet. Each key is held once, with its newest value, so a value that is
+ * overwritten in time never reaches the disk.
+ *
+ * A write is *open* until `mark`, *due* until `seal`, and *settling* until `onSettled`.
  */
 export class Overlay {
   readonly #held = new RenewedMap<string, OverlayEntry>();
-  /** The keys of `#held`, where somebody has asked for their order since the database last followed: most are gone before anybody does. */
+  /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
   #order: SortedKeys | undefined;
-  /** Set since the last mark, between the last mark and the last transaction, and in the transaction that runs. */
   #open = new Map<string, OverlayEntry>();
   #due = new Map<string, OverlayEntry>();
   #settling: ReadonlyMap<string, OverlayEntry> = new Map();
-  /** What the database has had last: who writes a key asks what it held, which takes LMDB longer than all the rest of a write to the state. */
+  /** Cache of recently settled values. Most writes read the old value first, which is slow in LMDB. */
   readonly #settled = new RecentMap<OverlayEntry>(RECENT_STATE_BYTES);
 
   /** Whether something was set since the last `mark`. */
@@ -27,7 +28,13 @@ export class Overlay {
     return this.#open.size > 0;
   }
 
-  /** Undefined where only the database knows. */
+  /** The unsettled keys, as `keyText`. */
+  get keys(): SortedKeys {
+    this.#order ??= new SortedKeys(Array.from(this.#held, ([text]) => text));
+    return this.#order;
+  }
+
+  /** Returns undefined if the caller must ask the database. */
   get(key: Uint8Array): OverlayEntry | undefined {
     const text = keyText(key);
     return this.#held.get(text) ?? this.#settled.get(text);
@@ -42,7 +49,7 @@ export class Overlay {
     this.#open.set(text, held);
   }
 
-  /** What was set so far belongs together, and may go to the database. @returns the bytes of what was set since the last time */
+  /** Marks the open writes as complete, so that they may go to the database. Returns their size in bytes. */
   mark(): number {
     let bytes = 0;
     for (const [text, held] of this.#open) {
@@ -53,14 +60,14 @@ export class Overlay {
     return bytes;
   }
 
-  /** Gives out what the next transaction has to write: all up to the last mark. */
+  /** Returns the writes for the next transaction: all up to the last `mark`. */
   seal(): ReadonlyMap<string, OverlayEntry> {
     this.#settling = this.#due;
     this.#due = new Map();
     return this.#settling;
   }
 
-  /** The database has what was sealed last: it is read from there, unless it was overwritten since. */
+  /** The database has the sealed writes. Drops those that were not overwritten since. */
   onSettled(): void {
     for (const [text, held] of this.#settling) {
       if (this.#held.get(text) !== held) continue;
@@ -71,7 +78,7 @@ export class Overlay {
     this.#order = undefined;
   }
 
-  /** Forgets everything: the keyspace below is another one. */
+  /** Forgets everything, because a snapshot has replaced the keyspace. */
   clear(): void {
     this.#held.clear();
     this.#order = undefined;
@@ -80,31 +87,11 @@ export class Overlay {
     this.#settled.clear();
   }
 
-  /** What is held now, for somebody who goes on reading it while this changes. */
+  /** A copy for reading, which later writes do not change. */
   copy(): Overlay {
     const copy = new Overlay();
     for (const [text, held] of this.#held) copy.#held.set(text, held);
     return copy;
-  }
-
-  /** The lowest key >= `text`, with what is known of it. */
-  atOrAfter(text: string): [string, OverlayEntry] | undefined {
-    return this.#entryOf(this.#sorted().atOrAfter(text));
-  }
-
-  /** The highest key < `text`, or of all. */
-  before(text: string | undefined): [string, OverlayEntry] | undefined {
-    return this.#entryOf(this.#sorted().before(text));
-  }
-
-  #sorted(): SortedKeys {
-    this.#order ??= new SortedKeys(Array.from(this.#held, ([text]) => text));
-    return this.#order;
-  }
-
-  #entryOf(text: string | undefined): [string, OverlayEntry] | undefined {
-    const held = text === undefined ? undefined : this.#held.get(text);
-    return text === undefined || held === undefined ? undefined : [text, held];
   }
 }
 
@@ -112,7 +99,7 @@ function bytesOf(text: string, { value }: OverlayEntry): number {
   return text.length + (value?.length ?? 0);
 }
 
-/** Remembers what was set last: at least so many bytes of it, and about twice as many at the most. */
+/** A cache in two generations. It keeps at least the last `bytesMin` bytes, and at most about twice as many. */
 export class RecentMap<V> {
   #young = new Map<string, V>();
   #old: ReadonlyMap<string, V> = new Map();
@@ -124,33 +111,30 @@ export class RecentMap<V> {
     return this.#young.get(key) ?? this.#old.get(key);
   }
 
-  /** @param bytes that the value takes */
   set(key: string, value: V, bytes: number): void {
-    if (this.#youngBytes >= this.bytesMin) this.#turnOver();
+    if (this.#youngBytes >= this.bytesMin) this.#rotate();
     this.#young.set(key, value);
     this.#youngBytes += bytes;
   }
 
   clear(): void {
-    this.#turnOver();
+    this.#rotate();
     this.#old = new Map();
   }
 
-  #turnOver(): void {
+  #rotate(): void {
     this.#old = this.#young;
     this.#young = new Map();
     this.#youngBytes = 0;
   }
 }
 
-/** Keys in one block, at most: so much is moved to make room for one more. */
 const BLOCK_KEYS_MAX = 512;
 
 /**
- * A set of keys in their order. The keys lie in blocks, so that adding one costs about the same however many there are: in one
- * array, a turn that applies many small writes would take seconds.
+ * A sorted set of keys, split into blocks. With a single array, inserting many keys would take quadratic time.
  *
- * Invariant: no block is empty, keys ascend within a block and from block to block.
+ * Invariant: no block is empty, and keys ascend within a block and from block to block.
  */
 export class SortedKeys {
   readonly #blocks: string[][] = [];
@@ -162,17 +146,7 @@ export class SortedKeys {
     }
   }
 
-  /** The lowest. */
-  get first(): string | undefined {
-    return this.#blocks[0]?.[0];
-  }
-
-  removeFirst(): void {
-    this.#blocks[0]?.shift();
-    if (this.#blocks[0]?.length === 0) this.#blocks.shift();
-  }
-
-  /** Adds a key that is not there. */
+  /** Adds a key that is not in the set. */
   add(key: string): void {
     const at = this.#blockFor(key);
     const block = this.#blocks[at];
@@ -180,49 +154,28 @@ export class SortedKeys {
       this.#blocks.push([key]);
       return;
     }
-    block.splice(positionIn(block, key), 0, key);
+    const position = countWhile(block, (other) => other < key);
+    block.splice(position, 0, key);
     if (block.length > BLOCK_KEYS_MAX) this.#blocks.splice(at + 1, 0, block.splice(BLOCK_KEYS_MAX / 2));
   }
 
   /** The lowest key >= `key`. */
   atOrAfter(key: string): string | undefined {
     const at = this.#blockFor(key);
-    const block = this.#blocks[at];
-    if (block === undefined) return undefined;
-    return block[positionIn(block, key)] ?? this.#blocks[at + 1]?.[0];
+    const block = this.#blocks[at] ?? [];
+    return block[countWhile(block, (other) => other < key)] ?? this.#blocks[at + 1]?.[0];
   }
 
-  /** The highest key < `key`, or of all. */
+  /** The highest key < `key`. Without `key`, the highest of all. */
   before(key: string | undefined): string | undefined {
     if (key === undefined) return this.#blocks.at(-1)?.at(-1);
     const at = this.#blockFor(key);
-    const block = this.#blocks[at];
-    if (block === undefined) return undefined;
-    const position = positionIn(block, key);
-    return position > 0 ? block[position - 1] : this.#blocks[at - 1]?.at(-1);
+    const block = this.#blocks[at] ?? [];
+    return block[countWhile(block, (other) => other < key) - 1] ?? this.#blocks[at - 1]?.at(-1);
   }
 
-  /** Where `key` belongs: the last block that does not begin behind it, or the first one. */
+  /** The last block that starts at or before `key`, or the first block. */
   #blockFor(key: string): number {
-    let low = 0;
-    let high = this.#blocks.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#blocks[middle]?.[0] ?? '') <= key) low = middle + 1;
-      else high = middle;
-    }
-    return Math.max(0, low - 1);
+    return Math.max(0, countWhile(this.#blocks, (block) => (block[0] ?? '') <= key) - 1);
   }
-}
-
-/** Number of keys of a block below `key`. */
-function positionIn(block: readonly string[], key: string): number {
-  let low = 0;
-  let high = block.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((block[middle] ?? '') < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

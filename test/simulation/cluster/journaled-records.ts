@@ -1,6 +1,6 @@
-import { journalMarkCodec } from '../../../src/storage/database/meta-records.js';
+import { journalMark } from '../../../src/storage/database/meta-records.js';
 import { unsealRecord } from '../../../src/storage/database/sealed-record.js';
-import { type JournalRecord, readWrites, recordAt } from '../../../src/storage/journal/journal.js';
+import { type JournalRecord, readWrites, recordAt } from '../../../src/storage/journal/record.js';
 import { textOf } from './ordered-table.js';
 
 const tables = ['log', 'meta', 'state-a', 'state-b'];
@@ -24,7 +24,7 @@ export class JournaledRecords {
   onWritten(bytes: Buffer): void {
     const record = recordAt(bytes, 0);
     if (record === undefined) return;
-    this.#early.set(record.place, record);
+    this.#early.set(record.sequence, record);
     this.#count();
   }
 
@@ -33,7 +33,7 @@ export class JournaledRecords {
     if (table !== 'meta' || key !== 'journal' || value === undefined) return;
     const mark = unsealRecord(Buffer.from(key), value);
     if (mark === undefined) return;
-    const { id, settled } = journalMarkCodec.decode(mark);
+    const { id, settled } = journalMark.codec.decode(mark);
     const isOther = id !== this.#id;
     for (const [name, { place }] of this.#records) if (isOther || place < settled) this.#records.delete(name);
     for (const place of this.#early.keys()) if (isOther || place < settled) this.#early.delete(place);
@@ -58,9 +58,9 @@ export class JournaledRecords {
   #count(): void {
     for (let record = this.#early.get(this.#next); record !== undefined; record = this.#early.get(this.#next)) {
       this.#early.delete(this.#next++);
-      for (const { tableNumber, key, value } of readWrites(record)) {
-        this.#records.set(`${tables[tableNumber]} ${textOf(key)}`, {
-          place: record.place,
+      for (const { table, key, value } of readWrites(record, tables)) {
+        this.#records.set(`${table} ${textOf(key)}`, {
+          place: record.sequence,
           value: value === undefined ? undefined : Buffer.from(value),
         });
       }

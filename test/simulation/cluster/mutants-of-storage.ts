@@ -9,8 +9,8 @@ export const storageMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'storage/lmdb-store',
-        from: 'appliedRecord.write(batch, environment, { keyspace: this.#keyspace, ...this.#applied });',
-        to: 'appliedRecord.write(batch, environment, { ...(this.writtenBefore ?? this.#applied), keyspace: this.#keyspace });\n        this.writtenBefore = this.#applied;',
+        from: 'appliedRecord.write(batch, environment, { keyspace: this.keyspace, ...this.applied });',
+        to: 'appliedRecord.write(batch, environment, { ...(this.writtenBefore ?? this.applied), keyspace: this.keyspace });\n        this.writtenBefore = this.applied;',
       },
     ],
   },
@@ -60,7 +60,7 @@ export const storageMutants: readonly Mutant[] = [
       },
       {
         file: 'storage/lmdb-store',
-        from: 'assert(index <= this.#applied.index, `cannot compact',
+        from: 'assert(index <= this.applied.index, `cannot compact',
         to: 'assert(true, `cannot compact',
       },
     ],
@@ -94,17 +94,14 @@ export const storageMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'storage/log/entry-log',
-        from: 'const previous = before === undefined ? truncatedChecksum : checksumOf(before);',
-        to: `const previous = before === undefined ? truncatedChecksum : checksumOf(before);
-            if (!isIntact(previous, index, record)) {
+        from: 'const loaded = this.#load(index);',
+        to: `const previous = this.#checksumAt(index - 1);
+            if (!isIntact(previous, index, this.#readRecord(index))) {
                 this.#bounds = { ...this.#bounds, lastIndex: index - 1, lastChecksum: previous };
-                expected = previous;
-                records.length = 0;
-                bytes = 0;
-                record = before;
-                index--;
+                verified.length = 0;
                 continue;
-            }`,
+            }
+            const loaded = this.#load(index);`,
       },
       {
         file: 'storage/lmdb-store',

@@ -29,16 +29,21 @@ interface RangeOptions {
 
 class ReadTransaction {
   readonly #tables: Map<string, OrderedTable>;
+  #isDone = false;
 
   constructor(machine: Machine) {
     this.#tables = new Map([...machine.tables].map(([name, table]) => [name, table.clone()]));
   }
 
   table(name: string): OrderedTable {
+    if (this.#isDone) throw new Error('Can not read from a finished transaction');
     return this.#tables.get(name) ?? new OrderedTable();
   }
 
-  done(): void {}
+  done(): void {
+    if (this.#isDone) throw new Error('Can not finish a transaction more times than it was used');
+    this.#isDone = true;
+  }
 }
 
 class Environment {
@@ -201,15 +206,6 @@ class Root extends Table {
 
   resetReadTxn(): void {}
 
-  /** Only used for transactions that are aborted. */
-  transactionSync(run: () => void): void {
-    run();
-  }
-
-  getWriteTxnId(): number {
-    return this.environment.machine.transaction + 1;
-  }
-
   useReadTransaction(): ReadTransaction {
     return new ReadTransaction(this.environment.machine);
   }
@@ -218,8 +214,6 @@ class Root extends Table {
     if (--this.environment.roots === 0) this.environment.isClosed = true;
   }
 }
-
-export const ABORT = {};
 
 /** Handles in one process share the environment. */
 const opened = new WeakMap<Machine, Environment>();
