@@ -2,18 +2,17 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { BareCaller } from './bare-caller.js';
 
-/** Between two questions, in milliseconds. */
 const everyMs = 100;
 const deadlineMs = 10_000;
 
-/** What an administrator found while others had the node. */
+/** How the node served the administrator during a scenario. */
 export interface AdministratorReport {
   readonly slowestMs: number;
-  /** Questions that had no answer, and why. */
+  /** The errors of failed calls. */
   readonly unanswered: readonly string[];
 }
 
-/** Asks a node for its status again and again, each time over a new connection, as commands do. */
+/** Polls the status of a node. Each call uses a new connection, as commands do. */
 export class Administrator {
   #isOver = false;
   readonly #asking: Promise<AdministratorReport>;

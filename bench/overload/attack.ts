@@ -3,7 +3,7 @@ import { ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { HistoryServiceService } from '../../src/gen/raftctl/v1/history.js';
 import { BareCaller, framed } from './bare-caller.js';
 
-/** What callers do who want to keep others out of a node, and may do little or nothing there. */
+/** A denial-of-service attack that needs few or no permissions. */
 export interface AttackOrder {
   readonly kind: 'attack';
   readonly address: string;
@@ -13,9 +13,9 @@ export interface AttackOrder {
 const healthCheck = '/grpc.health.v1.Health/Check';
 const reads = [HistoryServiceService.listEvents.path, ClusterServiceService.getStatus.path];
 const deadlineMs = 10_000;
-/** As many bytes as one message may have, but for its prefix. */
+/** Just below the maximum message size. */
 const largeMessage = framed(Buffer.alloc(4 * 1024 * 1024 - 100));
-/** Between two bytes of a connection that never ends its greeting, in milliseconds: it is never silent for long. */
+/** A slow connection sends its preface byte by byte, so that it never looks idle. */
 const byteEveryMs = 700;
 const greeting = Buffer.from('PRI * HTTP/2.0');
 
@@ -46,7 +46,7 @@ export class Attack {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Opens a connection with so many calls at a time, and another one after it. */
+  /** Keeps `calls` calls in flight on one connection, and reconnects if it closes. */
   async #callWithoutEnd(doing: AttackOrder['doing'], calls: number): Promise<void> {
     while (!this.#isOver) {
       const caller = await BareCaller.persist(this.address, deadlineMs);

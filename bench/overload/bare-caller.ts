@@ -5,10 +5,10 @@ import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 
 /** Bytes before each message of gRPC: whether it is compressed, and its length. */
 const prefixBytes = 5;
-/** Before a connection is tried again that was not taken, in milliseconds. */
+/** Delay before a refused connection is retried. */
 const againMs = 100;
 
-/** One connection that speaks gRPC by hand. A client library would cost the generator more than the call costs the node. */
+/** A minimal gRPC connection. A client library would cost the generator more than a call costs the node. */
 export class BareCaller {
   readonly #session: ClientHttp2Session;
 
@@ -17,7 +17,7 @@ export class BareCaller {
     this.#session.on('error', () => {});
   }
 
-  /** Resolves once the node has answered the greeting. Rejects where it takes no connection. */
+  /** Resolves when the node has sent its settings. Rejects if it refuses the connection. */
   static async open(address: string): Promise<BareCaller> {
     const caller = new BareCaller(address);
     const closed = once(caller.#session, 'close').then(() => {
@@ -28,7 +28,7 @@ export class BareCaller {
     return caller;
   }
 
-  /** As `open`, again and again, as clients do whom a node has no place for. Rejects where it takes none for so long. */
+  /** Retries `open` for up to `patienceMs`. */
   static async persist(address: string, patienceMs: number): Promise<BareCaller> {
     const until = performance.now() + patienceMs;
     for (;;) {
@@ -45,7 +45,7 @@ export class BareCaller {
     return !this.#session.destroyed && !this.#session.closed;
   }
 
-  /** One unary call. How it ended: `ok`, the error code of the node, or `status N`, `cut off`, `no answer`. Never rejects. */
+  /** Makes a unary call. Resolves to `ok`, an error code, `status N`, `cut off` or `no answer`. */
   call(path: string, message: Uint8Array, deadlineMs: number, more: Record<string, string> = {}): Promise<string> {
     if (!this.isOpen) return Promise.resolve('cut off');
     const stream = this.open(path, { ...more, 'grpc-timeout': `${deadlineMs}m` });
@@ -66,7 +66,7 @@ export class BareCaller {
     });
   }
 
-  /** A call that is begun and left to the caller. */
+  /** Sends only the headers of a call. */
   open(path: string, more: Record<string, string> = {}): ClientHttp2Stream {
     const stream = this.#session.request({
       ':method': 'POST',

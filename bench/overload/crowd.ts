@@ -2,19 +2,19 @@ import { ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { BareCaller, framed } from './bare-caller.js';
 
-/** Connections that are there and give a node nothing to do, until they are let go. */
+/** Connections that stay open and cause little work. */
 export interface CrowdOrder {
   readonly kind: 'crowd';
   readonly address: string;
   readonly connections: number;
-  /** `idle` ones ask for nothing; `watchers` ask for the status, again and again, and never read it; `halting` ones begin a request and do not go on. */
+  /** `idle` makes no calls, `watchers` never read their responses, and `halting` never completes its requests. */
   readonly doing: 'idle' | 'watchers' | 'halting';
   readonly callsPerConnection: number;
 }
 
-/** What became of a crowd. */
+/** The state of a crowd. */
 export interface CrowdReport {
-  /** Connections that the node took, and those that are open now. */
+  /** Connections that the node accepted. */
   readonly taken: number;
   readonly open: number;
 }

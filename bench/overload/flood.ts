@@ -8,11 +8,10 @@ export interface FloodOrder {
   readonly kind: 'flood';
   readonly address: string;
   readonly connections: number;
-  /** Open at once on each connection; each that ends is followed by the next one. */
+  /** Calls in flight on each connection. */
   readonly callsPerConnection: number;
-  /** Calls that follow each other in each place. */
+  /** How often each call is repeated. */
   readonly rounds: number;
-  /** Of a value that is written. */
   readonly valueBytes: number;
   /** Share of linearizable reads; the rest are writes. */
   readonly reads: number;
@@ -21,9 +20,8 @@ export interface FloodOrder {
 
 /** How the calls of a flood ended. */
 export interface FloodReport {
-  /** How many ended how: `ok`, or the code of the refusal. */
+  /** Counts by `ok` or error code. */
   readonly outcomes: Readonly<Record<string, number>>;
-  /** Of those that succeeded, and of those that were refused. */
   readonly served: LatencySummary;
   readonly refused: LatencySummary;
   readonly elapsedMs: number;

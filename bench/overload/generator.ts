@@ -3,14 +3,14 @@ import { Attack, type AttackOrder } from './attack.js';
 import { Crowd, type CrowdOrder } from './crowd.js';
 import { type FloodOrder, flood } from './flood.js';
 
-// A process of its own that makes the load it is told to: its own event loop must not be the one that is measured.
+// The load generator. It is a separate process, so that it does not disturb the measurement.
 
-/** Lets the crowds of this process go, and ends its attacks. */
+/** Ends all crowds and attacks. */
 interface LeaveOrder {
   readonly kind: 'leave';
 }
 
-/** What this process does. */
+/** A command to the generator. */
 export type OverloadOrder = FloodOrder | CrowdOrder | AttackOrder | LeaveOrder;
 
 const crowds: Crowd[] = [];

@@ -1,7 +1,7 @@
-/** Between two looks, in milliseconds. */
+/** Polling interval. */
 const lookMs = 500;
 
-/** What a node says of its process, looked at again and again. */
+/** Polls the event loop lag and the memory of a node. */
 export class NodeGauges {
   #lagMaxMs = 0;
   #memoryMaxBytes = 0;
@@ -19,13 +19,13 @@ export class NodeGauges {
   static async watch(address: string): Promise<NodeGauges> {
     const gauges = new NodeGauges(address);
     await gauges.#look();
-    // What was before does not count: the node forgets its longest delay when it has said it.
+    // Discard the first sample. A scrape resets the node's maximum lag.
     gauges.#lagMaxMs = 0;
     gauges.#memoryMaxBytes = 0;
     return gauges;
   }
 
-  /** The most that was seen. Rejects where the node could not be asked. */
+  /** The maximum values. Rejects if a scrape failed. */
   async most(): Promise<{ readonly lagMaxMs: number; readonly memoryMaxBytes: number }> {
     await this.#looking;
     await this.#look();

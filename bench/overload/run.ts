@@ -13,9 +13,9 @@ import { type Scenario, scenarios } from './scenarios.js';
 
 const USAGE = `npm run overload -- [--minutes 1] [--port BASE] [--out FILE] [--only TEXT]
 
-Load far beyond what a cluster carries, and attacks, of thirteen kinds, again and again until the time is over: real processes, default settings, the load from
-a process of its own. What counts: nobody holds an election, every call ends by an answer or a refusal, memory is bounded, and all is as
-before afterwards. Fails where the leader or the term changed, a call ended in another way, or an administrator had no answer, or none within a second during an attack.
+Runs thirteen kinds of overload and attacks against three real nodes, until the time is over.
+Fails if the term changes, a call ends without an answer or a refusal, or an administrator gets no answer.
+During an attack, the administrator must be answered within a second.
 `;
 
 /** Metrics of node N are at the base port plus this plus N. */
@@ -30,7 +30,7 @@ interface Run extends FloodReport {
   readonly isAttack: boolean;
   readonly termBefore: number;
   readonly termAfter: number;
-  /** Most that an event loop of the leader was late, and most memory that it had, during the scenario. */
+  /** The leader's maximum event loop lag and memory during the scenario. */
   readonly lagMaxMs: number;
   readonly memoryMaxBytes: number;
   /** From the end of the load until one write was acknowledged that came after it. */

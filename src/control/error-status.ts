@@ -8,12 +8,12 @@ import { ErrorDetail, Changed as WireChanged } from '../gen/raftctl/v1/errors.js
 /** Key of the trailing metadata that carries an `ErrorDetail`. */
 export const errorDetailKey = 'raftctl-error-bin';
 
-/** Bytes of an error's sentence that are sent; the whole of an error stays well below the 8 KiB of metadata that every peer takes. */
+/** Size limits that keep an error well below the 8 KiB of metadata that all gRPC clients accept. */
 export const errorTextBytesMax = 1000;
 const factsBytesMax = 2000;
 const hintBytesMax = 300;
 
-/** The one table from error code to gRPC status. Those who know raftctl read the code in the detail; the status is for all others. */
+/** The raftctl client reads the code in the `ErrorDetail`. The gRPC status is for other clients. */
 const statusOfCode: Record<ErrorCode, status> = {
   E_INTERNAL: status.INTERNAL,
   E_USAGE: status.INVALID_ARGUMENT,
@@ -73,7 +73,7 @@ const wireChanged: Record<Changed, WireChanged> = {
   unknown: WireChanged.UNKNOWN,
 };
 
-/** At most `bytesMax` bytes of UTF-8, cut between characters, and well-formed whatever the text was. */
+/** Truncates to well-formed UTF-8 of at most `bytesMax` bytes. */
 function cutText(text: string, bytesMax: number): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= bytesMax) return bytes.toString();
@@ -93,10 +93,7 @@ function cutFacts(facts: readonly string[]): string[] {
   return kept;
 }
 
-/**
- * The error that a caller gets to see for whatever was thrown. What is not a `RaftctlError` is a defect: its text and its stack go to
- * the log under an id, and the caller is told the id alone.
- */
+/** Anything but a `RaftctlError` is a bug. It is logged under an id, and the caller learns only that id. */
 export function callerError(thrown: unknown, logger: Logger): RaftctlError {
   if (thrown instanceof RaftctlError) return thrown;
   const id = randomBytes(6).toString('hex');
@@ -107,7 +104,7 @@ export function callerError(thrown: unknown, logger: Logger): RaftctlError {
   });
 }
 
-/** An error as it travels, cut to a size that every peer takes. */
+/** The wire form of an error, truncated to the size limits. */
 export function toErrorDetail(error: RaftctlError): ErrorDetail {
   return {
     code: error.code,

@@ -9,12 +9,12 @@ const clientIdBytesMax = 64;
 const nameBytesMax = 128;
 const addressCharsMax = 300;
 
-/** The refusal of a request whose `field` is not as it must be. */
+/** The E_USAGE error for an invalid field. All checks in this file throw it. */
 export function badField(field: string, must: string): RaftctlError {
   return new RaftctlError('E_USAGE', `${field}: ${must}`);
 }
 
-/** The message in a field that must be there. */
+/** Returns the value of a required field. */
 export function requirePresent<T>(field: string, value: T | undefined): T {
   if (value === undefined) throw badField(field, 'must be given');
   return value;
@@ -25,7 +25,7 @@ export function checkNodeId(field: string, id: number): void {
   if (id < 1) throw badField(field, 'must be the id of a node, 1 or more');
 }
 
-/** Node ids, each 1 or more and none twice. */
+/** Node ids without duplicates. */
 export function checkNodeIds(field: string, ids: readonly number[]): void {
   for (const id of ids) checkNodeId(field, id);
   if (new Set(ids).size !== ids.length) throw badField(field, 'must not name an id twice');
@@ -36,7 +36,7 @@ export function checkBytes(field: string, text: string, bytesMax: number): void 
   if (Buffer.byteLength(text) > bytesMax) throw badField(field, `must be at most ${bytesMax} bytes`);
 }
 
-/** A name for people: short, and without control characters. */
+/** A display name: short, and without control characters. */
 export function checkName(field: string, name: string): void {
   checkBytes(field, name, nameBytesMax);
   if (/\p{C}/u.test(name)) throw badField(field, 'must not have control characters');
@@ -50,7 +50,7 @@ export function checkDialAddress(field: string, text: string): void {
   }
 }
 
-/** Members with ids and addresses, neither of them twice. */
+/** Members with unique ids and addresses. */
 export function checkMembers(field: string, members: readonly Member[]): void {
   for (const member of members) checkMember(field, member);
   checkNodeIds(
@@ -62,7 +62,7 @@ export function checkMembers(field: string, members: readonly Member[]): void {
   }
 }
 
-/** One member: id, name and address; zone and data directory where they are given. */
+/** One member. Zone and instance are optional. */
 export function checkMember(field: string, member: Member): void {
   checkNodeId(`${field}.id`, member.id);
   checkName(`${field}.name`, member.name);
@@ -73,7 +73,7 @@ export function checkMember(field: string, member: Member): void {
   }
 }
 
-/** A client's session, where there is one. */
+/** An optional client session. */
 export function checkSession(session: Session | undefined): void {
   if (session === undefined) return;
   const bytes = Buffer.byteLength(session.clientId);
@@ -86,7 +86,7 @@ export function checkSession(session: Session | undefined): void {
   }
 }
 
-/** The consistency that is meant: linearizable where none is named. */
+/** The requested consistency; linearizable by default. */
 export function readConsistency(consistency: Consistency): Consistency {
   if (consistency === Consistency.UNSPECIFIED) return Consistency.LINEARIZABLE;
   if (Consistency[consistency] === undefined) throw badField('consistency', `has no value ${consistency}`);
@@ -105,16 +105,15 @@ export function decodeRequest<Request>(decode: (bytes: Buffer) => Request, bytes
 const encoding = getTextEncoding();
 let isStrict = false;
 
-// Once: it costs as much as a small message to decode.
+// Configured once, because doing it for each request would double the cost of decoding.
 configureTextEncoding({
   ...encoding,
   decodeUtf8: (bytes, strict) => encoding.decodeUtf8(bytes, isStrict || strict),
 });
 
 /**
- * Decodes in such a way that bytes in the place of a text that are no UTF-8 are an error. Left alone, the decoder puts U+FFFD for them: two keys that
- * differ would become one, and neither the one that was sent. What is in the log is decoded as it ever was: replicas of all versions must agree on it.
- * @throws whatever `decode` throws, and TypeError for such bytes
+ * Runs `decode` so that invalid UTF-8 throws a TypeError. By default it becomes U+FFFD, which would turn two different
+ * keys into one. Log entries are decoded leniently, because replicas of all versions must agree on them.
  */
 export function decodeStrictly<T>(decode: () => T): T {
   isStrict = true;

@@ -7,23 +7,19 @@ import type { CredentialsStatus, NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 import { readTlsFiles, type TlsMaterial } from './tls-files.js';
 
-/** How often the files are looked at, in milliseconds. */
 const credentialsPollMs = 10_000;
 
-/** Where a node's credentials come from. */
 interface CredentialsSource {
   readonly nodeId: number;
   readonly tls: TlsFiles | undefined;
-  /** File of the tokens that it takes. */
+  /** Path of the token file. */
   readonly tokens: string | undefined;
   readonly logger: Logger;
 }
 
-/** What is to be done about new credentials. */
 interface CredentialsObserver {
-  /** Given each new certificate. */
   onTls(tls: TlsMaterial): void;
-  /** Called each time the files were looked at: callers may have lost their rights, also by the time that has passed. */
+  /** Called after each poll, even without a change, because certificates expire. */
   onPoll(): void;
 }
 
@@ -32,9 +28,7 @@ interface Loaded {
   readonly tokens: TokenTable | undefined;
 }
 
-/**
- * Certificate, key, authority and tokens of a node, read again when their files change. What cannot be used changes nothing, and is said in the log and in the status of the node.
- */
+/** The TLS files and tokens of a node, reloaded when they change. Unusable files are reported and ignored. */
 export class Credentials {
   #timer: NodeJS.Timeout | undefined;
   #problem: string | undefined;
@@ -43,7 +37,7 @@ export class Credentials {
   private constructor(
     private readonly source: CredentialsSource,
     private loaded: Loaded,
-    /** What the files looked like when they were last read. */
+    /** Fingerprint of the files at the last read. */
     private seen: string,
   ) {}
 
@@ -61,7 +55,7 @@ export class Credentials {
     return this.loaded.tokens;
   }
 
-  /** The certificate that others see, as of now; undefined without TLS. */
+  /** A live view of the current certificate; undefined without TLS. */
   get certificate(): NodeCertificate | undefined {
     if (this.tls === undefined) return undefined;
     const shown = () => this.tls?.shown;
@@ -80,7 +74,7 @@ export class Credentials {
     return { credentialsProblem: this.#problem };
   }
 
-  /** Looks at the files now and then. */
+  /** Starts polling the files. */
   watch(observer: CredentialsObserver, pollMs = credentialsPollMs): void {
     this.#observer = observer;
     if (this.source.tls === undefined && this.source.tokens === undefined) return;
@@ -99,7 +93,7 @@ export class Credentials {
     return this.refresh();
   }
 
-  /** Reads the files where they have changed since they were read. Never rejects. */
+  /** Reads the files if they have changed. Never rejects. */
   async refresh(): Promise<void> {
     const seen = await fingerprint(this.source);
     if (seen !== this.seen) await this.#load(seen);
@@ -137,7 +131,6 @@ async function read({ tls, tokens, nodeId }: CredentialsSource): Promise<Loaded>
   };
 }
 
-/** A change of the files changes this: another file behind the name, another size, time or mode. */
 async function fingerprint({ tls, tokens }: CredentialsSource): Promise<string> {
   const files = [tls?.cert, tls?.key, tls?.ca, tokens].filter((file) => file !== undefined);
   const parts = files.map(async (file) => {
@@ -151,10 +144,7 @@ async function fingerprint({ tls, tokens }: CredentialsSource): Promise<string> 
   return (await Promise.all(parts)).join(' ');
 }
 
-/**
- * Reads the tokens that a node takes. Hashes may be read by others, but not written.
- * @throws RaftctlError E_USAGE naming the file and the line, or that others may write it
- */
+/** Other users may read the hashes, but not write them. @throws RaftctlError E_USAGE */
 async function readTokenFile(path: string): Promise<TokenTable> {
   try {
     refuseOpenFile(path, await stat(path), process, { code: 'E_USAGE', isSecret: false });

@@ -3,61 +3,61 @@ import { formatAddress, isLoopback, isUnspecified, parseAddress } from '../base/
 import { RaftctlError } from '../base/errors.js';
 import { defaultNodeConfig, type NodeConfig, PROPOSAL_BYTES_LIMIT } from '../node/options.js';
 
-/** Levels of the log, the most talkative first. */
+/** Log levels, the most verbose first. */
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const;
-/** A level of the log: lines below it are left out. */
+/** Lines below this level are not written. */
 export type LogLevel = (typeof logLevels)[number];
 
-/** PEM files of a node: its own certificate and key, and the authority that signed those of the others. */
+/** Paths of a node's PEM files. */
 export interface TlsFiles {
   readonly cert: string;
   readonly key: string;
   readonly ca: string;
 }
 
-/** What a node process is told from outside; whatever is left out has a default. */
+/** The settings of a node process. */
 export interface DaemonOptions {
   readonly id: number;
   readonly dataDir: string;
-  /** HOST:PORT; port 0 takes one that is free. */
+  /** HOST:PORT; port 0 picks a free port. */
   readonly listen: string;
-  /** HOST:PORT that others dial. Default: where the node listens. */
+  /** HOST:PORT that others dial. Default: `listen`. */
   readonly advertise?: string | undefined;
-  /** Name for people. Default: `n` and the id. */
+  /** Default: `n` and the id. */
   readonly name?: string | undefined;
   /** Nodes of a cluster to announce this one to. */
   readonly join?: readonly string[] | undefined;
   /** `kv`, `register`, or a module. Default: `kv`. */
   readonly stateMachine?: string | undefined;
-  /** HOST:PORT for Prometheus; left out, there are no metrics. */
+  /** HOST:PORT for Prometheus. Default: no metrics. */
   readonly metrics?: string | undefined;
-  /** Left out, everything goes in plain text. */
+  /** Default: plain text. */
   readonly tls?: TlsFiles | undefined;
-  /** File of the tokens by which clients may show who they are; given, no client is served that shows nothing. Beyond this machine it needs TLS. */
+  /** Path of the token file. With it, all clients must authenticate. Needs TLS except on loopback. */
   readonly clientTokens?: string | undefined;
-  /** How often certificates and tokens are looked at for changes, in milliseconds. Default: 10 000. */
+  /** Interval for checking certificates and tokens for changes. Default: 10,000. */
   readonly credentialsPollMs?: number | undefined;
   /** Plain text is allowed beyond this machine. */
   readonly insecure?: boolean | undefined;
   readonly logLevel?: LogLevel | undefined;
   readonly logFormat?: 'human' | 'json' | undefined;
-  /** File to which the events of the core are appended, as NDJSON; left out, nobody listens to them. */
+  /** File to which the events of the Raft core are appended, as NDJSON. */
   readonly trace?: string | undefined;
   /** Offers gRPC reflection. */
   readonly reflection?: boolean | undefined;
-  /** What differs from `defaultNodeConfig`; undefined stands for the default. */
+  /** Overrides of `defaultNodeConfig`. */
   readonly config?: { readonly [name in keyof NodeConfig]?: NodeConfig[name] | undefined } | undefined;
 }
 
-/** Everything that can be said of the options before anything is opened. */
+/** Validated options, with defaults. */
 export interface CheckedOptions extends Omit<DaemonOptions, 'config'> {
   readonly name: string;
   readonly config: NodeConfig;
 }
 
 /**
- * Holds the options to what a node needs.
- * @throws RaftctlError E_USAGE, or E_TLS_REQUIRED where plain text would leave the machine
+ * Validates the options before anything is opened.
+ * @throws RaftctlError E_USAGE, or E_TLS_REQUIRED if plain text would leave the machine
  */
 export function checkOptions(options: DaemonOptions): CheckedOptions {
   if (!Number.isSafeInteger(options.id) || options.id < 1) throw usage(`--id ${options.id}: must be 1 or more`);
@@ -102,10 +102,7 @@ function checkPlaintext({ tls, insecure, listen, advertise, join, metrics }: Dae
   }
 }
 
-/**
- * Nodes without TLS cannot show each other who they are, so whoever reaches the port can speak as a node, and write past every token. On one machine that
- * is for its users to know; beyond it, tokens would only look like protection.
- */
+/** Without TLS any caller can pose as a node and bypass the tokens, so they would only look like protection. */
 function checkTokens({ clientTokens, tls, listen, advertise }: DaemonOptions): void {
   if (clientTokens === undefined || tls !== undefined) return;
   const beyond = [listen, advertise].find((text) => text !== undefined && !isLoopback(readAddress('', text).host));
@@ -116,7 +113,6 @@ function checkTokens({ clientTokens, tls, listen, advertise }: DaemonOptions): v
   });
 }
 
-/** Settings for which 0 makes sense. */
 const mayBeZero = new Set(['keepEntries', 'spaceReserveBytes', 'appendReserveBytes']);
 
 function checkConfig(config: NodeConfig): NodeConfig {

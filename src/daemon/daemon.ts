@@ -20,18 +20,18 @@ import { metricsServer, PrometheusMetrics } from './metrics.js';
 import { Announcer, forwardAudit, peerTls } from './peers.js';
 import type { TlsMaterial } from './tls-files.js';
 
-/** Time for calls that run to be answered when the node stops, before it hands over, in milliseconds. */
+/** At shutdown: time for open calls to finish before the leadership is handed over. */
 const answerMs = 1000;
-/** Time for what is still open to end once the node has stopped, in milliseconds. */
+/** Time for connections to end after the node has stopped. */
 const shutdownMs = 2000;
 
-/** A node that serves. */
+/** A running node. */
 export interface Daemon {
-  /** HOST:PORT where it listens. */
+  /** HOST:PORT on which it listens. */
   readonly address: string;
-  /** HOST:PORT of its metrics; undefined where there are none. */
+  /** HOST:PORT of its metrics, if enabled. */
   readonly metricsAddress: string | undefined;
-  /** Hands over, ends what runs, flushes and closes. Calling it again gives the same promise. */
+  /** Hands over the leadership, ends open calls, flushes and closes. Idempotent. */
   stop(): Promise<void>;
   /** Rejects when the node cannot go on. */
   readonly failed: Promise<never>;
@@ -40,8 +40,8 @@ export interface Daemon {
 }
 
 /**
- * Makes a node out of its parts and starts it. Whatever was opened is closed again when a later step fails.
- * @throws RaftctlError for options, files, data directory or address that cannot be used
+ * Builds and starts a node. If a step fails, everything is closed again.
+ * @throws RaftctlError if the options, files, data directory or address are unusable
  */
 export async function startDaemon(options: DaemonOptions, logger: Logger): Promise<Daemon> {
   const checked = checkOptions(options);
@@ -70,7 +70,7 @@ class RunningDaemon implements Daemon {
   metricsAddress: string | undefined;
   readonly #failure = deferred<never>();
   readonly failed = this.#failure.promise;
-  /** Undefined where nobody reads them: to count is a good part of a small write. */
+  /** Undefined without `--metrics`, because counting slows down small writes. */
   readonly #prometheus: PrometheusMetrics | undefined;
   readonly #server: GrpcServer;
   readonly #transport: GrpcTransport;
@@ -201,10 +201,7 @@ class RunningDaemon implements Daemon {
     this.#announcer.start();
   }
 
-  /**
-   * In this order: no new connections and calls, answer those that run, hand over, end what is open, and the disk last. A step that fails does not keep
-   * the next from being done.
-   */
+  /** GOAWAY comes first, so that no call is refused, and the disk last. A failed step does not skip the others. */
   async #stop(): Promise<void> {
     const { logger, store } = this;
     logger.info('stopping');
@@ -232,7 +229,6 @@ class RunningDaemon implements Daemon {
   }
 }
 
-/** A data directory of one cluster and a certificate for another one are a mistake that nobody should find out about later. */
 function checkCluster(tls: TlsMaterial | undefined, { identity }: LogStore): void {
   if (tls === undefined || identity.clusterId === '' || identity.clusterId === tls.identity.clusterId) return;
   throw new RaftctlError(

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import type { MonotonicClock, Ticker } from '../node/ports.js';
 
 /**
- * Most ticks that are caught up with at once. After a long pause (the process was stopped, the machine slept) the messages of that
- * time are not read yet: a node that counted all of it as silence would campaign for nothing.
+ * Limit of missed ticks to catch up on. After a long pause the messages of that time are still unread, and counting all
+ * its ticks would start a needless election.
  */
 export const ticksAtOnceMax = 2;
 
-/** Ticks at a steady rate: what one timer is late, the next one is early. */
+/** Ticks at a steady rate. If one timer is late, the next one is shorter. */
 export class IntervalTicker implements Ticker {
   #timer: NodeJS.Timeout | undefined;
 
@@ -24,9 +24,9 @@ export class IntervalTicker implements Ticker {
         dueMs += this.tickMs;
         onTick();
       }
-      // Further behind than that: those ticks never were.
+      // Drop the remaining missed ticks.
       if (dueMs <= now) dueMs = now + this.tickMs;
-      // Timers count whole milliseconds since this turn of the event loop began: one that came too soon would wake the process twice for a tick.
+      // Round up: a timer that fires early would wake the process twice for one tick.
       if (this.#timer !== undefined) this.#timer = setTimeout(beat, Math.ceil(dueMs - now) + 1);
     };
     this.#timer = setTimeout(beat, this.tickMs);
@@ -47,13 +47,13 @@ export function processorTimeMs(): number {
   return (user + system) / 1000;
 }
 
-/** Linux tells the memory of a process apart from the pages of files, such as the database. Node's own figure includes both. */
+/** Memory of this process. On Linux it excludes mapped files such as the database. */
 export function processMemoryBytes(): number {
   try {
     const kibibytes = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
     if (kibibytes !== undefined) return Number(kibibytes) * 1024;
   } catch {
-    // Another system.
+    // Not Linux.
   }
   return process.memoryUsage.rss();
 }

@@ -1,35 +1,33 @@
 import { constants, fstatSync, openSync, write, writeSync } from 'node:fs';
 import { messageOf } from '../base/errors.js';
 
-/** A pipe takes up to this many bytes whole or not at all, so that lines of several processes do not mix: pipe(7), PIPE_BUF. */
+/** Writes up to this size are atomic on a pipe, so lines of several processes do not mix: PIPE_BUF in pipe(7). */
 const chunkBytesMax = 4096;
-/** Pause before a write is tried again, in milliseconds. */
 const retryMs = 100;
-/** A write that takes longer than this is stuck, in milliseconds. */
+/** A write that takes longer is considered stuck. */
 const stuckMs = 1000;
 
 /**
- * Writes lines to a file descriptor and never blocks the event loop. While the descriptor takes nothing (a full disk, a pipe that is not read, a
- * terminal that is gone), lines wait in memory and the write is retried. A line for which there is no room is dropped.
+ * Writes lines to a file descriptor without blocking the event loop. If writes fail (full disk, unread pipe, lost
+ * terminal), lines are buffered and retried. Lines that do not fit in the buffer are dropped.
  */
 export class LineOutput {
-  /** Why the last write that failed did. */
+  /** The last write error. */
   problem: string | undefined;
   /** Lines that wait, joined to chunks. */
   #waiting: string[] = [];
   #lastChunkBytes = 0;
-  /** What is being written, or was not written yet when a write failed. */
+  /** The chunk that is being written or retried. */
   #chunk: Buffer = Buffer.alloc(0);
-  /** Bytes of all of these. */
+  /** Size of `#waiting` and `#chunk`. */
   #bytes = 0;
-  /** When the write under way began. */
   #writingSinceMs: number | undefined;
   #retry: NodeJS.Timeout | undefined;
   #onSettled = () => {};
 
   /**
    * @param fd non-blocking: see `unblocked`
-   * @param onWritten called whenever no line waits any more
+   * @param onWritten called whenever the buffer becomes empty
    */
   constructor(
     private readonly fd: number,
@@ -54,7 +52,7 @@ export class LineOutput {
     return true;
   }
 
-  /** Resolves when all lines are written, or the descriptor takes no more of them. Nothing is written after that. */
+  /** Resolves when all lines are written or a write fails. There are no retries after that. */
   async close(): Promise<void> {
     if (this.#writingSinceMs !== undefined) {
       await new Promise<void>((resolve) => {
@@ -64,7 +62,7 @@ export class LineOutput {
     clearTimeout(this.#retry);
   }
 
-  /** Writes what the descriptor takes at once. For the end of the process. */
+  /** Writes as much as possible without waiting. For process exit. */
   flushSync(): void {
     const isWriting = this.#writingSinceMs !== undefined;
     // Node would wait for that write, and never end.
@@ -108,14 +106,14 @@ export class LineOutput {
   }
 }
 
-/** A descriptor on which a write fails where it would have to wait, for what stdout or stderr is. */
+/** Returns a non-blocking descriptor for stdout or stderr. */
 export function unblocked({ fd }: { readonly fd: number }): number {
   if (fstatSync(fd).isFile()) return fd;
   try {
-    // It is our own: other processes that share stdout or stderr may want theirs to block.
+    // Reopen it, because other processes that share the descriptor may need it to block.
     return openSync(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
   } catch {
-    // A socket, or a pipe of another user: Node has made it non-blocking when it made the stream.
+    // A socket, or a pipe of another user. Node has already made it non-blocking.
     return fd;
   }
 }

@@ -11,11 +11,10 @@ const builtInMachines = new Map<string, () => StateMachine>([
 const METHODS = ['apply', 'read', 'describe'] as const;
 
 /**
- * A state machine by its name, `kv` or `register`, or from a module of the user's own. The module's default export is a
- * `StateMachine`, a class whose constructor needs nothing, or a function that gives one or the promise of one.
- *
+ * Loads `kv`, `register` or a module. The module's default export is a `StateMachine`, a class without constructor
+ * arguments, or a factory function, which may be async.
  * @param nameOrPath a path is resolved against the working directory
- * @throws RaftctlError E_USAGE naming what cannot be loaded, or what is missing
+ * @throws RaftctlError E_USAGE
  */
 export async function loadStateMachine(nameOrPath: string): Promise<StateMachine> {
   const own = builtInMachines.get(nameOrPath);
@@ -62,7 +61,7 @@ function assertMachine(path: string, made: unknown): asserts made is StateMachin
   if (missing.length > 0) throw refusal(path, `it lacks ${missing.join(', ')}`);
 }
 
-/** Classes cannot be called and functions may not be made with `new`; only their text tells them apart. */
+/** Only the source text tells a class from a function. */
 function isClass(made: object): made is new () => unknown {
   return /^class\b/.test(Function.prototype.toString.call(made));
 }

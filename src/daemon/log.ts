@@ -6,7 +6,7 @@ import { type Tracer, traceLine } from '../raft/index.js';
 import { type LogLevel, logLevels } from './daemon-options.js';
 import { LineOutput, unblocked } from './line-output.js';
 
-/** Bytes of log lines that wait in memory while stderr takes none. */
+/** Size of the buffer for a blocked stderr. */
 const waitingBytesMax = 256 * 1024;
 
 /** How the log is written. */
@@ -40,7 +40,7 @@ export function stderrLogger(options: LogOptions, fd = unblocked(process.stderr)
   };
 }
 
-/** One line a fact. */
+/** A logger that writes one line for each message. */
 export function makeLogger(options: LogOptions, out: DestinationStream): Logger {
   return options.format === 'json' ? jsonLogger(options, out) : humanLogger(options, out);
 }
@@ -72,7 +72,7 @@ function humanLogger({ level, base }: LogOptions, out: DestinationStream): Logge
   return { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') };
 }
 
-/** A value in one word where it is one; otherwise as JSON, so that nothing from outside can break or forge a line. */
+/** Anything but a simple word is written as JSON, so that outside text cannot break or forge a line. */
 function plainValue(value: unknown): string {
   if (typeof value === 'string' && /^[\w./:@+-]+$/.test(value)) return value;
   return quoteControl(JSON.stringify(value, (_, inner) => (typeof inner === 'bigint' ? String(inner) : inner)) ?? '');
@@ -82,7 +82,7 @@ function quoteControl(text: string): string {
   return text.replace(/\p{C}/gu, (char) => `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`);
 }
 
-/** Bytes that may wait for the disk. A disk that is slower than the node ends the trace, not the node. */
+/** Size of the buffer for a slow disk. */
 const traceBytesMax = 16 * 1024 * 1024;
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_WRONLY } = constants;
@@ -90,14 +90,14 @@ const { O_APPEND, O_CREAT, O_NONBLOCK, O_WRONLY } = constants;
 /** The trace of a node as a file. */
 export interface TraceFile {
   readonly tracer: Tracer;
-  /** Resolves when all that was traced is in the file. */
+  /** Resolves when all events are written. */
   close(): Promise<void>;
 }
 
 /**
- * Opens a file to append a node's events to, one line each. Where it cannot go on, the trace ends there and the log says so: what stands in
- * the file then is how the run began, which can be validated; with events missing in its middle it could not.
- * @throws RaftctlError E_USAGE where the file cannot be opened
+ * Opens a file for a node's events, one a line. If the disk falls behind, the trace ends and the node goes on. A
+ * truncated trace can still be validated, but one with gaps cannot.
+ * @throws RaftctlError E_USAGE if the file cannot be opened
  */
 export function openTraceFile(path: string, logger: Logger): TraceFile {
   let fd: number;

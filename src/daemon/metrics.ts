@@ -9,10 +9,9 @@ import type { Metrics } from '../node/ports.js';
 import { type ConnectionLimits, ConnectionTable } from './connections/connection-table.js';
 import { monotonicClock } from './host.js';
 
-/** Upper bounds of the buckets of a time, in seconds. */
 const secondsBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
-/** What the node counts, as Prometheus reads it. Names and keys of clients are never in it. */
+/** The metrics of a node. They never contain client names or keys. */
 export class PrometheusMetrics implements Metrics {
   readonly registry = new Registry();
   readonly #proposalSeconds = this.#histogram('proposal_seconds', 'From taking a proposal to its answer.');
@@ -29,11 +28,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #snapshotSentBytes = this.#counter('snapshot_sent_bytes_total', 'Bytes of snapshots sent to peers.');
   readonly #snapshotsInstalled = this.#counter('snapshots_installed_total', 'Snapshots of others installed here.');
 
-  /**
-   * Adds what the node's status says, which is asked at each scrape, and what Node says of the process. That measures the event loop by waking
-   * it a hundred times a second: only for somebody who reads it.
-   * @param droppedLogLines since the process started
-   */
+  /** Adds the metrics that are read at each scrape: node status, dropped log lines, and Node's process metrics. */
   observe(status: () => NodeStatus, logger: Logger): void {
     const dropped: Counter = new Counter({
       name: 'raftctl_log_lines_dropped_total',
@@ -91,7 +86,7 @@ export class PrometheusMetrics implements Metrics {
   }
 }
 
-/** Gauges of the node as a whole: name, what it is, and where the status says it. */
+/** Name, help and value of each gauge. A missing value counts as 0. */
 const nodeGauges: readonly [string, string, (status: NodeStatus) => number | boolean | undefined][] = [
   ['term', 'Current term.', ({ hardState }) => hardState?.term],
   ['leader', 'Id of the known leader; 0 if there is none.', ({ leader }) => leader],
@@ -141,7 +136,6 @@ const peerGauges: readonly [string, string, (status: NodeStatus) => [peer: numbe
   ],
 ];
 
-/** Adds gauges that ask for the status when they are read. */
 function addStatusGauges(registry: Registry, status: () => NodeStatus): void {
   const add = (name: string, help: string, labelNames: string[], update: (gauge: Gauge) => void) => {
     const collect = () => {
@@ -162,7 +156,7 @@ function addStatusGauges(registry: Registry, status: () => NodeStatus): void {
   });
 }
 
-/** Connections that ask for nothing make room for others. */
+/** Idle connections are evicted for new ones. */
 const connectionLimits: ConnectionLimits = {
   reservedMax: 0,
   connectionsMax: 50,

@@ -14,36 +14,27 @@ import {
 import { nodeChannelOptions, type PeerTls } from '../transport/index.js';
 import type { TlsMaterial } from './tls-files.js';
 
-/** What an announcer is made of. */
 interface AnnouncerOptions {
-  /** Who announces itself, and what it says of itself now. */
   readonly announcement: () => AnnounceRequest;
-  /** Any nodes of the cluster, HOST:PORT each. */
+  /** HOST:PORT of some nodes of the cluster. */
   readonly seeds: readonly string[];
-  /** With which nodes are asked, as of now. */
   readonly credentials: () => ChannelCredentials;
-  /** Told who the members are, each time that a node answers. */
+  /** Called with the member list of each response. */
   readonly onMembers: (told: PeerMembers) => void;
   readonly logger: Logger;
-  /** Between two rounds while this node is not a member; the leader forgets who is silent. */
+  /** Interval until this node is a member. The leader forgets nodes that stop announcing. */
   readonly joinIntervalMs?: number;
-  /** And once it is one. */
   readonly memberIntervalMs?: number;
 }
 
-/** How long one node may take to answer. */
 const announceTimeoutMs = 2000;
 
-/**
- * Tells a cluster, through any of its nodes, that this node is there and where, so that a change of the members may name it by its id
- * alone. It never joins by itself: that is for the operator to say.
- */
+/** Announces this node and its address to a cluster, so that an operator can add it by its id alone. */
 export class Announcer {
-  /** Of the call that runs. */
+  /** Client of the call in flight. */
   #client: MemberServiceClient | undefined;
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
-  /** What was logged last, so that the same is not said every two seconds. */
   #lastLogged = '';
 
   constructor(private readonly options: AnnouncerOptions) {}
@@ -66,12 +57,12 @@ export class Announcer {
     this.#timer = setTimeout(() => void this.#round(), answer?.isMember ? memberIntervalMs : joinIntervalMs);
   }
 
-  /** Asks one seed after the other, and the leader that it names, until one takes the announcement. */
+  /** Tries each seed until a node accepts the announcement. */
   async #announce(): Promise<AnnounceResponse | undefined> {
     let failure = '';
     for (const seed of this.options.seeds) {
       let address = seed;
-      // A seed, and where it sends us: a leader that has just lost its place may send us on once more.
+      // Follow leader hints. A leader that was just deposed redirects once more.
       for (let hop = 0; hop < 3 && address !== '' && !this.#stopped; hop++) {
         const answer = await this.#ask(address);
         if ('isMember' in answer) {
@@ -105,7 +96,7 @@ export class Announcer {
   }
 }
 
-/** Where an error says the leader is; empty where it does not. */
+/** The leader hint of an error; empty if there is none. */
 function leaderAddress(error: ServiceError): string {
   const [bytes] = error.metadata?.get(errorDetailKey) ?? [];
   if (!(bytes instanceof Buffer)) return '';
@@ -116,10 +107,7 @@ function leaderAddress(error: ServiceError): string {
   }
 }
 
-/**
- * With what this node dials others.
- * @param nodeId whom it expects there; undefined: any node of its cluster
- */
+/** TLS settings for dialling a peer. @param nodeId the expected node; by default any node of the cluster */
 export function peerTls(tls: TlsMaterial | undefined, nodeId?: number): PeerTls | undefined {
   if (tls === undefined) return undefined;
   const { ca, key, cert, identity } = tls;
@@ -142,10 +130,9 @@ function checkNode(
   return new Error(`the certificate is not that of ${whom} of cluster ${clusterId}: ${subjectaltname ?? 'no names'}`);
 }
 
-/** How long the leader may take to write a record down, in milliseconds. */
 const auditTimeoutMs = 5000;
 
-/** Has the leader at `address` write an audit record down; resolves when it is applied there, and rejects where it is not known to be. */
+/** Sends an audit record to the leader, and resolves when it is applied. @param instance of this node */
 export function forwardAudit(
   address: string,
   event: HistoryEvent,

@@ -10,26 +10,26 @@ const signalExit = { SIGINT: 130, SIGTERM: 143 } as const;
 type StopSignal = keyof typeof signalExit;
 
 /**
- * Half of what malloc may keep of memory that is free, in bytes. By itself it gives back what LMDB frees behind each transaction, and the next one has the
- * kernel map and clear every page anew. glibc takes the measure from the largest block that it has mapped and got back: mallopt(3), M_MMAP_THRESHOLD.
+ * Freeing one block of this size makes glibc keep twice as much free memory: M_MMAP_THRESHOLD in mallopt(3). Otherwise
+ * the pages that LMDB frees after each transaction go back to the kernel and are mapped again.
  */
 const mallocThresholdBytes = 8 * 1024 * 1024;
 
-/** Room for the one line on stdout. */
+/** Buffer for the one line on stdout. */
 const lineBytesMax = 1024;
 
-/** After this time what still holds the process does not hold it any longer, in milliseconds. */
+/** A shutdown that takes longer ends with `process.exit`. */
 const lingerMs = 5000;
 
 /**
- * A node in the foreground: starts it, prints the one line on stdout that says so, and resolves when a signal, or the parent that
- * closed its channel, has stopped it cleanly. A second signal ends the process at once.
- * @throws RaftctlError where it cannot start, or cannot go on
+ * Runs a node in the foreground, and prints one line on stdout when it listens. Resolves after a signal, or the
+ * parent's closed channel, has stopped it cleanly. A second signal ends the process at once.
+ * @throws RaftctlError if the node cannot start or fails
  */
 export async function runDaemon(options: DaemonOptions): Promise<void> {
-  // Data and logs are for the owner's eyes alone, whoever creates the files.
+  // All files are private, including those that libraries create.
   process.umask(0o077);
-  // Node warns of TLS to an address without a host name; who runs a node can do nothing about it.
+  // Node warns of TLS to an IP address, which the operator cannot change.
   process.noDeprecation = true;
   process.on('unhandledRejection', onUnhandledRejection);
   const { id, logLevel = 'info', logFormat = 'human' } = options;
@@ -48,13 +48,12 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   // Without a listener this signal ends the process.
   process.on('SIGUSR2', () => {});
   daemon = await startDaemon(options, logger);
-  // Nobody touches it, so that it takes no memory; and it is garbage at once.
   Buffer.allocUnsafeSlow(mallocThresholdBytes);
   new LineOutput(unblocked(process.stdout), lineBytesMax).write(`node ${id} listening on ${daemon.address}\n`);
   try {
     await Promise.race([stop.requested, daemon.failed]);
   } catch (thrown) {
-    // What cannot be closed any more is cut off: whoever watches this process must not take that for a clean end.
+    // Set now, so that a forced exit does not look like a clean one.
     process.exitCode = 1;
     throw thrown;
   } finally {
@@ -65,8 +64,8 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
 }
 
 /**
- * Of the writes that a failed disk takes with it lmdb rejects one promise each, some of which it gives to nobody. The store has told of the
- * failure by then, and the node is to stop in order. Whatever else nobody looks at ends the process, as it would without this.
+ * After a disk failure, lmdb rejects promises that it never handed out. The store has reported the failure by then, and
+ * the node should stop cleanly. Any other unhandled rejection ends the process as usual.
  */
 function onUnhandledRejection(reason: unknown): void {
   if (!(reason instanceof Error && 'commitError' in reason && reason.commitError instanceof Promise)) throw reason;

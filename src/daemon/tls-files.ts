@@ -9,23 +9,21 @@ import { checkAuthorities, checkCertifiedKey } from '../credentials/index.js';
 import type { NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 
-/** What a node's certificate says of it. */
 type NodeIdentityOfCertificate = Extract<CertificateIdentity, { kind: 'node' }>;
 
-/** What the files hold, checked to fit together. */
+/** The validated contents of the TLS files. */
 export interface TlsMaterial extends SecureContextOptions {
   readonly ca: Buffer;
   readonly cert: Buffer;
   readonly key: Buffer;
   readonly identity: NodeIdentityOfCertificate;
-  /** What others are to know of it. */
+  /** The facts that other nodes are told. */
   readonly shown: NodeCertificate;
 }
 
 /**
- * Reads a node's certificate, key and authority.
- * @param nodeId of the node, which must be the certificate's
- * @throws RaftctlError E_TLS naming the file: not there, open to others than its owner, or not what it should be
+ * Reads a node's certificate, key and authority. The certificate must name `nodeId`.
+ * @throws RaftctlError E_TLS if a file is missing or invalid, or other users can read the key
  */
 export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<TlsMaterial> {
   // If the key file is missing, reading it reports that.
@@ -45,7 +43,7 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   return { ca, cert, key, identity: checkIdentity(files.cert, certificate, nodeId), shown: nodeCertificate({ cert }) };
 }
 
-/** What others are to know of a node's certificate, and how they hold it against an address: just as TLS does. */
+/** The names and expiry of a certificate, and the host name check that TLS would make. */
 export function nodeCertificate({ cert }: Pick<TlsMaterial, 'cert'>): NodeCertificate {
   const { subjectAltName = '', validTo } = new X509Certificate(cert);
   const names = subjectAltName === '' ? [] : subjectAltName.split(', ');
@@ -54,20 +52,19 @@ export function nodeCertificate({ cert }: Pick<TlsMaterial, 'cert'>): NodeCertif
     endsMs: Date.parse(validTo),
     mismatch: (address, shown) => {
       const subjectaltname = shown.join(', ');
-      // What TLS looks at of a certificate, and nothing else.
+      // The check reads only these fields.
       const certificate = { subject: {}, subjectaltname } as Parameters<typeof checkServerIdentity>[1];
       const { host = '' } = parseAddress(address) ?? {};
       try {
         return checkServerIdentity(host, certificate)?.message;
       } catch (thrown) {
-        // Names that are none are said by strangers only: TLS made them of a certificate itself.
+        // The names come from another node and may be malformed.
         return messageOf(thrown);
       }
     },
   };
 }
 
-/** Names of its certificate that a node tells of itself. */
 const certificateNamesMax = 64;
 
 function readPem(path: string): Promise<Buffer> {

@@ -9,7 +9,7 @@ import { unary } from '../../src/control/server/handler.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { RecordingLogger } from './control-server.js';
 
-/** Services of a node, of which nothing but the names count here. Their calls wait until a test answers them. */
+/** Only the paths matter. Calls wait until a test answers them. */
 const paths = {
   put: '/raftctl.v1.KvService/Put',
   status: '/raftctl.v1.ClusterService/GetStatus',
@@ -66,7 +66,7 @@ async function start(limits: Partial<typeof defaultAdmissionLimits> = {}) {
       error === null ? resolve(bound) : reject(error),
     ),
   );
-  // One who does not read holds up his own call, and not the others of the connection.
+  // With a small window, an unread response blocks only its own call.
   const session = connect(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 1024 } });
   close = () => {
     session.destroy();
@@ -107,7 +107,7 @@ async function until(reached: () => boolean): Promise<void> {
 const overloaded = { code: status.RESOURCE_EXHAUSTED, error: 'E_OVERLOADED' };
 const ok = { code: status.OK, error: undefined };
 
-test('takes so many calls at once, refuses the next by name, and takes more when some have ended', async () => {
+test('refuses calls over the limit, and admits more after some have ended', async () => {
   const { admission, session, waiting, refused } = await start({ callsMax: 2 });
   const taken = [call(session, paths.put), call(session, paths.put)];
   await until(() => waiting.length === 2);
@@ -122,7 +122,7 @@ test('takes so many calls at once, refuses the next by name, and takes more when
   expect(await next).toEqual(ok);
 });
 
-test('on a connection without a place, calls are refused with the reason, but for those of members', async () => {
+test('on a connection without a slot, only the calls of members are admitted', async () => {
   const { crowd, session, waiting } = await start();
   crowd.reason = 'too many connections';
   expect(await call(session, paths.status)).toEqual(overloaded);
@@ -132,7 +132,7 @@ test('on a connection without a place, calls are refused with the reason, but fo
   expect(await announced).toEqual(ok);
 });
 
-test('places are kept for who looks after the cluster, however much load there is', async () => {
+test('some calls are reserved for admins under any load', async () => {
   const { session, waiting } = await start({ callsMax: 1 });
   const load = call(session, paths.put);
   await until(() => waiting.length === 1);
@@ -142,7 +142,7 @@ test('places are kept for who looks after the cluster, however much load there i
   expect(await Promise.all([load, asked])).toEqual([ok, ok]);
 });
 
-test('calls that are open to anyone take no place of others, and an old one makes room for a new one', async () => {
+test('health checks have their own limit, and a new one evicts an old one', async () => {
   const { admission, cut, session, waiting } = await start({
     callsMax: 1,
     strangerCallsMax: 2,
@@ -164,7 +164,7 @@ test('a call that is open to anyone has little time to send its message', async 
   expect(await ending(halting)).toEqual({ code: status.DEADLINE_EXCEEDED, error: 'E_CONN_TIMEOUT' });
 });
 
-test('a caller who goes away makes room', async () => {
+test('a cancelled call is no longer counted', async () => {
   const { admission, session, waiting } = await start({ callsMax: 1 });
   const stream = begin(session, paths.put);
   stream.end(emptyMessage);
@@ -184,7 +184,7 @@ test('peers do not count, and are never refused', async () => {
   expect(pacer.spent).toBe(0);
 });
 
-test('while callers wait too long, load is refused, and who asks how the node is gets his answer', async () => {
+test('while connections wait too long, load is refused and status calls are answered', async () => {
   const { pacer, session, waiting } = await start();
   pacer.isRefusing = true;
   expect(await call(session, paths.put)).toEqual(overloaded);
@@ -195,7 +195,7 @@ test('while callers wait too long, load is refused, and who asks how the node is
   expect(pacer.spent).toBeGreaterThanOrEqual(3);
 });
 
-test('a call whose message never comes to its end is ended', async () => {
+test('an incomplete request times out', async () => {
   const { admission, session, waiting } = await start({ requestMs: 50 });
   const halting = begin(session, paths.put);
   halting.write(Buffer.from([0, 0, 0, 0, 14, 1, 2, 3]));
@@ -206,7 +206,7 @@ test('a call whose message never comes to its end is ended', async () => {
   expect(await whole).toEqual(ok);
 });
 
-test('where messages take too much memory, the oldest go on to arrive, and the others and new load are refused', async () => {
+test('if memory is full, only the oldest requests go on arriving, and new load is refused', async () => {
   const { admission, memory, session, waiting } = await start({
     messageMemoryMax: 1000,
     harmlessCallsMax: 0,
@@ -234,13 +234,13 @@ test('where messages take too much memory, the oldest go on to arrive, and the o
   expect(admission.refusalOfRead()).toBeUndefined();
 });
 
-test('the connection of a caller who does not take his answer is cut; sooner where memory is short', async () => {
+test('a caller that does not read its response is disconnected, sooner if memory is full', async () => {
   const { admission, cut, memory, session, waiting } = await start({
     messageMemoryMax: 1000,
     harmlessCallsMax: 0,
     shortUnreadMs: 50,
   });
-  // More than HTTP/2 sends to who does not read.
+  // More than the flow control window.
   const unread = begin(session, paths.status);
   unread.end(emptyMessage);
   await until(() => waiting.length === 1);

@@ -49,7 +49,7 @@ describe('a trail', () => {
   const follower = (address: string) => () =>
     Promise.reject(new RaftctlError('E_NOT_LEADER', 'no', { leaderHint: { id: 1, address, term: 3 } }));
 
-  test('has who, what, from where, why and the outcome', async () => {
+  test('records the caller, request, address, reason and outcome', async () => {
     start(write);
     trail.note(ops, { ...asked, reason: 'kernel', requestId: 'r1' }, 'E_REFUSED');
     await waitUntil(() => written.length === 1);
@@ -70,7 +70,7 @@ describe('a trail', () => {
     });
   });
 
-  test('of a node that does not lead goes to the one that does', async () => {
+  test('of a follower is forwarded to the leader', async () => {
     const given: [string, string][] = [];
     const forward = async (address: string, event: HistoryEvent) => void given.push([address, event.cause]);
     start(follower('10.0.0.1:7400'), { forward });
@@ -79,7 +79,7 @@ describe('a trail', () => {
     expect(given).toEqual([['10.0.0.1:7400', 'node drain']]);
   });
 
-  test('waits for a leader, in order, and is written down once', async () => {
+  test('waits for a leader, and is written once and in order', async () => {
     let isThere = false;
     start(async (event) => {
       if (!isThere) throw new RaftctlError('E_NO_LEADER', 'nobody leads');
@@ -94,7 +94,7 @@ describe('a trail', () => {
     expect(new Set(written.map(({ audit }) => audit?.requestId)).size).toBe(3);
   });
 
-  test('forgets nothing while it waits: who has asked for too much may change nothing more, and others may', async () => {
+  test('drops no pending record, and refuses only the caller that has too many', async () => {
     start(follower(''));
     for (let count = 0; count < pendingAuditMax; count++) {
       trail.admit(ops);
@@ -124,7 +124,7 @@ describe('a trail', () => {
     ]);
   });
 
-  test('has nothing of calls after which nothing was tried', async () => {
+  test('omits calls that attempted no change', async () => {
     start(write);
     for (const code of ['E_NOT_LEADER', 'E_USAGE', 'E_STOPPED', 'E_WRONG_NODE'] as const) trail.note(ops, asked, code);
     trail.note(ops, asked, 'ok');
@@ -132,7 +132,7 @@ describe('a trail', () => {
     expect(written).toHaveLength(1);
   });
 
-  test('cuts what is long', async () => {
+  test('truncates long texts', async () => {
     start(write);
     trail.note(ops, { verb: 'v', target: 'x'.repeat(10_000), reason: 'y'.repeat(10_000) }, 'ok');
     await waitUntil(() => written.length === 1);
@@ -209,7 +209,7 @@ describe('every change but those of the state machine leaves a record', () => {
     [ChangePhase.READY, 'ok'],
     [ChangePhase.CATCHING_UP, 'E_PENDING'],
     [ChangePhase.JOINT, 'E_PENDING'],
-  ])('and of a change its end, not that of the call: %i is %s', async (phase, result) => {
+  ])('with the outcome of the change, not of the call: %i is %s', async (phase, result) => {
     node.changeMembers = async function* () {
       yield ChangeMembersResponse.fromPartial({ phase: ChangePhase.PLANNED });
       yield ChangeMembersResponse.fromPartial({ phase });

@@ -53,7 +53,7 @@ describe('a call that the node refuses', () => {
     });
   });
 
-  test('ends with E_INTERNAL and no inside knowledge where the fault is the program, thrown at once or later', async () => {
+  test('ends with E_INTERNAL and no details after a bug, synchronous or not', async () => {
     const client = control.client(ProposalServiceClient);
     for (const broken of [
       () => Promise.reject(new TypeError('the secret')),
@@ -117,7 +117,7 @@ describe('a call that takes too long', () => {
     });
   });
 
-  test('ends before its caller gives up: he hears from the node what is wrong', async () => {
+  test('ends before the deadline of the caller, with the reason', async () => {
     await start();
     const called = neverEnding();
     const client = control.client(ProposalServiceClient);
@@ -129,7 +129,7 @@ describe('a call that takes too long', () => {
     expect((await called).aborted).toBe(true);
   });
 
-  test('leaves the last word to the node', async () => {
+  test('ends with the error of the node if it has one', async () => {
     await start({ ...defaultCallLimits, unaryDefaultMs: 20, unaryMaxMs: 60_000, streamStallMs: 60_000 });
     node.query = (_query, _consistency, options) =>
       new Promise((_resolve, reject) => {
@@ -175,7 +175,7 @@ describe('a caller that goes away', () => {
 describe('a node that stops', () => {
   beforeEach(() => start());
 
-  test('ends what would never end by itself, and lets other calls go on', async () => {
+  test('ends watches and lets other calls go on', async () => {
     const release = deferred<void>();
     const called = deferred<void>();
     node.propose = async () => {

@@ -117,13 +117,13 @@ describe('status', () => {
       });
     });
     watch.cancel();
-    // The first answer may have been held up on its way; the last is at least three intervals after the first was written.
+    // The first response may be delayed. The last comes at least three intervals after the first was written.
     expect((times.at(-1) ?? 0) - (times[1] ?? 0)).toBeGreaterThan(150);
   });
 });
 
 describe('the hash of the state', () => {
-  test('is begun behind an index, and told as far as it has come', async () => {
+  test('starts after an index, and reports its progress', async () => {
     node.stateHashes = {
       begin: async ({ at }) => ({ index: at + 1 }),
       result: (index) => GetStateHashResponse.fromPartial({ nodeId: 1, appliedIndex: index - 1, phase: 1 }),
@@ -134,7 +134,7 @@ describe('the hash of the state', () => {
     expect(told).toMatchObject({ nodeId: 1, appliedIndex: 9, phase: StateHashPhase.WAITING, hash: '' });
   });
 
-  test('is refused by who does not lead, and for no index', async () => {
+  test('is refused by a follower, and for index 0', async () => {
     const begin = unary(client, ClusterServiceService.beginStateHash, { at: 0, bytesPerSecond: 0 });
     expect((await failure(begin)).detail).toMatchObject({ code: 'E_NOT_LEADER' });
     const get = unary(client, ClusterServiceService.getStateHash, { index: 0 });

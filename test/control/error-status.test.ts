@@ -84,7 +84,7 @@ describe('an error on the wire', () => {
   });
 });
 
-test('a defect is logged with its stack under the id that the caller is told, and the caller is told no more', () => {
+test('a bug is logged with its stack under an id, and the caller learns only the id', () => {
   const logger = new RecordingLogger();
   const error = callerError(new TypeError('secret is undefined'), logger);
   expect(error.code).toBe('E_INTERNAL');

@@ -34,7 +34,7 @@ const unexpected = (): never => {
   });
 };
 
-/** A node that follows another one; a test replaces the methods that its story is about. */
+/** A follower. Tests replace the methods that they need. */
 export class FakeNode implements NodeApi {
   readonly id = 1;
   stateMachine = 'kv';
@@ -57,7 +57,7 @@ export class FakeNode implements NodeApi {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Who listens to changes of the status. */
+  /** Number of status listeners. */
   get listeners(): number {
     return this.#listeners.size;
   }

@@ -65,7 +65,7 @@ test('a service that is not there is NOT_FOUND', async () => {
   expect(error.code).toBe(status.NOT_FOUND);
 });
 
-test('a name that somebody makes up is told of no more than that it is unknown', async () => {
+test('an unknown service name is not echoed', async () => {
   const { error, detail } = await failure(unary(client, Check, { service: 'x'.repeat(1000) }));
   expect([error.code, detail?.code]).toEqual([status.NOT_FOUND, 'E_NOT_FOUND']);
   expect(error.details).not.toContain('x'.repeat(10));
@@ -78,7 +78,7 @@ test('a name that somebody makes up is told of no more than that it is unknown',
   expect((await ended).code).toBe(status.CANCELLED);
 });
 
-test('bytes that are no question are refused as such', async () => {
+test('a malformed request is refused', async () => {
   for (const method of [Check, Watch]) {
     const raw = { ...method, requestSerialize: () => Buffer.from('0aff', 'hex') };
     const { error, detail } = await failure(unary(client, raw, {}));
@@ -91,7 +91,7 @@ test('every service is listed', async () => {
   expect(statuses['raftctl.v1.KvService']).toEqual({ status: 'SERVING' });
 });
 
-test('watchers are as many as there may be, and an old one makes room for a new one', async () => {
+test('at the limit, a new watcher evicts an old one', async () => {
   const open = () => {
     const watch = client.makeServerStreamRequest(Watch.path, Watch.requestSerialize, Watch.responseDeserialize, {
       service: 'x',

@@ -83,7 +83,7 @@ describe('the history', () => {
     expect(asked).toEqual([undefined, 0]);
   });
 
-  test('says to a watcher that is too slow that it may come again, and from where', async () => {
+  test('tells a slow watcher the position to resume from', async () => {
     node.watchEvents = async function* () {
       yield event(7);
       throw new RaftctlError('E_OVERLOADED', 'the watcher is too slow', {
@@ -97,7 +97,7 @@ describe('the history', () => {
     expect(detailOf(error)).toMatchObject({ code: 'E_OVERLOADED', retryable: true, hint: 'raftctl watch --since 90' });
   });
 
-  test('takes as many watchers as it may, and one more when one has gone', async () => {
+  test('limits its watchers, and admits another after one has left', async () => {
     control.stop();
     control = await ControlServer.start(node, { limits: { ...defaultCallLimits, streamsMax: 2 } });
     client = control.client(HistoryServiceClient);
@@ -135,14 +135,14 @@ describe('an audit record of another node', () => {
   const record = (text: string) =>
     HistoryEvent.create({ type: EventType.AUDIT, node: 2, text, audit: AuditRecord.create({ requestId: 'r' }) });
 
-  test('is written down', async () => {
+  test('is recorded', async () => {
     const written: HistoryEvent[] = [];
     node.recordAudit = async (given) => void written.push(given);
     await unary(client, HistoryServiceService.recordAudit, { event: record('x') });
     expect(written).toEqual([record('x')]);
   });
 
-  test('is one, and no larger than the largest', async () => {
+  test('must be an audit record within the size limit', async () => {
     for (const given of [undefined, event(1), record('x'.repeat(20_000))]) {
       const { error } = await failure(unary(client, HistoryServiceService.recordAudit, { event: given }));
       expect(error.code).toBe(status.INVALID_ARGUMENT);

@@ -60,7 +60,7 @@ describe('commands', () => {
     });
   });
 
-  test('put leaves out what the key held before where nobody wants it; but not out of what a session remembers', async () => {
+  test('put omits the previous value on request, but a session still stores it', async () => {
     const { proposals } = answerCommand({ applied: true, version: 4, prev: pair });
     const request = { key: 'a', value: '1', omitPrev: true };
     const told = { index: 21, term: 4, version: 4, duplicate: false };
@@ -73,7 +73,7 @@ describe('commands', () => {
     expect(omits).toEqual([undefined, true]);
   });
 
-  test('a write that the session had before is told as such', async () => {
+  test('a repeated write is reported as a duplicate', async () => {
     const result = KvResult.encode(KvResult.fromPartial({ applied: true, version: 4 })).finish();
     node.propose = async () => ({ index: 21, term: 4, result, duplicate: true });
     const expected = { condition: { $case: 'version' as const, value: 3 } };
@@ -115,7 +115,7 @@ describe('queries', () => {
     ]);
   });
 
-  test('list hands on where it stands', async () => {
+  test('list passes its cursor on', async () => {
     const { queries } = answerQuery({ pairs: [pair], more: true });
     const request = { prefix: 'a', limit: 1, after: '', consistency: Consistency.LEASE };
     expect(await unary(client, KvServiceService.list, request)).toEqual({ pairs: [pair], more: true, index: 20 });

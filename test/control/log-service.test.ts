@@ -37,7 +37,7 @@ async function list(from: number, to: number, limit: number): Promise<number[]> 
   return indexes;
 }
 
-test('the shape of the log is told with its newest snapshot', async () => {
+test('log info includes the newest snapshot', async () => {
   fillLog(3, 1);
   expect(await unary(client, LogServiceService.getLogInfo, {})).toMatchObject({
     nodeId: 1,
@@ -76,7 +76,7 @@ describe('entries', () => {
     const stream = client.listEntries({ from: 0, to: 0, limit: 0 });
     const cancelled = new Promise<void>((resolve) => stream.on('error', () => resolve()));
     await new Promise<void>((resolve) => stream.once('readable', resolve));
-    // Until nothing moves any more: the caller reads nothing, so the windows of HTTP/2 and the stream's own queue fill up.
+    // The caller reads nothing, so wait until the HTTP/2 window is full.
     let before = -1;
     await waitUntil(
       () => {

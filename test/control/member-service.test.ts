@@ -9,7 +9,7 @@ import { FakeNode } from './fake-node.js';
 let control: ControlServer;
 afterEach(() => control.stop());
 
-/** Who asked for a change, as the node is told, where the request says `root@vm`. */
+/** The author that the node is given for a request that claims `root@vm`. */
 async function askedBy(callers: Callers, metadata = new Metadata()): Promise<string | undefined> {
   const node = new FakeNode();
   const { changeMembers } = node;
@@ -24,7 +24,7 @@ async function askedBy(callers: Callers, metadata = new Metadata()): Promise<str
   return by;
 }
 
-test('a change is asked for by whom the token names, whatever the request says', async () => {
+test('the author of a change is the owner of the token, whatever the request claims', async () => {
   const token = newToken();
   const book = TokenTable.parse(tokenLine('admin', 'ops', token), 'tokens');
   const metadata = new Metadata();
@@ -32,6 +32,6 @@ test('a change is asked for by whom the token names, whatever the request says',
   expect(await askedBy(new Callers({ wallClock: Date.now, tokens: () => book }), metadata)).toBe('ops');
 });
 
-test('a change is asked for by whom the request says, where callers show nothing', async () => {
+test('without credentials, the author of a change comes from the request', async () => {
   expect(await askedBy(new Callers({ wallClock: Date.now }))).toBe('root@vm');
 });

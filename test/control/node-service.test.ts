@@ -38,7 +38,7 @@ describe('the settings of a node', () => {
     expect(asked).toEqual([true, false]);
   });
 
-  test('are not changed where another node answers than the one that is meant', async () => {
+  test('are not changed if the request names another node', async () => {
     let asked = 0;
     const count = async () => {
       asked++;
@@ -58,7 +58,7 @@ describe('the settings of a node', () => {
     expect(asked).toBe(0);
   });
 
-  test('say why where nobody takes over, with a fact a voter', async () => {
+  test('give a reason for each voter if none takes over', async () => {
     node.drain = async () => {
       throw new RaftctlError('E_REFUSED', 'there is no other voter that node 1 could hand over to: it leads on', {
         facts: ['node 2 does not want to lead', 'node 3 is not connected: cut'],
@@ -71,7 +71,7 @@ describe('the settings of a node', () => {
     });
   });
 
-  test('end for a caller that does not wait to the end, and the node is told that it has gone', async () => {
+  test('abort the work of the node if the caller leaves', async () => {
     const gone = deferred<unknown>();
     let called = false;
     node.drain = (options) => {

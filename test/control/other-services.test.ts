@@ -62,7 +62,7 @@ describe('members', () => {
     expect(detailOf(error)).toMatchObject({ code: 'E_OUTCOME_UNKNOWN', message: 'n1 is no longer the leader' });
   });
 
-  test('the iteration of a change is given up, and no more, when the caller goes away', async () => {
+  test('only the event stream of a change ends when the caller leaves', async () => {
     const returned = deferred<void>();
     const waiting = deferred<void>();
     const ready = deferred<ChangeMembersResponse>();
@@ -180,7 +180,7 @@ describe('the register', () => {
     expect(read.value && Buffer.from(read.value.value).toString()).toBe('old');
   });
 
-  test('is refused where the cluster runs another machine, and a condition is asked for', async () => {
+  test('is refused with another state machine, or without a condition', async () => {
     const client = control.client(RegisterServiceClient);
     const request = { value: Buffer.of(1), expect: undefined, session: undefined };
     const without = await failure(unary(client, RegisterServiceService.compareAndWrite, request));

@@ -22,7 +22,7 @@ function only(bytes: readonly number[]) {
 }
 
 describe('proposals of a stream', () => {
-  it('are what their client has encoded', () => {
+  it('decode to what the client encoded', () => {
     fc.assert(
       fc.property(fc.nat(), fc.array(proposal, { maxLength: 5 }), (firstTag, commands) => {
         const batch = decodeProposalBatch(ProposeStreamRequest.encode({ firstTag, commands }).finish());
@@ -32,7 +32,7 @@ describe('proposals of a stream', () => {
     );
   });
 
-  it('are what a decoder makes of them, also behind another one of the same client', () => {
+  it('match the generated decoder after another command of the same client', () => {
     const first = Command.encode({
       kind: CommandKind.RAW,
       payload: Buffer.of(1),
@@ -59,7 +59,7 @@ describe('proposals of a stream', () => {
     );
   });
 
-  it('are taken for what a decoder makes of them, however they are written', () => {
+  it('may have their fields in any order', () => {
     const reversed = [0x1a, 1, 9, 0x08, 1];
     expect(only(reversed)).toEqual({ kind: CommandKind.RAW, payload: Buffer.of(9) });
   });
@@ -78,7 +78,7 @@ describe('proposals of a stream', () => {
     expect(refusal).toMatchObject({ code: 'E_USAGE' });
   });
 
-  it('are refused together where a message has more than are taken in one go', () => {
+  it('are refused together if a message has too many', () => {
     const message = (count: number, ...command: number[]) =>
       Buffer.from(Array.from({ length: count }, () => [0x12, command.length, ...command]).flat());
     const raw = [0x08, CommandKind.RAW];
@@ -90,7 +90,7 @@ describe('proposals of a stream', () => {
     );
   });
 
-  it('are what the node would say of any bytes', () => {
+  it('match the generated decoder for any bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const command = only([...bytes]);

@@ -27,7 +27,7 @@ interface Asked {
 let node: FakeNode;
 let control: ControlServer;
 let stream: Stream;
-/** What the node was asked, in order: a test answers when it likes. */
+/** The proposals that the node got, in order. Tests settle them. */
 let asked: Asked[];
 /** How many proposals the node was given each time. */
 let handed: number[];
@@ -122,7 +122,7 @@ test('a proposal of the wrong shape fails alone', async () => {
   stream.end();
 });
 
-test('refusals for one reason are said as one', async () => {
+test('refusals with the same reason share a run', async () => {
   stream.on('data', (answer) => answers.push(answer));
   const commands = Array.from({ length: 50 }, () => ({ ...command(1), kind: CommandKind.CONTROL }));
   stream.write({ firstTag: 1, commands });
@@ -131,7 +131,7 @@ test('refusals for one reason are said as one', async () => {
   stream.end();
 });
 
-test('no more are read while the most that may wait do, and all are answered in the end', async () => {
+test('reading pauses at the limit of proposals in flight, and all are answered in the end', async () => {
   const size = outstandingMax / 8;
   const messages = 24;
   stream.on('data', (answer) => answers.push(answer));
@@ -148,7 +148,7 @@ test('no more are read while the most that may wait do, and all are answered in 
     for (const { answer } of asked.slice(answered, answered + size)) answer(applied(++answered));
   }
   expect(await end).toBe(status.OK);
-  // One more message may have been on its way through the stream when reading stopped.
+  // One more message may have been in flight when reading stopped.
   expect(most).toBeLessThanOrEqual(outstandingMax + size);
   const tags = answers.flatMap((answer) =>
     answer.applied.flatMap(({ firstTag, results }) => results.map((_, at) => firstTag + at)),
@@ -156,7 +156,7 @@ test('no more are read while the most that may wait do, and all are answered in 
   expect(tags).toEqual(Array.from({ length: messages * size }, (_, at) => at));
 });
 
-test('no more are read from a caller that takes no answers', async () => {
+test('reading pauses if the caller reads no responses', async () => {
   const result = new Uint8Array(64 * 1024);
   let proposed = 0;
   node.proposeMany = (commands, onOutcome) => {
@@ -181,7 +181,7 @@ test('no more are read from a caller that takes no answers', async () => {
   expect(await end).toBe(status.CANCELLED);
 });
 
-test('results that nobody takes are not held without bound: what would be too much is answered without them', async () => {
+test('unread results over the limit are dropped', async () => {
   const result = new Uint8Array(1024 * 1024);
   const count = (3 * unreadBytesMax) / result.length;
   stream.write({ firstTag: 1, commands: Array.from({ length: count }, () => command(1)) });
@@ -197,7 +197,7 @@ test('results that nobody takes are not held without bound: what would be too mu
   expect(failures).toMatchObject([{ count: count - given.length, error: { code: 'E_OUTCOME_UNKNOWN' } }]);
 });
 
-test('the stream ends behind a result that fills a message by itself', async () => {
+test('the stream ends after a result that fills a message by itself', async () => {
   stream.on('data', (answer) => answers.push(answer));
   const end = ended();
   stream.write({ firstTag: 1, commands: [command(1)] });
@@ -210,7 +210,7 @@ test('the stream ends behind a result that fills a message by itself', async () 
   expect(answers).toHaveLength(1);
 });
 
-test('a proposal without an outcome is answered with E_OUTCOME_UNKNOWN at its deadline, and not once more when it has one', async () => {
+test('a proposal that times out is answered once, with E_OUTCOME_UNKNOWN', async () => {
   control.stop();
   control = await ControlServer.start(node, { limits: { ...defaultCallLimits, unaryDefaultMs: 10, unaryMaxMs: 10 } });
   stream = openStream();
@@ -230,7 +230,7 @@ test('a proposal without an outcome is answered with E_OUTCOME_UNKNOWN at its de
   expect(answers.length).toBe(2);
 });
 
-test('bytes that are no proposals end the stream: nobody knows whose tags they would be', async () => {
+test('a malformed message ends the stream, because its tags are unknown', async () => {
   const end = ended();
   const client = control.client(ProposalServiceClient);
   const raw = client.makeBidiStreamRequest(

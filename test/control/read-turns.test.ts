@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { ReadTurns, type RefusalOfRead } from '../../src/control/server/read-turns.js';
 
-/** So many reads that one round confirms, each of which finds so many bytes. */
+/** Starts several reads at once, each with a result of the given size. */
 function startReads(count: number, bytes: number, refusal: RefusalOfRead = () => undefined) {
   const turns = new ReadTurns(refusal, () => 0);
   const looked: number[] = [];
@@ -17,11 +17,11 @@ function startReads(count: number, bytes: number, refusal: RefusalOfRead = () =>
   return { looked, all: Promise.allSettled(reads) };
 }
 
-test('small reads look into the state at once, however many they are', () => {
+test('small reads all run at once', () => {
   expect(startReads(500, 300).looked).toHaveLength(500);
 });
 
-test('large ones look one after the other, a few in each turn', async () => {
+test('large reads run a few in each turn', async () => {
   const { looked, all } = startReads(20, 100_000);
   expect(looked).toHaveLength(3);
   await nextTurn();
@@ -31,7 +31,7 @@ test('large ones look one after the other, a few in each turn', async () => {
   expect(looked).toEqual(Array.from({ length: 20 }, (_, number) => number));
 });
 
-test('where answers take too much memory reads are refused before they look, and hold nobody up', async () => {
+test('if memory is full, reads are refused without blocking others', async () => {
   const full = new RaftctlError('E_OVERLOADED', 'full', { retryable: true });
   let asked = 0;
   const { looked, all } = startReads(20, 1_000_000, () => (asked++ % 2 === 1 ? full : undefined));

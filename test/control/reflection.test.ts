@@ -54,7 +54,7 @@ test('a client that knows nothing can list the services and link one with all th
   expect(nodeStatus?.field['hardState']?.message?.typeName).toBe('raft.v1.HardState');
 });
 
-test('without being asked for it is not there', async () => {
+test('reflection is off by default', async () => {
   control = await ControlServer.start(new FakeNode());
   await expect(ask({ list_services: '*' })).rejects.toMatchObject({ code: status.UNIMPLEMENTED });
 });

@@ -44,7 +44,7 @@ function begin(more: Record<string, string> = {}): ClientHttp2Stream {
   return session.request(headers).on('error', () => {});
 }
 
-/** How a call ended, and whether grpc-js has answered it, which says what compression it takes. */
+/** The status and response of a call. */
 async function ending(stream: ClientHttp2Stream) {
   let ended: Record<string, unknown> = {};
   const chunks: Buffer[] = [];
@@ -55,7 +55,7 @@ async function ending(stream: ClientHttp2Stream) {
     ended = trailers;
   });
   stream.on('data', (chunk: Buffer) => chunks.push(chunk));
-  // The server has said its last word; a caller who has more to say gives up.
+  // Close our side too, even if the request is incomplete.
   stream.on('end', () => stream.close());
   await new Promise((resolve) => stream.on('close', resolve));
   const bytes = Buffer.concat(chunks);
@@ -71,7 +71,7 @@ function call(bytes: Buffer = framed(request), more?: Record<string, string>) {
 
 const answer = { index: 5, term: 2, result: Buffer.of(7), duplicate: false };
 
-test('may come in any number of pieces', async () => {
+test('a request may arrive in any number of pieces', async () => {
   const stream = begin();
   const end = ending(stream);
   for (const byte of framed(request)) await new Promise((resolve) => stream.write(Buffer.of(byte), resolve));
@@ -79,7 +79,7 @@ test('may come in any number of pieces', async () => {
   expect(await end).toMatchObject({ code: status.OK, response: answer });
 });
 
-test('are left to grpc-js where they are out of the ordinary', async () => {
+test('compression and extra metadata are accepted, and an invalid timeout is not', async () => {
   const zipped = framed(gzipSync(request), 1);
   expect(await call(zipped, { 'grpc-encoding': 'gzip' })).toMatchObject({ code: status.OK, response: answer });
   const timeless = await call(undefined, { 'grpc-timeout': 'soon' });
@@ -92,19 +92,15 @@ test.each([
   ['nothing', Buffer.alloc(0), status.UNIMPLEMENTED],
   ['half a message', framed(request).subarray(0, -1), status.UNIMPLEMENTED],
   ['two messages', Buffer.concat([framed(request), framed(request)]), status.UNIMPLEMENTED],
-  [
-    'a compressed one, without a word how, which is taken as it stands',
-    framed(gzipSync(request), 1),
-    status.INVALID_ARGUMENT,
-  ],
-  ['bytes that are no request', framed(Buffer.of(0xff)), status.INVALID_ARGUMENT],
+  ['a compressed message without an encoding', framed(gzipSync(request), 1), status.INVALID_ARGUMENT],
+  ['a malformed request', framed(Buffer.of(0xff)), status.INVALID_ARGUMENT],
   ['more than the largest message', framed(Buffer.alloc(4 * 1024 * 1024 + 1)), status.RESOURCE_EXHAUSTED],
-])('are refused with %s', async (_, bytes, code) => {
+])('a call is refused with %s', async (_, bytes, code) => {
   expect(await call(bytes)).toMatchObject({ code, response: undefined });
   await expect.poll(() => control.admission.openCalls).toBe(0);
 });
 
-test('are refused before they come to an end where it is seen that they are too large', async () => {
+test('a request that is too large is refused by its length prefix', async () => {
   const stream = begin();
   stream.write(Buffer.from([0, 0xff, 0, 0, 0]));
   expect(await ending(stream)).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
@@ -122,8 +118,8 @@ function frame(type: number, flags: number, body: Buffer = Buffer.alloc(0), stre
 
 test.each([
   ['in the midst of a message', framed(request).subarray(0, 3)],
-  ['behind a whole message', framed(request)],
-])('end quietly where their caller resets them %s', async (_, bytes) => {
+  ['after a whole message', framed(request)],
+])('a call ends quietly if the caller resets it %s', async (_, bytes) => {
   const literal = (name: number[], value: string) => Buffer.from([...name, value.length, ...Buffer.from(value)]);
   // POST, http, :authority, :path, content-type, by their places in the static table of HPACK.
   const head = [Buffer.of(0x83, 0x86), literal([1], 'a'), literal([4], path), literal([15, 16], 'application/grpc')];
@@ -131,19 +127,19 @@ test.each([
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
   const socket = connectSocket(control.port, '127.0.0.1').on('error', () => {});
   const release = vi.spyOn(control.admission, 'release');
-  // In one piece, so that the reset is there before anybody has seen the message.
+  // One write, so that the reset arrives before the message is handled.
   socket.write(Buffer.concat([preface, settings, headers, frame(0, 0, bytes), frame(3, 0, Buffer.alloc(4))]));
   await vi.waitUntil(() => release.mock.calls.length > 0, { interval: 2, timeout: 20_000 });
   socket.destroy();
   expect(await call()).toMatchObject({ code: status.OK, response: answer });
 });
 
-test('say so where an answer cannot be encoded', async () => {
+test('a response that cannot be encoded ends the call with INTERNAL', async () => {
   node.propose = async () => ({ index: Number.NaN, term: 2, result: new Uint8Array(), duplicate: false });
   expect(await call()).toMatchObject({ code: status.INTERNAL });
 });
 
-test('are for those alone who may make them', async () => {
+test('a call without a valid token is denied', async () => {
   stop();
   await start(new Callers({ wallClock: Date.now, tokens: () => TokenTable.parse('', 'tokens') }));
   expect(await call()).toMatchObject({ code: status.UNAUTHENTICATED });
@@ -151,7 +147,7 @@ test('are for those alone who may make them', async () => {
   expect((await call(undefined, { authorization: 'Bearer x' })).code).toBe(status.UNAUTHENTICATED);
 });
 
-test('end at their deadline, and when their caller goes', async () => {
+test('a call ends at its deadline, or when the caller leaves', async () => {
   const signals: AbortSignal[] = [];
   node.propose = () => new Promise(() => {});
   expect(await call(undefined, { 'grpc-timeout': '20m' })).toMatchObject({ code: status.DEADLINE_EXCEEDED });

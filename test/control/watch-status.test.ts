@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { AnswerSlots, watchStatus } from '../../src/control/services/cluster-service.js';
 import { FakeNode } from './fake-node.js';
 
-test('one watcher after the other is answered, and who comes when nobody waits is answered at once', () => {
+test('responses to watchers are spaced out, and a lone watcher is answered at once', () => {
   const slots = new AnswerSlots();
   const waits = [1000, 1000, 1000, 1002, 5000].map((nowMs) => slots.take(nowMs));
   expect(waits).toEqual([0, 4, 8, 10, 0]);

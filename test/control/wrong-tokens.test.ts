@@ -14,7 +14,7 @@ import { newToken, tokenLine } from '../../src/credentials/index.js';
 const right = newToken();
 const book = TokenTable.parse(tokenLine('admin', 'ops', right), 'tokens');
 
-/** A node that takes tokens, on a clock that stands still. */
+/** A node that accepts tokens, with a manual clock. */
 function node() {
   const clock = { ms: 1_000_000 };
   const callers = new Callers({ tokens: () => book, wallClock: () => clock.ms });
@@ -47,7 +47,7 @@ test('many wrong tokens from one address are answered late, until a minute has p
   expect(wrong.note(from)).toBe(0);
 });
 
-test('only so many answers are late at a time, since each call that waits takes memory', () => {
+test('the number of delayed answers is limited', () => {
   const clock = { ms: 1_000_000 };
   const wrong = new WrongTokens(() => clock.ms);
   const note = () => wrong.note('192.0.2.1:40000');
@@ -70,7 +70,7 @@ test.each([
   expect(wrong.note(other)).toBe(isSame ? lateAnswerMs : 0);
 });
 
-test('no more addresses are remembered than there is room for; the oldest goes first', () => {
+test('the number of tracked addresses is limited, and the oldest is dropped first', () => {
   const wrong = new WrongTokens(() => 0);
   const address = (at: number) => `10.${at >> 16}.${(at >> 8) & 255}.${at & 255}:1`;
   for (let left = wrongTokensMax; left > 0; left--) wrong.note(address(0));

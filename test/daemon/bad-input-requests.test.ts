@@ -19,7 +19,7 @@ import { allMethods } from '../fuzz/protos.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { WireClient } from '../fuzz/wire-client.js';
 
-/** What requests say, by the numbers of docs/internals/bad-input.md. One node for all: none of it may harm the next. */
+/** Bad requests, numbered as in docs/internals/bad-input.md. All share one node, which must survive them. */
 let node: RunningNode;
 let client: Client;
 let wire: WireClient;
@@ -38,7 +38,7 @@ afterAll(async () => {
 
 type AnyMethod = MethodDefinition<never, unknown>;
 
-/** The code with which a call ends, and its sentence; `taken` where it ends well. */
+/** The error code and message of a call, or `taken` if it succeeds. */
 async function outcome(method: object, request: object): Promise<string> {
   const { path, responseStream, requestSerialize, responseDeserialize } = method as AnyMethod;
   try {
@@ -259,7 +259,7 @@ describe('bad input, what is in the messages', () => {
     expect([end.detail?.code, end.hung]).toEqual(['E_USAGE', false]);
   });
 
-  test('bad input 15: a field of another kind, fields that nobody knows, and a million of one, are no harm', async () => {
+  test('bad input 15: mistyped, unknown and endlessly repeated fields do no harm', async () => {
     const key = new BinaryWriter().uint32((1 << 3) | 2).string('bad-input-15');
     const wrong = key
       .uint32(2 << 3)
@@ -286,11 +286,11 @@ describe('bad input, what is in the messages', () => {
     expect([many.detail?.code, many.hung]).toEqual(['E_USAGE', false]);
   });
 
-  test('bad input 16: nothing, said to each method, is a request or names what it lacks', async () => {
+  test('bad input 16: each method accepts an empty request or names the missing field', async () => {
     const lines: string[] = [];
     for (const { path, descriptor } of allMethods()) {
       const isStream = descriptor.methodKind === 'server_streaming';
-      // Has something to say when something happens, and not before.
+      // It responds only when something happens.
       const isSilent = path === HistoryServiceService.watchEvents.path;
       const timeoutMs = isSilent ? 500 : 20_000;
       const end = await wire.call({ path, messages: [Buffer.alloc(0)], timeoutMs, hangUpAfterAnswer: isStream });

@@ -9,7 +9,7 @@ import { KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { RunningNode } from '../fuzz/running-node.js';
 import { framed, WireClient, type WireEnd } from '../fuzz/wire-client.js';
 
-/** What is said to a port below the messages of gRPC, by the numbers of docs/internals/bad-input.md. One node for all: none of it may harm the next. */
+/** Bad HTTP/2 and framing, numbered as in docs/internals/bad-input.md. All share one node, which must survive them. */
 let node: RunningNode;
 beforeAll(async () => {
   node = await RunningNode.start();
@@ -46,7 +46,7 @@ function frame(type: number, flags: number, stream: number, payload = Buffer.all
 
 const preface = Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), frame(4, 0, 0)]);
 
-/** A connection of HTTP/2 that has said its first words, and never reads. */
+/** An HTTP/2 connection that has sent its preface and never reads. */
 async function greeted(): Promise<Socket> {
   const [host = '', port] = node.address.split(':');
   const socket = connectPlain({ host, port: Number(port) });
@@ -70,7 +70,7 @@ describe('bad input, what is around the messages', () => {
     await node.expectServing();
   });
 
-  test('bad input 4: the first words, and then nothing: a connection is asked whether it is there, and cut where it is idle', () => {
+  test('bad input 4: a silent connection is pinged, and closed if it stays idle', () => {
     expect(serverOptions).toMatchObject({
       'grpc.keepalive_time_ms': 30_000,
       'grpc.keepalive_timeout_ms': 10_000,
@@ -84,7 +84,7 @@ describe('bad input, what is around the messages', () => {
     ['7: metadata of 70 KB', { 'x-large': 'x'.repeat(70_000) }, undefined],
     ['7: metadata of 200 KB', { 'x-large': 'x'.repeat(200_000) }, undefined],
     ['43: a thousand pairs of metadata', pairs(1000), undefined],
-  ])('bad input %s: the call is refused, or reset before anybody looks at it', async (_, headers, code) => {
+  ])('bad input %s: the call is refused or reset', async (_, headers, code) => {
     const end = await call({ path: getStatus, messages: [Buffer.alloc(0)], headers, timeoutMs: 20_000 });
     expect([end.grpcStatus, end.answerBytes, end.hung]).toEqual([code, 0, false]);
   });
@@ -131,7 +131,7 @@ describe('bad input, what is around the messages', () => {
     expect(kept).toBeUndefined();
   });
 
-  test('bad input 14: a message that says that it is compressed, in a call that says that none is, is taken as it stands', async () => {
+  test('bad input 14: the compressed flag is ignored if the call names no encoding', async () => {
     const message = Buffer.from(
       PutRequest.encode(PutRequest.fromPartial({ key: 'bad-input-14', value: '1' })).finish(),
     );

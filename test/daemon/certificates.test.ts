@@ -34,7 +34,7 @@ afterEach(async () => {
 });
 
 describe('the certificate of a node', () => {
-  test('is for the hosts that it names, whatever the port, just as TLS finds', async () => {
+  test('matches its hosts on any port, as in TLS', async () => {
     const { names, endsMs, mismatch } = nodeCertificate(await readTlsFiles(files, 1));
     expect(names).toEqual([`URI:spiffe://raftctl/${testClusterId}/node/1`, 'DNS:localhost', 'IP Address:127.0.0.1']);
     expect(endsMs).toBeGreaterThan(Date.now());
@@ -47,7 +47,7 @@ describe('the certificate of a node', () => {
     expect(mismatch('n4.example:7400', [])).toBeDefined();
   });
 
-  test('where a stranger says names that are none, does not match, and breaks nothing', async () => {
+  test('does not match if its names are malformed', async () => {
     const { mismatch } = nodeCertificate(await readTlsFiles(files, 1));
     expect(mismatch('n4.example:7400', ['DNS:"n4.example'])).toBeDefined();
   });

@@ -40,7 +40,7 @@ function newTable() {
     () => performance.now(),
     (from, reason) => refused.push(`${from} ${reason}`),
   );
-  /** Enters a new connection that has not shown who it is. */
+  /** Adds an unauthenticated connection. */
   const enterStranger = async (address = '127.0.0.1') => {
     const { near, far } = await connection();
     Object.defineProperty(near, 'remoteAddress', { value: address });
@@ -48,7 +48,7 @@ function newTable() {
     const name = `${address}:${near.remotePort}`;
     return { near, far, name, refusal: (rank: Rank = 'stranger') => table.refusalOf(name, rank) };
   };
-  /** Enters a new connection that shows at once who it is. */
+  /** Adds an authenticated connection. */
   const enter = async (address?: string) => {
     const entered = await enterStranger(address);
     table.markAuthenticated(entered.name);
@@ -62,7 +62,7 @@ function newTable() {
   return { table, enter, enterStranger, enterMany, refused };
 }
 
-test('when all places are taken, a new connection gets the place of the one that has been silent for longest', async () => {
+test('if all slots are taken, a new connection evicts the one that has been idle longest', async () => {
   const { table, enter } = newTable();
   const taken: Awaited<ReturnType<typeof enter>>[] = [];
   while (taken.length < limits.connectionsMax) {
@@ -79,7 +79,7 @@ test('when all places are taken, a new connection gets the place of the one that
   expect(table.sockets()).toHaveLength(limits.connectionsMax);
 });
 
-test('a connection without a place is told why, and closed a moment later', async () => {
+test('a connection without a slot gets the reason, and is closed soon', async () => {
   const { enter, enterMany, refused } = newTable();
   const taken = await enterMany(limits.connectionsMax);
   const extra = await enter();
@@ -90,7 +90,7 @@ test('a connection without a place is told why, and closed a moment later', asyn
   expect(refused).toEqual([`${extra.name} this node is at its limit of 4 connections`]);
 });
 
-test('a connection that ends makes room', async () => {
+test('a closed connection frees its slot', async () => {
   const { enter, enterMany } = newTable();
   const [first] = await enterMany(limits.connectionsMax);
   first?.near.destroy();
@@ -119,7 +119,7 @@ test('a member keeps its connections, however many others come from its machine'
   expect(member.near.destroyed).toBe(false);
 });
 
-test('of too many connections without a place the oldest is closed, so that a member can come', async () => {
+test('the oldest connection without a slot is closed, so that a member can connect', async () => {
   const { enter, enterMany } = newTable();
   await enterMany(2, '192.0.2.1');
   const [oldest] = await enterMany(limits.extraMax, '192.0.2.1');
@@ -128,7 +128,7 @@ test('of too many connections without a place the oldest is closed, so that a me
   expect(newest.near.destroyed).toBe(false);
 });
 
-test('who has not shown a name is the first to go, and of those the oldest from where most come', async () => {
+test('unauthenticated connections are evicted first, the oldest of the busiest address', async () => {
   const { table, enter, enterStranger } = newTable();
   const named = await enter();
   const elsewhere = await enterStranger('192.0.2.1');
@@ -141,7 +141,7 @@ test('who has not shown a name is the first to go, and of those the oldest from 
     false,
     false,
   ]);
-  // A call shows a name as well as a certificate does.
+  // A call authenticates a connection too.
   expect(crowd[1]?.refusal('client')).toBeUndefined();
   await enter();
   expect([elsewhere, crowd[1]].map((other) => other?.near.destroyed)).toEqual([true, false]);
@@ -157,7 +157,7 @@ test('a /64 network of IPv6 counts as one address', async () => {
   expect((await enter('2001:db8:0:1::4')).refusal()).toBeUndefined();
 });
 
-test('when all places are taken, an admin gets one that is kept', async () => {
+test('if all slots are taken, an admin gets a reserved one', async () => {
   const { enter, enterMany } = newTable();
   await enterMany(limits.connectionsMax);
   const [first, second] = [await enter(), await enter()];

@@ -25,7 +25,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const open = () => Credentials.open({ nodeId: 1, tls, tokens, logger });
 
-/** Puts other files in the place of the node's. */
+/** Replaces the files of the node. */
 function put(identity: Parameters<TestAuthority['issue']>[1], validDays: number): void {
   const fresh = authority.issue(join(folder, 'fresh'), identity, validDays);
   copyFileSync(fresh.cert, tls.cert);
@@ -33,7 +33,7 @@ function put(identity: Parameters<TestAuthority['issue']>[1], validDays: number)
 }
 
 describe('credentials', () => {
-  test('are read again when their files change, and not else', async () => {
+  test('are reloaded only when their files change', async () => {
     const credentials = await open();
     const given: unknown[] = [];
     credentials.watch({ onTls: (now) => given.push(now), onPoll: () => {} });
@@ -79,7 +79,7 @@ describe('credentials', () => {
     ],
     ['expired', () => put(node, -0.5), 'has expired'],
     ['tokens that are none', () => writeFileSync(tokens, 'root eve 00\n'), 'line 1: must be a role'],
-  ])('that are %s change nothing, and are said so until they are mended', async (_, spoil, reason) => {
+  ])('that are %s are ignored and reported until they are fixed', async (_, spoil, reason) => {
     const credentials = await open();
     const before = credentials.tls;
     spoil();
@@ -96,7 +96,7 @@ describe('credentials', () => {
     expect(credentials.tls).not.toBe(before);
   });
 
-  test('a token that is taken out is no token any more', async () => {
+  test('a removed token is no longer valid', async () => {
     const token = newToken();
     writeFileSync(tokens, tokenLine('admin', 'ops', token));
     const credentials = await open();

@@ -60,7 +60,7 @@ async function expectAnswerFor(role: ClientRole): Promise<void> {
   expect(await unary(client, ClusterServiceService.getStatus, {})).toMatchObject({ status: { leader: 1 } });
 }
 
-/** A connection that shows neither a certificate nor a token. */
+/** A connection without credentials, or with the given certificate. */
 async function stranger(certificate = {}): Promise<ClientHttp2Session> {
   const session = connectHttp2(`https://${daemon.address}`, { ca: authority.cert, ...certificate }).on(
     'error',
@@ -77,7 +77,7 @@ function begin(session: ClientHttp2Session, path: string): ClientHttp2Stream {
 }
 
 test.each([healthCheck, ClusterServiceService.getStatus.path])(
-  'an administrator is answered beside hundreds of calls of %s without a message',
+  'an administrator is answered during hundreds of incomplete calls of %s',
   async (path) => {
     for (let connections = 0; connections < 20; connections++) {
       const session = await stranger();
@@ -88,7 +88,7 @@ test.each([healthCheck, ClusterServiceService.getStatus.path])(
   },
 );
 
-test('a message to the health service that is larger than it needs is refused before it is there', async () => {
+test('a health check of more than 1 KiB is refused', async () => {
   const stream = begin(await stranger(), healthCheck);
   stream.end(Buffer.concat([Buffer.from([0, 0, 0, 8, 0]), Buffer.alloc(2048)]));
   const [headers] = await once(stream, 'response');
@@ -103,7 +103,7 @@ test('a stranger that sends a large request is disconnected before the request i
   expect(running.logger.warnings.map(({ fields }) => fields['reason'])).toContain('its request is too large');
 });
 
-test('an administrator is answered beside more connections than there are places, which never end their handshake', async () => {
+test('an administrator is answered while unfinished handshakes take all slots', async () => {
   const [host = '', port] = daemon.address.split(':');
   for (let count = 0; count < defaultListenerLimits.connectionsMax + 10; count++) {
     const socket = connect(Number(port), host).on('error', () => {});
@@ -114,7 +114,7 @@ test('an administrator is answered beside more connections than there are places
   for (let asked = 0; asked < 5; asked++) await expectAnswerFor('admin');
 });
 
-test('an administrator is answered beside hundreds of reads of the history', async () => {
+test('an administrator is answered during hundreds of history reads', async () => {
   const client = running.clientOf(HistoryServiceClient, daemon, credentialsOf(clientOf('viewer')));
   const reads = Array.from({ length: 360 }, () =>
     unary(client, HistoryServiceService.listEvents, { since: 0, types: [], limit: 0 }),

@@ -13,7 +13,7 @@ const refusal = (options: Partial<DaemonOptions>) => {
   return 'taken';
 };
 
-test('what is left out has a default', () => {
+test('omitted options have defaults', () => {
   const checked = checkOptions({ ...plain, config: { tickMs: 50, electionTicks: undefined } });
   expect(checked.name).toBe('n1');
   expect(checked.config).toEqual({ ...defaultNodeConfig, tickMs: 50 });
@@ -43,7 +43,7 @@ describe('plain text', () => {
   });
 });
 
-test('tokens do not stand for TLS beyond this machine: whoever reaches a plain node can speak as another one', () => {
+test('tokens need TLS except on loopback', () => {
   const clientTokens = 'tokens';
   expect(refusal({ clientTokens })).toBe('taken');
   const anywhere = { listen: '0.0.0.0:1', advertise: '10.0.0.1:1', clientTokens };

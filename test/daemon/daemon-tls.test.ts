@@ -52,7 +52,7 @@ function speak(daemon: Daemon, credentials: ChannelCredentials, from: number): P
   return new Promise((resolve) => call.on('status', resolve));
 }
 
-/** When the certificate ends that is shown at an address to somebody who has none himself. */
+/** The expiry of the server certificate at an address. */
 async function certificateAt(address: string, authority: TestAuthority): Promise<number> {
   const [host, port] = address.split(':');
   const socket = connect({
@@ -167,7 +167,7 @@ describe('with TLS', () => {
     expect(logger.warnings.map(({ fields }) => fields['reason'])).toContain(frames.details);
   });
 
-  test('a certificate makes no node of another cluster', async () => {
+  test('a certificate is valid only for its own cluster', async () => {
     const authority = new TestAuthority();
     const tls = authority.issueNode(join(folder, 'tls'), 1);
     const daemon = await start(1, { tls });
@@ -183,7 +183,7 @@ describe('with TLS', () => {
     await expect(start(1, { tls: ofOther })).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
   });
 
-  test('a token is as good as a certificate, with TLS and without, and nobody is served who shows nothing', async () => {
+  test('a token works with and without TLS, and callers without credentials are denied', async () => {
     const authority = new TestAuthority();
     const tls = authority.issueNode(join(folder, 'tls'), 1);
     const token = newToken();
@@ -225,7 +225,7 @@ describe('with TLS', () => {
     });
   });
 
-  test('a new certificate is shown to those who come, and nobody who is there is cut off', async () => {
+  test('new connections get a new certificate, and open ones stay', async () => {
     const authority = new TestAuthority();
     const tls = [1, 2].map((id) => authority.issueNode(join(folder, `tls-${id}`), id));
     const nodes = await Promise.all(

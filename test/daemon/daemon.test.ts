@@ -52,7 +52,7 @@ describe('a node', () => {
     expect(pair).toMatchObject({ key: 'a', value: '1', modifiedIndex: index });
   });
 
-  test('is refused where another one has its data directory or its port, and leaves nothing open', async () => {
+  test('is refused if its data directory or port is in use, and leaves nothing open', async () => {
     const first = await start(1);
     await expect(start(1)).rejects.toMatchObject({ code: 'E_DATA_DIR_LOCKED' });
     await expect(start(2, { listen: first.address })).rejects.toMatchObject({
@@ -78,7 +78,7 @@ describe('a node', () => {
     await start(1);
   });
 
-  test('stops while streams are open: they end with E_STOPPED, and nobody is waited for', async () => {
+  test('stops without waiting for open streams, which end with E_STOPPED', async () => {
     const daemon = await start(1);
     await bootstrap([daemon]);
     await until(daemon, isLeading);
@@ -145,7 +145,7 @@ describe('a node', () => {
     expect(logger.errors.splice(0).map(({ message }) => message)).toEqual(['the node cannot go on']);
   });
 
-  test('refuses metadata that no honest caller sends, and takes what is below', async () => {
+  test('limits the size of metadata', async () => {
     const daemon = await start(1);
     const client = clientOf(ClusterServiceClient, daemon);
     const call = (metadata: Metadata) =>

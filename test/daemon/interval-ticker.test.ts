@@ -14,7 +14,7 @@ function pausableClock() {
   return { clock: () => performance.now() + pausedMs, pause: (ms: number) => (pausedMs += ms) };
 }
 
-test('ticks at its rate, also where each timer comes late', () => {
+test('keeps its rate if each timer is late', () => {
   const { clock, pause } = pausableClock();
   let ticks = 0;
   const ticker = new IntervalTicker(100, clock);

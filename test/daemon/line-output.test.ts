@@ -28,7 +28,7 @@ function openPipe(flags: number): number {
   return fd;
 }
 
-/** What is in the pipe now. */
+/** The contents of the pipe. */
 function readPipe(reader: number): string {
   const bytes = Buffer.alloc(1024 * 1024);
   try {
@@ -55,7 +55,7 @@ test('lines wait while a pipe is not read, and arrive whole and in order', async
   expect(read).toBe(lines.join(''));
 });
 
-test('a line for which there is no room is dropped, counted, and reported once lines are written again', async () => {
+test('a line that does not fit is dropped, counted and reported later', async () => {
   const reader = openPipe(O_RDONLY);
   const logger = stderrLogger({ level: 'error', format: 'json', base: {} }, openPipe(O_WRONLY));
   const written = 10_000;
@@ -88,7 +88,7 @@ test('a pipe without a reader takes lines again when one comes', async () => {
   await expect.poll(() => readPipe(reader)).toBe('to nobody yet\n');
 });
 
-test('a full disk keeps nobody waiting, neither while the process runs nor at its end', async () => {
+test('a full disk blocks neither the process nor its exit', async () => {
   const fd = openSync('/dev/full', O_WRONLY);
   open.push(fd);
   const output = new LineOutput(fd, 1024);
@@ -98,7 +98,7 @@ test('a full disk keeps nobody waiting, neither while the process runs nor at it
   output.flushSync();
 });
 
-test('the end of the process writes what waits', () => {
+test('buffered lines are written at exit', () => {
   const reader = openPipe(O_RDONLY);
   const output = new LineOutput(openPipe(O_WRONLY), 1024);
   output.write('first\n');

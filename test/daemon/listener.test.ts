@@ -40,7 +40,7 @@ async function start(limits: Partial<typeof defaultListenerLimits>, security?: L
   return { listener, port, dial, taken, refused };
 }
 
-test('a connection that says nothing is cut, one that has begun is not', async () => {
+test('a connection is closed if its preface does not arrive in time', async () => {
   const { dial, taken } = await start({ handshakeMs: 50 });
   const silent = await dial();
   const greeting = await dial();
@@ -52,7 +52,7 @@ test('a connection that says nothing is cut, one that has begun is not', async (
   expect(greeting.closed).toBe(false);
 });
 
-test('a connection over the limit takes the place of the oldest that has not shown who it is, which is reported', async () => {
+test('a connection over the limit evicts the oldest unauthenticated one, which is reported', async () => {
   const { dial, refused } = await start({ connectionsMax: 2 });
   const [oldest, ...others] = [await dial(), await dial(), await dial()];
   if (oldest !== undefined) await once(oldest, 'close');
@@ -60,7 +60,7 @@ test('a connection over the limit takes the place of the oldest that has not sho
   expect(others.map((socket) => socket.closed)).toEqual([false, false]);
 });
 
-test('a member has a place of its own, which its certificate gives it', async () => {
+test('the certificate of a member gives it a slot of its own', async () => {
   const authority = new TestAuthority();
   const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 });
   const tls = { cert, key, ca: authority.cert };
@@ -85,7 +85,7 @@ test('a member has a place of its own, which its certificate gives it', async ()
   expect(refused).toEqual([expect.stringContaining('it was not authenticated')]);
 });
 
-test('who does not trust the certificate is named by his address, who only looks whether somebody listens is not', async () => {
+test('a client that rejects the certificate is reported, and a port probe is not', async () => {
   const { cert, key } = new TestAuthority().certify(undefined);
   const tls = { cert, key, ca: new TestAuthority().cert };
   const { port, dial, refused } = await start({}, { tls, withoutCertificate: true });

@@ -7,7 +7,7 @@ function logTo(options: Partial<LogOptions>) {
   return { lines, logger: makeLogger({ level: 'info', format: 'human', base: { node: 1 }, ...options }, out) };
 }
 
-test('a line for people: when, how bad, what, and the facts', () => {
+test('a human-readable line has time, level, message and fields', () => {
   const { lines, logger } = logTo({});
   logger.warn('the peer is slow', { peer: 2, address: '10.0.0.2:7400', why: 'no answer', nothing: undefined });
   expect(lines).toHaveLength(1);
@@ -16,7 +16,7 @@ test('a line for people: when, how bad, what, and the facts', () => {
   );
 });
 
-test('what comes from outside can neither break a line nor paint on a terminal', () => {
+test('outside text cannot break a line or control the terminal', () => {
   const { lines, logger } = logTo({});
   logger.info('said\nx', { text: 'a\n2026 ERROR forged', color: '\u001b[31m', list: ['\u202e'] });
   expect(lines).toHaveLength(1);

@@ -47,7 +47,7 @@ function credentialsOf(identity: CertificateIdentity): ChannelCredentials {
 
 const nodeCredentials = (nodeId: number) => credentialsOf({ kind: 'node', clusterId: testClusterId, nodeId });
 
-/** Starts a node, where it was before if it was there. */
+/** Starts a node, at its previous address if it has one. */
 async function start(id: number, options: Partial<DaemonOptions> = {}): Promise<Daemon> {
   const listen = nodes.get(id)?.address ?? '127.0.0.1:0';
   const tls = authority.issueNode(join(running.folder, `tls-${id}`), id);
@@ -92,7 +92,7 @@ async function change(asked: number, ids: number[]): Promise<void> {
 }
 
 describe('a node that was down while the members changed', () => {
-  test('finds its way back through the one member that it knows, though a new one leads', async () => {
+  test('rejoins through the one member that it knows, although a new one leads', async () => {
     await cluster(1, 2, 3);
     await leaderOf(1);
     await nodeAt(3).stop();
@@ -107,7 +107,7 @@ describe('a node that was down while the members changed', () => {
     await running.writeOnLeader([...nodes.values()], 'more', admin);
   });
 
-  test('needs the address of a member if it knows none any more, and then finds its way back', async () => {
+  test('needs the address of a member to rejoin if it knows none', async () => {
     await cluster(1, 2, 3);
     await leaderOf(1);
     await nodeAt(3).stop();

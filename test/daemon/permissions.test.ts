@@ -20,7 +20,7 @@ import { Listener } from '../../src/daemon/connections/listener.js';
 import { RecordingLogger, unloaded } from '../control/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
-/** Every service of our own that the proto files define, as the table names it: nothing of it is written by hand. */
+/** All raftctl services in the proto files. */
 const protos = join(import.meta.dirname, '../../proto');
 const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter((file) =>
   /^raftctl\b.*\.proto$/.test(file),
@@ -29,7 +29,7 @@ const services: ServiceDefinition[] = Object.values(loadSync(files, { includeDir
   'format' in definition ? [] : [definition],
 );
 const paths = services.flatMap((service) => Object.values(service).map(({ path }) => path));
-/** A service that somebody has added and forgotten to give permissions. */
+/** A method that is missing from the table of permissions. */
 const forgotten = '/raftctl.v1.NewService/Forgotten';
 
 test('the table has every method of every proto, and no other', () => {
@@ -50,14 +50,14 @@ test.each([
   '/__proto__/toString',
   '/constructor/name',
   '',
-])('%s is nobody’s, whoever asks', (path) => {
+])('%s is denied to every role', (path) => {
   expect(permissionOf(path)).toBeUndefined();
   for (const standing of [...clientRoles, 'node', undefined] as const) {
     expect(isAllowed(standing, permissionOf(path))).toBe(false);
   }
 });
 
-describe('a server asks of each method what the table says', () => {
+describe('a server enforces the table of permissions', () => {
   const authority = new TestAuthority();
   const logger = new RecordingLogger();
   const tokens = clientRoles.map((role) => ({ role, token: newToken() }));
@@ -152,7 +152,7 @@ describe('a server asks of each method what the table says', () => {
           ? 'who?'
           : code;
 
-  test('for every method and every standing', async () => {
+  test('for every method and every role', async () => {
     const clientOf = (role: ClientRole) => dial({ kind: 'client', clusterId: testClusterId, role, name: `c-${role}` });
     const bare = dial();
     const columns: [string, (path: string) => Promise<status>][] = [
@@ -171,7 +171,7 @@ describe('a server asks of each method what the table says', () => {
     for (const path of [...paths, forgotten].sort()) {
       called.length = 0;
       const codes = await Promise.all(columns.map(([, ask]) => ask(path)));
-      // Whoever is refused has not reached the handler.
+      // Denied calls do not reach the handler.
       expect(called).toHaveLength(codes.filter((code) => code === status.OK).length);
       const cells = codes.map((code) => String(mark(code)).padEnd(11));
       lines.push([path.slice('/raftctl.v1.'.length).padEnd(48), ...cells].join('').trimEnd());
@@ -184,7 +184,7 @@ describe('a server asks of each method what the table says', () => {
     await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('permissions.txt');
   });
 
-  test('and of whom it does not know nothing helps', async () => {
+  test('and denies invalid credentials', async () => {
     const bare = dial();
     const viewer = dial({ kind: 'client', clusterId: testClusterId, role: 'viewer', name: 'v' });
     const get = '/raftctl.v1.KvService/Get';

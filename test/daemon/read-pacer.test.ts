@@ -5,16 +5,16 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ReadPacer } from '../../src/daemon/connections/read-pacer.js';
 
 const limits = { turnMs: 10, waitMaxMs: 1000, waitCalmMs: 200 };
-/** What one message costs to work on, on the clock of these tests. */
+/** Cost of one message on the test clock. */
 const costMs = 4;
-/** Messages that fit a turn: the first one begins it, the third one is worked on at 8 ms, and with the fourth one, at 12 ms, it is over. */
+/** Messages start at 0, 4, 8 and 12 ms. The fourth ends the turn. */
 const messagesPerTurn = 4;
 
 let clockMs = 0;
 let pacer: ReadPacer;
 let server: Server;
 let open: Socket[];
-/** What was read, in order, by the name of its sender; and a bar for each turn of the event loop that passed. */
+/** The senders of the messages read, in order, with a bar for each turn of the event loop. */
 let seen: string[];
 let isWatching = false;
 
@@ -74,7 +74,7 @@ const turns = () => seen.join(' ').split('|');
 const readIn = (turn: string) => turn.split(' ').filter((name) => name !== '').length;
 const total = () => turns().reduce((sum, turn) => sum + readIn(turn), 0);
 
-test('however many callers write at once, a turn reads no more of them than fit its time, and each comes to his turn', async () => {
+test('a turn reads only as many callers as fit its time, and all are read in the end', async () => {
   const callers = await callersNamed('caller', 40);
   watchTurns();
   for (const { far } of callers) far.write('x');
@@ -83,7 +83,7 @@ test('however many callers write at once, a turn reads no more of them than fit 
   expect(new Set(seen).size).toBe(callers.length + 1);
 });
 
-test('a caller who never stops writing does not keep the others waiting', async () => {
+test('a caller that never stops writing does not starve the others', async () => {
   const greedy = await caller('greedy');
   const modest = await callersNamed('modest', 10);
   const pour = () => {
@@ -109,7 +109,7 @@ test('a peer is read in every turn, held callers or not', async () => {
   await until(() => total() === callers.length + 1);
 });
 
-test('one who turns out to be a peer while it is held is let on at once', async () => {
+test('a paused connection is resumed at once if it belongs to a peer', async () => {
   const callers = await callersNamed('caller', 30);
   for (const { far } of callers) far.write('x');
   await until(() => total() > 0);
@@ -148,7 +148,7 @@ test('callers are refused from when they wait too long until they wait a short t
   await until(() => !pacer.isRefusing);
 });
 
-test('connections with nothing to say are not taken for callers who wait', async () => {
+test('idle connections do not count as waiting', async () => {
   await callersNamed('idle', 50);
   const busy = await caller('busy');
   for (let message = 1; message <= 20; message++) {

@@ -37,7 +37,7 @@ async function openProposals(daemon: Daemon, credentials: ChannelCredentials, me
   return { ended };
 }
 
-/** What a viewer shows. @param validDays until the certificate ends */
+/** The credentials of a viewer. */
 function viewer(validDays?: number): ChannelCredentials {
   const { cert, key } = authority.certify(
     { kind: 'client', clusterId: testClusterId, role: 'viewer', name: 'v' },

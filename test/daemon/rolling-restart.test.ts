@@ -4,7 +4,7 @@ import type { Daemon } from '../../src/daemon/index.js';
 import { KvServiceClient } from '../../src/gen/raftctl/v1/kv.js';
 import { RunningDaemons } from './running-daemons.js';
 
-/** Reads all the time, on every node in turn, with what gRPC does by itself about a call that a node has not begun. */
+/** Reads from all nodes in turn, with only the transparent retries of gRPC. */
 class PlainReaders {
   readonly failures: unknown[] = [];
   /** Nodes that have answered since it was last cleared. */

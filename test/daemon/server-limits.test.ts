@@ -24,7 +24,7 @@ async function dial(address: string): Promise<Socket> {
   return socket;
 }
 
-describe('a node bears callers that mean it no good', () => {
+describe('a node with hostile callers', () => {
   let running: RunningDaemons;
   let daemon: Daemon;
   beforeEach(async () => {
@@ -33,7 +33,7 @@ describe('a node bears callers that mean it no good', () => {
   });
   afterEach(() => running.close());
 
-  /** It still answers everybody else. */
+  /** Checks that the node still answers. */
   async function expectServing(): Promise<void> {
     const client = running.clientOf(ClusterServiceClient, daemon);
     expect(await unary(client, ClusterServiceService.getStatus, {})).toMatchObject({ status: { id: 1 } });
@@ -56,7 +56,7 @@ describe('a node bears callers that mean it no good', () => {
     });
   }
 
-  test('says how many calls one connection may have open: few until one of them has a name', async () => {
+  test('allows few calls on a connection until one is authenticated', async () => {
     const session = connectHttp2(`http://${daemon.address}`);
     await once(session, 'remoteSettings');
     expect(session.remoteSettings.maxConcurrentStreams).toBe(strangerStreamsMax);
@@ -68,7 +68,7 @@ describe('a node bears callers that mean it no good', () => {
     session.destroy();
   });
 
-  test('lets more of a snapshot be under way than HTTP/2 does, once a connection', async () => {
+  test('widens the window for a snapshot, once for each connection', async () => {
     const session = connectHttp2(`http://${daemon.address}`);
     await once(session, 'remoteSettings');
     const path = TransportServiceService.sendSnapshot.path;
@@ -83,7 +83,7 @@ describe('a node bears callers that mean it no good', () => {
     session.destroy();
   });
 
-  test('takes no message that is larger than the largest', async () => {
+  test('refuses a message over the size limit', async () => {
     expect(await call(KvServiceService.put.path, Buffer.alloc(5 * 1024 * 1024))).toBe(status.RESOURCE_EXHAUSTED);
     await expectServing();
   });

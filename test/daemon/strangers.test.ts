@@ -46,7 +46,7 @@ function startNode(id: number, listen = '127.0.0.1:0'): Promise<Daemon> {
   return running.start(id, { listen, tls: authority.issueNode(join(running.folder, `tls-${id}`), id), config: calm });
 }
 
-/** Stops a node and starts it again where it was. */
+/** Restarts a node at the same address. */
 async function restart(id: number): Promise<void> {
   await nodeAt(id).stop();
   nodes[id - 1] = await startNode(id, nodeAt(id).address);
@@ -122,7 +122,7 @@ describe('a valid certificate of a node that is not a member', () => {
 });
 
 describe('a valid certificate of a member', () => {
-  test('does not do without its data directory, whatever its holder says of its configuration', async () => {
+  test('is refused without its data directory, whatever configuration it claims', async () => {
     const isKnown = ({ id, instance }: Member) => id === 3 && instance !== undefined;
     await running.until(nodeAt(1), ({ members }) => members.some(isKnown), admin);
     await nodeAt(3).stop();

@@ -9,7 +9,7 @@ const dayMs = 86_400_000;
 /** Id of the cluster for which test certificates are, unless a test says otherwise. */
 export const testClusterId = 'c0'.repeat(16);
 
-/** Certificates for `localhost` and 127.0.0.1, good from yesterday until tomorrow, made on the spot so that no key is ever kept. */
+/** Issues short-lived certificates for `localhost` and 127.0.0.1, so that no key is checked in. */
 export class TestAuthority {
   readonly #now = Date.now();
   readonly #authority = CertificateAuthority.create({

@@ -22,7 +22,7 @@ function event(log: number): TraceEvent {
 
 const linesOf = (file: string) => readFileSync(file, 'utf8').trimEnd().split('\n');
 
-test('what is traced is in the file once it is closed, behind what was there, and for the owner alone', async () => {
+test('events are appended to a private file by the time it is closed', async () => {
   const file = join(folder, 'new.ndjson');
   for (const run of [1, 2]) {
     const trace = openTraceFile(file, logger);

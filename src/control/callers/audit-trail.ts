@@ -9,42 +9,40 @@ import type { Caller } from './callers.js';
 
 /** Metadata key under which a node names its data directory when it forwards a record. */
 export const instanceKey = 'raftctl-instance';
-/** Records of one caller that wait for a leader. */
+/** Limit of one caller's records that wait for a leader. */
 export const pendingAuditMax = 256;
-/** Between two attempts to have a record written down, in milliseconds. */
 const retryMs = 1000;
 
-/** Of what is remembered, in characters. */
 const targetCharactersMax = 300;
 const reasonCharactersMax = 1000;
 
-/** What a caller asked for, as the trail remembers it. Never a key or a value of the state machine. */
+/** A request as the trail records it. It never contains keys or values. */
 interface AuditedRequest {
-  /** The command that asks for it, as `member change`. */
+  /** The command, such as `member change`. */
   readonly verb: string;
   readonly target: string;
   readonly reason?: string;
-  /** By which the caller knows it; left out, it gets one of its own. */
+  /** Default: a random id. */
   readonly requestId?: string;
-  /** What came of it where the call itself went well. */
+  /** Overrides the result `ok` if the call succeeded but the change did not. */
   readonly outcome?: () => ErrorCode | undefined;
 }
 
-/** What a trail needs of the rest. */
+/** Dependencies of an `AuditTrail`. */
 export interface AuditTrailOptions {
   readonly node: Pick<NodeApi, 'id' | 'recordAudit'>;
   readonly logger: Logger;
   readonly wallClock: () => number;
-  /** Has the leader at an address write a record down; left out, a node that does not lead waits until it does. */
+  /** Sends a record to the leader. Without it, records wait until this node leads. */
   readonly forward?: (address: string, event: HistoryEvent) => Promise<void>;
 }
 
-/** Outcomes after which nothing was tried: the caller goes elsewhere, or asks for something else. */
+/** These results are not recorded, because no change was attempted. */
 const nothingTried: ReadonlySet<string> = new Set<ErrorCode>(['E_NOT_LEADER', 'E_STOPPED', 'E_USAGE', 'E_WRONG_NODE']);
 
 /**
- * Who asked for which change, and what came of it: in this node's log at once, and in the log of the cluster as soon as there is a leader to
- * write it down. A node that does not lead gives its records to the leader, one after the other, until each is taken.
+ * Records administrative requests with their callers and results. A record goes to the log of this process at once, and
+ * to the replicated log as soon as there is a leader. Followers forward their records in order, with retries.
  */
 export class AuditTrail {
   readonly #pending: HistoryEvent[] = [];
@@ -61,10 +59,7 @@ export class AuditTrail {
       this.note(call.caller, request, result === 'ok' ? (request.outcome?.() ?? result) : result);
   }
 
-  /**
-   * Lets a caller make a change. None can pass unrecorded, nor make the trail forget another one's.
-   * @throws RaftctlError E_OVERLOADED while too many of his records wait
-   */
+  /** @throws RaftctlError E_OVERLOADED if too many of the caller's records wait; no change may go unrecorded */
   admit({ name, identity }: Caller): void {
     const waiting = this.#pending.filter(({ audit }) => audit?.identity === identity).length;
     if (waiting < pendingAuditMax) return;
@@ -74,7 +69,7 @@ export class AuditTrail {
     });
   }
 
-  /** A call has ended. @param result `ok` or an error code */
+  /** Records a finished request. */
   note({ name, identity, role, from }: Caller, request: AuditedRequest, result: 'ok' | ErrorCode): void {
     if (nothingTried.has(result)) return;
     const { verb } = request;
@@ -96,7 +91,7 @@ export class AuditTrail {
     void this.#write();
   }
 
-  /** What is not written down by now stays in this node's log alone. */
+  /** Drops the pending records, with a warning for each. */
   stop(): void {
     this.#stopped = true;
     clearTimeout(this.#timer);
@@ -104,7 +99,7 @@ export class AuditTrail {
       this.options.logger.warn('an audit record is in this log alone', { text });
   }
 
-  /** Counts a request with an equal one whose record waits. The first record may be on its way. */
+  /** Counts a repeated request in its pending record. The first record is skipped, because it may be in flight. */
   #merge(event: HistoryEvent): boolean {
     const equal = this.#pending.findLast((other, at) => at > 0 && keyOf(other) === keyOf(event));
     if (equal?.audit === undefined) return false;

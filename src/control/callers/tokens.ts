@@ -4,27 +4,21 @@ import { RaftctlError } from '../../base/errors.js';
 import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
 import { isToken, tokenHash } from '../../credentials/index.js';
 
-/** Tokens that a node may know. */
 const tokensMax = 1000;
 
-/** Whose a token is. */
 interface TokenOwner {
   readonly name: string;
   readonly role: ClientRole;
 }
 
-/**
- * The tokens that a node takes, each as its hash: who reads the file cannot make a call with it. A plain hash is enough, because a token is random
- * and not a password that can be guessed.
- */
+/** The tokens that a node accepts, as hashes. A plain hash is enough, because tokens are random. */
 export class TokenTable {
   /** @param owners by the hash of the token, in hex */
   private constructor(private readonly owners: ReadonlyMap<string, TokenOwner>) {}
 
   /**
-   * Reads lines of role, name and hash; empty ones, and those that begin with `#`, say nothing.
-   * @param file named in errors
-   * @throws RaftctlError E_USAGE with the number of the line
+   * Parses lines of role, name and hash. Empty lines and lines that begin with `#` are ignored.
+   * @throws RaftctlError E_USAGE with the file name and line number
    */
   static parse(text: string, file: string): TokenTable {
     const owners = new Map<string, TokenOwner>();
@@ -43,21 +37,19 @@ export class TokenTable {
     return new TokenTable(owners);
   }
 
-  /** Owner of a token; undefined if the token is unknown. Hashes are compared, so the time that it takes tells nothing about the tokens. */
+  /** Undefined for an unknown token. Only hashes are compared, so the timing reveals nothing. */
   ownerOf(token: string): TokenOwner | undefined {
     return isToken(token) ? this.owners.get(tokenHash(token).toString('hex')) : undefined;
   }
 }
 
-/** Wrong tokens from one address within a window after which each further one is answered late. */
+/** After this many wrong tokens from one address within the window, further ones are answered late. */
 export const wrongTokensMax = 10;
-/** Length of the window that begins with the first of them, in milliseconds. */
 export const wrongTokensWindowMs = 60_000;
-/** How late these answers are, in milliseconds: callers still wait for them. */
 export const lateAnswerMs = 250;
-/** Late answers at a time, of all addresses. Others come at once: each call that waits takes memory. */
+/** Limit of concurrent delayed answers, because each takes memory. Others are sent at once. */
 export const lateAnswersMax = 100;
-/** Addresses that are remembered; strangers can have any number, and the one that began longest ago is forgotten first. */
+/** Limit of tracked addresses. The oldest is dropped first. */
 export const wrongTokenAddressesMax = 4096;
 
 interface Window {
@@ -65,19 +57,16 @@ interface Window {
   wrong: number;
 }
 
-/**
- * Slows down callers that show one wrong token after the other, by address. A right token is never slowed down: others behind the same address may
- * have a wrong one.
- */
+/** Throttles wrong tokens by address. Valid tokens are never delayed, because callers can share an address. */
 export class WrongTokens {
   readonly #windows = new Map<string, Window>();
-  /** Late answers that were given since a moment ago. */
+  /** Answers delayed within the last `lateAnswerMs`. */
   #late = { sinceMs: 0, answers: 0 };
 
-  /** @param clock milliseconds; where it goes back, windows begin anew */
+  /** @param clock milliseconds; if it goes back, the windows restart */
   constructor(private readonly clock: () => number) {}
 
-  /** A token from this end of a connection was wrong. @returns how late that is to be answered, in milliseconds */
+  /** Counts a wrong token from HOST:PORT. Returns the delay of the answer in milliseconds. */
   note(peer: string): number {
     const address = networkOf(hostOf(peer));
     const window = this.#current(address);

@@ -1,24 +1,22 @@
 import type { RaftctlError } from '../../base/errors.js';
 import type { ReadPermits } from '../../node/api.js';
 
-/** Bytes of answers that are made in one turn of the event loop; the last one may have more. */
+/** Budget of all reads in one turn of the event loop. The last read may exceed it. */
 const bytesPerTurn = 256 * 1024;
-/** Time for reads in one turn of the event loop, in milliseconds; the last one may take more. */
 const msPerTurn = 5;
 
-/** Why nothing may be read for callers now; undefined where it may. */
+/** Returns an error if reads must be refused now. */
 export type RefusalOfRead = () => RaftctlError | undefined;
 
 /**
- * Lets reads look into the state as long as they are quick and what they find is little, and a few in each turn from then on. One round confirms hundreds of them
- * at the same time; what waits is then a small question, and not an answer that may be ten thousand times as large. Callers take turns: a caller with many
- * reads waits for itself and not the others for it.
+ * Spreads reads over turns of the event loop. One quorum round can confirm hundreds of reads at once, and a response
+ * can be far larger than its request. Callers are served round-robin, so a caller with many reads delays only itself.
  */
 export class ReadTurns {
   #bytes = 0;
-  /** When the reads of this turn have had their time; undefined as long as there was none. */
+  /** End of this turn's time budget; undefined before its first read. */
   #endsMs: number | undefined;
-  /** The reads of each caller, in the order in which the callers have their turn. */
+  /** Waiting reads by caller, in round-robin order. */
   readonly #waiting = new Map<string, (() => void)[]>();
 
   constructor(
@@ -31,7 +29,7 @@ export class ReadTurns {
     return { ask: () => this.ask(caller), found: (bytes) => this.found(bytes) };
   }
 
-  /** @returns undefined if the caller may read at once; otherwise when it may, and rejects where it may not */
+  /** Returns undefined if the caller may read at once, or else a promise of its turn. */
   ask(caller: string): Promise<void> | undefined {
     if (this.#waiting.size === 0 && this.#hasTime()) {
       const refusal = this.refusal();
@@ -49,10 +47,10 @@ export class ReadTurns {
     });
   }
 
-  /** A read has found so many bytes. */
+  /** Charges the size of a result to this turn. */
   found(bytes: number): void {
     this.#bytes += bytes;
-    this.#letNext();
+    this.#startNext();
   }
 
   #hasTime(): boolean {
@@ -67,11 +65,11 @@ export class ReadTurns {
   #nextTurn(): void {
     this.#bytes = 0;
     this.#endsMs = undefined;
-    this.#letNext();
+    this.#startNext();
   }
 
-  /** The one after it follows when this one has found something, or in the next turn. */
-  #letNext(): void {
+  /** Starts one waiting read. Its `found`, or the next turn, starts the next one. */
+  #startNext(): void {
     if (this.#waiting.size === 0 || !this.#hasTime()) return;
     const [next] = this.#waiting;
     if (next === undefined) return;

@@ -14,10 +14,7 @@ import { badField, checkMembers, checkName, checkNodeId, checkNodeIds, requirePr
 import type { Call } from '../server/call.js';
 import { type Handlers, read, unary, watch } from '../server/handler.js';
 
-/**
- * Bootstrap and the node's own view of things; needs no leader.
- * @param certifiedId cluster for which the node's certificate is; undefined where there is no TLS
- */
+/** Bootstrap, status and state hashes. @param certifiedId the cluster in the node's certificate */
 export function clusterService(
   node: NodeApi,
   trail: AuditTrail,
@@ -72,17 +69,17 @@ function checkBootstrap(request: BootstrapRequest, certifiedId: string | undefin
   return spec;
 }
 
-/** Least time between two answers of one watcher, in milliseconds. */
+/** Minimum time between two responses to one watcher. */
 const watchIntervalMs = 100;
 
-/** Answers to all watchers together, a second. Each costs about as much as a call, and what is news to one is news to all. */
+/** Limit for all watchers together. Each response costs about as much as a call. */
 const answersPerSecondMax = 250;
 
-/** Has the watchers of a node answered one after the other, and not all of them in one turn of the event loop. */
+/** Spreads the responses to watchers over time. */
 export class AnswerSlots {
   #nextMs = 0;
 
-  /** Takes the next slot that is free. @returns milliseconds until then */
+  /** Reserves the next free slot, and returns the milliseconds until then. */
   take(nowMs: number): number {
     const slotMs = Math.max(nowMs, this.#nextMs);
     this.#nextMs = slotMs + 1000 / answersPerSecondMax;
@@ -90,10 +87,7 @@ export class AnswerSlots {
   }
 }
 
-/**
- * The node's status now and again after each change, at most ten times a second, and less often where there are many watchers. It is read when the watcher asks for the next one:
- * whoever is slow sees fewer states, never older ones, and nothing queues up for it.
- */
+/** Yields the status now and after each change. A slow watcher skips states, so nothing queues up. */
 export async function* watchStatus(
   node: NodeApi,
   slots: AnswerSlots,
@@ -117,10 +111,9 @@ export async function* watchStatus(
   }
 }
 
-/** Of one audit record. */
 const auditBytesMax = 16 * 1024;
 
-/** What happened to the cluster, from its log. */
+/** The events and audit records of the cluster. */
 export function historyService(node: NodeApi): Handlers<HistoryServiceService> {
   return {
     listEvents: read((request) => node.listEvents(request)),

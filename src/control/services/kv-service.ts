@@ -21,7 +21,7 @@ import { badField, checkSession, readConsistency } from '../request-checks.js';
 import type { Call } from '../server/call.js';
 import { type Handlers, unary } from '../server/handler.js';
 
-/** The key-value machine over gRPC: encodes commands and queries, decodes what the machine answers. */
+/** The service of the key-value state machine. */
 export function kvService(node: NodeApi): Handlers<KvServiceService> {
   const command = async (op: KvCommand['op'], session: Session | undefined) => {
     const { index, term, result, duplicate } = await propose(node, 'kv', encode(KvCommand, { op }), session);
@@ -41,7 +41,7 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
     put: unary('changes', async ({ key, value, session, omitPrev }) => {
       check('key', keyProblem(key));
       check('value', jsonProblem(value));
-      // A session keeps the result, and all replicas must keep the same one: also those that do not know the flag yet.
+      // A session stores the result. It must be the same on replicas that do not know `omitPrev` yet.
       const put = session === undefined ? { key, value, omitPrev } : { key, value };
       const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
       return { index, term, version: result.version, prev: omitPrev ? undefined : result.prev, duplicate };
@@ -79,10 +79,10 @@ function checkExpectation(expect: KvExpectation | undefined): void {
   if (condition.$case === 'value') check('expect.value', jsonProblem(condition.value));
 }
 
-/** The machine has one thing to ask for. */
+/** The register has only one query. */
 const readQuery = new Uint8Array(0);
 
-/** The register machine over gRPC: encodes commands, decodes what the machine answers. */
+/** The service of the register state machine. */
 export function registerService(node: NodeApi): Handlers<RegisterServiceService> {
   const command = async (wanted: RegisterCommand, session: Session | undefined) => {
     const { index, term, result, duplicate } = await propose(
@@ -122,7 +122,6 @@ function queryMachine(node: NodeApi, machine: string, query: Uint8Array, consist
   return node.query(query, readConsistency(consistency), call);
 }
 
-/** Refuses a call that is meant for another state machine than the one that the node runs. */
 function requireMachine(node: NodeApi, wanted: string): void {
   if (node.stateMachine === wanted) return;
   throw new RaftctlError(

@@ -31,7 +31,7 @@ const reasonBytesMax = 1024;
 const abilitiesMax = 256;
 const certificateNameBytesMax = 512;
 
-/** Who belongs to the cluster, and changes of that. */
+/** Members and membership changes. */
 export function memberService(node: NodeApi, trail: AuditTrail): Handlers<MemberServiceService> {
   return {
     listMembers: read(() => ({ clusterId: node.status().clusterId, ...node.listMembers() })),
@@ -74,7 +74,7 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
       if (caller.via === 'certificate' && caller.nodeId !== member.id) {
         throw new RaftctlError('E_PERMISSION', `${caller.name} cannot announce node ${member.id}, only itself`);
       }
-      // Without it the node could not compare it with the known one.
+      // Omitting the instance must not bypass its comparison with the known one.
       if (caller.via === 'certificate') requirePresent('member.instance', member.instance);
       checkAbilities(request.abilities);
       return node.announce(request);
@@ -95,7 +95,7 @@ function targetOf({ voters, learners }: ChangeMembersRequest): string {
     .join(' ');
 }
 
-/** What came of a change whose events have ended well: they do so, too, when their reader leaves while it goes on. */
+/** The outcome of a change by its last event. The events also end if the caller leaves while the change goes on. */
 function outcomeOf(last: ChangeMembersResponse | undefined, explicitLeave: boolean): ErrorCode | undefined {
   if (last === undefined || last.unchanged) return undefined;
   switch (last.phase) {
@@ -113,7 +113,7 @@ function outcomeOf(last: ChangeMembersResponse | undefined, explicitLeave: boole
   }
 }
 
-/** What can be said of a change without knowing the cluster; what it would do to the cluster is for the node's plan to judge. */
+/** Checks the form of the request. The node checks its effect on the cluster. */
 function checkChange(request: ChangeMembersRequest): void {
   if (request.voters === undefined && request.learners === undefined && request.peers.length === 0) {
     throw badField('voters', 'or learners must be given');
@@ -127,7 +127,7 @@ function checkChange(request: ChangeMembersRequest): void {
   if (request.maxRounds === 0) throw badField('max_rounds', 'must be 1 or more');
   if (request.promotion !== undefined) checkPromotion(request.promotion);
   if (request.promotion !== undefined && request.keepSpare === true) {
-    throw badField('keep_spare', 'leaves nobody to promote');
+    throw badField('keep_spare', 'leaves no node to promote');
   }
 }
 
@@ -140,7 +140,7 @@ function checkPromotion({ when, voterDownMs }: Promotion): void {
   if (!isForDown && voterDownMs > 0) throw badField('promotion.voter_down_ms', 'is for VOTER_DOWN alone');
 }
 
-/** What a stranger says of itself is told to people: so much of it. */
+/** Abilities come from nodes that are not members, and are shown to operators. */
 function checkAbilities(abilities: NodeAbilities | undefined): void {
   const { features = [], certificateNames = [] } = abilities ?? {};
   if (features.length + certificateNames.length > abilitiesMax) {
@@ -150,7 +150,6 @@ function checkAbilities(abilities: NodeAbilities | undefined): void {
   for (const name of certificateNames) checkBytes('abilities.certificate_names', name, certificateNameBytesMax);
 }
 
-/** What a member may be given another of; absent fields stay. */
 function checkUpdate({ id, address, name, zone }: UpdateMemberRequest): void {
   checkNodeId('id', id);
   if (address !== undefined) checkDialAddress('address', address);

@@ -114,10 +114,10 @@ function readPage(node: NodeApi, from: number, to: number, entriesMax: number): 
   return page;
 }
 
-/** Methods that one call may ask for. */
+/** Limit of methods in one `CanI` request. */
 const methodsMax = 200;
 
-/** Who a caller is here, and what it may do. */
+/** The identity and permissions of the caller. */
 export function authService(node: NodeApi): Handlers<AuthServiceService> {
   return {
     whoAmI: read((_, { caller }) => ({ ...caller, nodeId: node.id, role: caller.role ?? '' })),

@@ -4,21 +4,20 @@ import { Command, CommandKind, type Session } from '../../gen/raftctl/v1/proposa
 import type { Proposal } from '../../node/api.js';
 import { badField, checkSession, decodeStrictly } from '../request-checks.js';
 
-/** A `ProposeStreamRequest`. A command that cannot be taken is the error to answer it with. */
+/** A decoded `ProposeStreamRequest`. An invalid command is replaced by its error. */
 export interface ProposalBatch {
   readonly firstTag: number;
   readonly commands: readonly (Proposal | RaftctlError)[];
 }
 
-/** Commands in one message: what they cost is paid in one go, while the node does nothing else. */
+/** Limits for one message, which blocks the event loop while it is decoded. Invalid commands cost most. */
 export const commandsMax = 1024;
-/** And those that cannot be taken, whose errors cost most. */
 const refusedMax = 64;
 
-/** Field numbers with wire types, as they stand in an encoded message. */
+/** Protobuf tags: field number and wire type. */
 const Tag = { firstTag: 0x08, commands: 0x12 } as const;
 
-/** @throws Error for bytes that are no such message, whose tag would it be?, and for too many commands */
+/** @throws Error if the message is malformed or has too many commands */
 export function decodeProposalBatch(bytes: Uint8Array): ProposalBatch {
   const reader = new BinaryReader(bytes);
   const commandReader = new CommandReader();
@@ -52,30 +51,29 @@ function readCommand(reader: CommandReader, data: Uint8Array): Proposal | Raftct
   }
 }
 
-/** What a client may propose, as far as can be said of it without knowing the cluster. @throws RaftctlError E_USAGE */
+/** Checks the form of a client's proposal. @throws RaftctlError E_USAGE */
 export function checkProposal({ kind, session }: Proposal): void {
   if (kind !== CommandKind.RAW && kind !== CommandKind.MACHINE) throw badField('kind', 'must be RAW or MACHINE');
   checkSession(session);
 }
 
-/** Field numbers with wire types, as they stand in an encoded command and in its session. */
 const CommandTag = { kind: 0x08, session: 0x12, payload: 0x1a } as const;
 const SessionTag = { clientId: 0x0a, sequence: 0x10, lowestPending: 0x18 } as const;
 
 const noBytes = new Uint8Array();
 
 /**
- * Reads commands that come together. Nearly all are written in one way, and by one client: then there is little to do for each, where the decoder for
- * everything would be the dearest part of a proposal.
+ * Decodes the commands of one message. Nearly all have the canonical encoding and the same client id. A fast path for
+ * them raises the rate of a proposal stream by 10 % (bench/README.md).
  */
 class CommandReader {
-  /** The client of the last command, as it is written. */
+  /** The encoded client id of the previous command. */
   #client: Uint8Array = noBytes;
   #clientId = '';
   #data: Uint8Array = noBytes;
   #at = 0;
 
-  /** @throws Error for bytes that are no command */
+  /** @throws Error if the command is malformed */
   read(data: Uint8Array): Proposal {
     this.#data = data;
     this.#at = 0;
@@ -87,7 +85,7 @@ class CommandReader {
     return command;
   }
 
-  /** What every encoder makes of a command: its fields in their order, each once, and no others. Undefined where it is not that. */
+  /** Returns undefined unless the command has only known fields, in order, each once. */
   #readCanonical(): Proposal | undefined {
     const data = this.#data;
     const kind = data[1];
@@ -105,7 +103,7 @@ class CommandReader {
     return this.#at + bytes === data.length ? { kind, session, payload: data.subarray(this.#at) } : undefined;
   }
 
-  /** Undefined where it is of another client than the last one. */
+  /** Returns undefined if the client differs from the previous one. */
   #session(bytes: number): Session | undefined {
     const end = this.#at + bytes;
     if (this.#data[this.#at++] !== SessionTag.clientId || !this.#isSameClient(this.#varint())) return undefined;
@@ -128,7 +126,7 @@ class CommandReader {
     return true;
   }
 
-  /** What lies behind the end counts as 0, and leaves the position there. */
+  /** Bytes past the end read as 0, and the position moves past the end. */
   #varint(): number {
     let value = 0;
     for (let factor = 1; ; factor *= 0x80) {

@@ -147,11 +147,11 @@ class ProposeStream {
 
 const outcomeUnknown = (why: string) => new RaftctlError('E_OUTCOME_UNKNOWN', why, { changed: 'unknown' });
 
-/** What one message gathers: bytes of results, and refusals that differ. Whoever takes the outcomes then keeps below what one message may have. */
+/** A response is sent at these limits, to stay below the maximum message size. */
 const resultBytesMax = 256 * 1024;
 const refusalsMax = 256;
 
-/** Gathers outcomes of proposals. Most that end together were proposed together: they are said as runs, which cost little each. */
+/** Collects outcomes for one response. Consecutive similar outcomes are encoded as one run. */
 class OutcomeRuns {
   #applied: AppliedProposals[] = [];
   #failed: FailedProposals[] = [];
@@ -162,7 +162,6 @@ class OutcomeRuns {
     return this.#resultBytes;
   }
 
-  /** Whether it is time to take them. */
   get isFull(): boolean {
     return this.#resultBytes >= resultBytesMax || this.#failed.length >= refusalsMax;
   }
@@ -182,7 +181,7 @@ class OutcomeRuns {
     this.#lastError = error;
   }
 
-  /** Undefined where nothing was gathered since the last time. */
+  /** Returns the collected outcomes, if any, and starts again. */
   take(): ProposeStreamResponse | undefined {
     if (this.#applied.length === 0 && this.#failed.length === 0) return undefined;
     const response = { applied: this.#applied, failed: this.#failed };
@@ -194,13 +193,12 @@ class OutcomeRuns {
   }
 }
 
-/** Whether two proposals were refused for one reason: thousands may be, each with an error of its own. */
 function isSame(one: RaftctlError | undefined, other: RaftctlError): boolean {
   if (one === other) return true;
   return one?.code === other.code && one.message === other.message && one.leaderHint === other.leaderHint;
 }
 
-/** Whether the next outcome belongs to a run; the second one says whether the run is of one entry or of many. */
+/** The second outcome decides whether a run shares one entry or has consecutive entries. */
 function continuesRun(run: AppliedProposals, tag: number, { index, term, duplicate }: ProposalResult): boolean {
   const { length } = run.results;
   if (run.firstTag + length !== tag || run.term !== term || run.duplicate !== duplicate) return false;

@@ -12,7 +12,7 @@ import {
 } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 
-/** Offers gRPC reflection of the control plane, from the proto files that come with the package. */
+/** Registers gRPC reflection, from the proto files of the package. */
 export function addReflection(server: Pick<Server, 'addService'>): void {
   const root = join(dirname(createRequire(import.meta.url).resolve('raftctl/package.json')), 'proto');
   const files = readdirSync(join(root, 'raftctl/v1')).map((name) => `raftctl/v1/${name}`);
@@ -21,10 +21,7 @@ export function addReflection(server: Pick<Server, 'addService'>): void {
   new ReflectionService(withLinkedDescriptors(definition), { services }).addToServer(server);
 }
 
-/**
- * The same definition with file descriptors that clients can link. The loader makes one file a package, and leaves out what it imports
- * and the packages of the types that it names, so that a client of the reflection finds no service in it.
- */
+/** Repairs the loader's file descriptors. They lack imports and full type names, so clients cannot link them. */
 export function withLinkedDescriptors(definition: PackageDefinition): PackageDefinition {
   const files = new Map<string, FileDescriptorProto>();
   for (const bytes of Object.values(definition).flatMap(encodedFiles)) {
@@ -65,7 +62,7 @@ function messageNames(scope: string, messages: readonly DescriptorProto[]): stri
   });
 }
 
-/** Writes every reference of a file in full, and imports the files that they lead to. */
+/** Qualifies every type reference of a file, and adds the imports. */
 function link(file: FileDescriptorProto, fileOfType: ReadonlyMap<string, string>): void {
   const imports = new Set<string>();
   const resolve = (reference: string, scope: string): string => {
@@ -83,7 +80,7 @@ function link(file: FileDescriptorProto, fileOfType: ReadonlyMap<string, string>
     const inner = `${scope}.${message.name}`;
     for (const field of message.field) if (field.typeName !== '') field.typeName = resolve(field.typeName, inner);
     for (const nested of message.nestedType) linkMessage(nested, inner);
-    // The loader ends a reserved range one too early, and strict clients refuse one that is empty. None needs them.
+    // The loader ends reserved ranges one too early, and strict clients refuse empty ranges.
     message.reservedRange = [];
   };
   const scope = `.${file.package}`;

@@ -5,54 +5,51 @@ import type { Rank } from '../../control/index.js';
 import type { MonotonicClock } from '../../node/ports.js';
 import { nameOf } from './read-pacer.js';
 
-/** How many connections a node has at once. Members of the cluster and all others have as many slots each. */
+/** Connection limits. Members and other callers each have their own set of slots. */
 export interface ConnectionLimits {
   readonly connectionsMax: number;
-  /** More slots, which admins alone get. */
+  /** Further slots for admins. */
   readonly reservedMax: number;
-  /** From one address of IPv4, or one /64 network of IPv6; those of this machine do not count. */
+  /** For one IPv4 address or IPv6 /64 network. Loopback is exempt. */
   readonly connectionsPerAddressMax: number;
-  /** Where there are too many, one on which nothing has moved for so long makes room for another, in milliseconds. Peers are never so idlest. */
+  /** A connection that is idle this long may be evicted. Peers ping more often. */
   readonly idleMs: number;
-  /** Connections without a place that are open at once, and how long each may be, in milliseconds. */
+  /** Number and lifetime of connections without a slot. */
   readonly extraMax: number;
   readonly extraMs: number;
 }
 
 interface Connection {
-  /** HOST:PORT of its other end. */
   readonly name: string;
   readonly socket: Socket;
   readonly address: string;
-  /** Whether its other end has shown who it is. */
   isAuthenticated: boolean;
-  /** Undefined as long as it has none. */
   slots?: Slots | undefined;
-  /** Why it has no place. */
+  /** Why it has no slot. */
   refusal?: string | undefined;
-  /** Bytes both ways when it was last looked at, and when they were last others than before. */
+  /** Bytes read and written at the last sample. */
   bytes: number;
   activeAtMs: number;
 }
 
 /**
- * The connections that a node has. When there are as many as may be, a new one takes the place of one that has not shown who it is, as by a certificate or
- * a call with a token; see `FairShare` for which. If there is none, it takes the place of the one that has been idlest for longest. If there is none either,
- * the new connection stays open for a moment without a place: its calls are refused with the reason, unless it turns out to be an admin's or a member's.
- * So no crowd locks out a member, however many connections come from its machine.
+ * The open connections of a port. The name of a connection is the HOST:PORT of its remote end.
+ * If all slots are taken, a new connection evicts an unauthenticated one (see `FairShare`), or else the one that has
+ * been idle longest. Failing that, it stays open briefly without a slot. Its calls are then refused with the reason,
+ * unless it belongs to an admin or a member. So a flood cannot lock out a member, even from the same machine.
  */
 export class ConnectionTable {
   readonly #connections = new Map<string, Connection>();
-  /** Those without a place, the oldest first. */
+  /** Connections without a slot, oldest first. */
   readonly #extra = new Set<Connection>();
-  /** Those that have a place and have not shown who they are. */
+  /** Unauthenticated connections with a slot. */
   readonly #strangers = new FairShare<Connection>();
   readonly #members: Slots;
   readonly #others: Slots;
   readonly #reserved: Slots;
   #sampler: NodeJS.Timeout | undefined;
 
-  /** @param onRefused told of each connection that is closed because it had no place */
+  /** @param onRefused called for each connection that is closed for lack of a slot */
   constructor(
     private readonly limits: ConnectionLimits,
     private readonly clock: MonotonicClock,
@@ -67,7 +64,6 @@ export class ConnectionTable {
     return Array.from(this.#connections.values(), ({ socket }) => socket);
   }
 
-  /** Enters a new connection. */
   add(socket: Socket): void {
     const [name, address] = [nameOf(socket), socket.remoteAddress ?? ''];
     const connection: Connection = {
@@ -85,7 +81,7 @@ export class ConnectionTable {
     this.#sampleWhileCrowded();
   }
 
-  /** Why a call on a connection is refused; undefined if it has a place. @param name HOST:PORT of its other end @param rank of the call */
+  /** Notes a call on a connection. Returns the reason to refuse it if the connection has no slot. */
   refusalOf(name: string, rank: Rank): string | undefined {
     if (this.#strangers.size + this.#extra.size === 0) return undefined;
     const connection = this.#connections.get(name);
@@ -95,7 +91,6 @@ export class ConnectionTable {
     return connection.refusal;
   }
 
-  /** The other end of a connection has shown who it is. @param name HOST:PORT of its other end */
   markAuthenticated(name: string): void {
     const connection = this.#connections.get(name);
     if (connection === undefined || connection.isAuthenticated) return;
@@ -110,7 +105,6 @@ export class ConnectionTable {
     return connection?.isAuthenticated === false ? connection.socket.bytesRead : undefined;
   }
 
-  /** A connection is that of a member. @param name HOST:PORT of its other end */
   markMember(name: string): void {
     const connection = this.#connections.get(name);
     if (connection === undefined || connection.slots === this.#members) return;
@@ -118,14 +112,14 @@ export class ConnectionTable {
     this.#move(connection, this.#members);
   }
 
-  /** Gives a connection one of these slots, if there is one. */
+  /** Moves a connection to other slots, if one is free. */
   #move(connection: Connection, slots: Slots): void {
     if (slots.refusalOf(connection.address) !== undefined) return;
     this.#freeSlot(connection);
     slots.take(connection);
   }
 
-  /** @returns why there is no place for a connection, if it is so */
+  /** Returns the reason if there is no slot. */
   #assignSlot(connection: Connection): string | undefined {
     const { address, isAuthenticated } = connection;
     const refusal = this.#others.refusalOf(address);
@@ -136,7 +130,6 @@ export class ConnectionTable {
     return undefined;
   }
 
-  /** Leaves a connection open for a moment without a place. */
   #keepBriefly(connection: Connection, refusal: string): void {
     connection.refusal = refusal;
     this.#extra.add(connection);
@@ -145,7 +138,7 @@ export class ConnectionTable {
     setTimeout(() => this.#refuse(connection), this.limits.extraMs).unref();
   }
 
-  /** Closes a connection that has no place yet. */
+  /** Closes a connection if it still has no slot. */
   #refuse(connection: Connection): void {
     if (!this.#extra.has(connection)) return;
     this.onRefused(connection.name, connection.refusal ?? '');
@@ -165,7 +158,7 @@ export class ConnectionTable {
     this.#sampleWhileCrowded();
   }
 
-  /** Closes the connection that is the first to go. @returns whether there was one */
+  /** Returns whether a connection was evicted. */
   #evictFor(address: string): boolean {
     const isFull = this.#others.isFullFor(address);
     const stranger = this.#strangers.next(isFull ? address : undefined);
@@ -193,7 +186,7 @@ export class ConnectionTable {
     connection.socket.destroy();
   }
 
-  /** Nobody has to know who is idlest as long as there is room. */
+  /** Idle times matter only when slots are scarce. */
   #sampleWhileCrowded(): void {
     const isCrowded = this.#connections.size > this.limits.connectionsMax * (3 / 4);
     if (isCrowded && this.#sampler === undefined) {
@@ -227,7 +220,7 @@ class Slots {
     return (this.#takenFrom.get(networkOf(address)) ?? 0) >= this.limits.connectionsPerAddressMax;
   }
 
-  /** Why a connection from this address gets no place now; undefined if it gets one. */
+  /** Why this address gets no slot; undefined if it gets one. */
   refusalOf(address: string): string | undefined {
     const { connectionsMax, connectionsPerAddressMax } = this.limits;
     if (this.isFullFor(address)) {

@@ -16,9 +16,8 @@ import { type ConnectionLimits, ConnectionTable } from './connection-table.js';
 import { nameOf } from './read-pacer.js';
 import { readAuthorities, revocationOf } from './revocation.js';
 
-/** Limits of the socket in front of the gRPC server. */
 interface ListenerLimits extends ConnectionLimits {
-  /** Until a connection has to be secured, and its first bytes are there. */
+  /** Timeout for the TLS handshake, and for the HTTP/2 preface. */
   readonly handshakeMs: number;
 }
 
@@ -32,43 +31,37 @@ export const defaultListenerLimits: ListenerLimits = {
   handshakeMs: 10_000,
 };
 
-/** Bytes with which every HTTP/2 connection begins. */
+/** Length of the HTTP/2 connection preface. */
 const prefaceBytes = 24;
 
-/** Oldest version of TLS that is spoken. */
 const minVersion = 'TLSv1.3';
 
-/** What others are shown, and the authority that must have certified them. */
 type Pems = Pick<SecureContextOptions, 'ca' | 'cert' | 'key'>;
 
-/** How connections are secured, and what their other ends must show. */
+/** The TLS settings of a listener. */
 export interface ListenerSecurity {
   readonly tls: Pems;
-  /** Whether one without a certificate is let in, to show a token instead. One that shows a stranger's certificate never is. */
+  /** Accept connections without a certificate, for tokens. Invalid certificates are always refused. */
   readonly withoutCertificate: boolean;
   readonly isMember?: (nodeId: number) => boolean;
 }
 
-/**
- * The port of a node. Stands in front of the gRPC server because that one bounds neither connections nor the time of a greeting, and
- * hands it only connections that are within the limits and, with TLS, belong to somebody whom our authority knows.
- */
+/** The port of a node. It limits connections and does the TLS handshake, because grpc-js limits neither. */
 export class Listener {
-  /** Nothing is read of a connection before its turn has come. */
   readonly #server = createNetServer({ pauseOnConnect: true }, (socket) => this.#admit(socket));
   readonly #secure: TlsServer | undefined;
-  /** HOST:PORT of those whose connection is being secured. One that has hung up is no longer known by its socket of TLS. */
+  /** By HOST:PORT, because a closed TLS socket no longer knows its address. */
   readonly #handshaking = new Set<string>();
-  /** Connections on which a certificate was shown. */
+  /** Connections with a client certificate. */
   readonly #certified = new Set<TLSSocket>();
   #authorities: readonly X509Certificate[] = [];
   readonly connections: ConnectionTable;
   #isClosed = false;
 
   /**
-   * @param onConnection is given each connection, secured where there is TLS
-   * @param onRefused is told of each one that could not be secured, or had no place, and why
-   * @param schedule runs what takes a connection in, now or later: securing one costs as much as many calls do
+   * @param onConnection gets each accepted connection, after the handshake
+   * @param onRefused called if a handshake fails or there is no slot
+   * @param schedule may delay a new connection, because a handshake costs as much as many calls
    */
   constructor(
     security: ListenerSecurity | undefined,
@@ -78,7 +71,7 @@ export class Listener {
     private readonly schedule = (run: () => void): void => run(),
   ) {
     this.connections = new ConnectionTable(limits, monotonicClock, (from, reason) => {
-      // It has not hung up by itself.
+      // Do not report it as a hang-up too.
       this.#handshaking.delete(from);
       onRefused(from, reason, 'E_OVERLOADED');
     });
@@ -92,14 +85,14 @@ export class Listener {
     return listenOn(this.#server, address);
   }
 
-  /** Shows this certificate to those who connect from now on, and wants theirs to be of its authority; only where there was one before. */
+  /** Replaces the certificate and authority for new connections. */
   secureWith({ ca, cert, key }: Pems): void {
     assert(this.#secure !== undefined, 'a listener stays secured, or plain');
     this.#secure.setSecureContext({ ca, cert, key, minVersion });
     this.#authorities = readAuthorities(ca);
   }
 
-  /** Cuts the connections whose certificates would be refused now. */
+  /** Closes the connections whose certificates are no longer valid. */
   closeRevoked(): void {
     for (const socket of this.#certified) {
       const reason = revocationOf(socket.getPeerX509Certificate(), this.#authorities, Date.now());
@@ -109,20 +102,20 @@ export class Listener {
     }
   }
 
-  /** Takes no more connections; those that were handed over stay. @param onEnded called when the last one has ended */
+  /** Stops listening. @param onEnded called when the last open connection has ended */
   close(onEnded?: () => void): void {
     this.#isClosed = true;
     this.#server.close(onEnded);
   }
 
-  /** Cuts every connection. */
+  /** Destroys all connections. */
   destroy(): void {
     this.#handshaking.clear();
     for (const socket of this.connections.sockets()) socket.destroy();
   }
 
   #admit(socket: Socket): void {
-    // Whoever reads the socket hears of its end; an error without a listener would end the process.
+    // An error without a listener would end the process. `close` follows it.
     socket.on('error', () => {});
     this.connections.add(socket);
     socket.setNoDelay(true);
@@ -135,7 +128,7 @@ export class Listener {
         this.#secure.emit('connection', socket);
         return;
       }
-      // HTTP/2 takes a socket for one that is being read.
+      // HTTP/2 expects a socket that is already reading.
       socket.read(0);
       this.#handOver(socket);
     });
@@ -151,7 +144,7 @@ export class Listener {
     this.onConnection(socket);
   }
 
-  /** Who has said nothing has only looked whether somebody listens. */
+  /** A connection that sent nothing was only a port probe. */
   #hungUp(from: string, bytesRead: number): void {
     if (!this.#handshaking.delete(from) || bytesRead === 0) return;
     this.onRefused(from, 'it hung up in the handshake: it may not trust the certificate of this node', 'E_TLS');
@@ -164,7 +157,7 @@ export class Listener {
       key,
       handshakeTimeout: this.limits.handshakeMs,
       requestCert: true,
-      // Judged below: left to itself, the server would cut strangers off without a word to us.
+      // Checked below, so that the reason can be logged.
       rejectUnauthorized: false,
       minVersion,
       ALPNProtocols: ['h2'],
@@ -199,7 +192,7 @@ export class Listener {
   }
 }
 
-/** gRPC asks for the certificate at each call; decoding it costs about as much as a small call does. */
+/** grpc-js asks for the certificate at each call, and decoding it costs as much as a small call. */
 function cacheCertificate(socket: TLSSocket) {
   const certificate = socket.getPeerCertificate(true);
   socket.getPeerCertificate = () => certificate;

@@ -10,52 +10,46 @@ const defaultPaceLimits = {
 };
 
 /**
- * Reading of a socket as Node's HTTP/2 does it, underneath the stream: `pause()` of the socket does not reach it. There is no public way, and a
- * stream of our own in between would double what a message costs. HTTP/2 stops reading, too, while a write to a slow reader is under way;
- * letting such a socket on lets in no more than the calls that one connection may have open.
+ * The private handle of a socket. Node's HTTP/2 reads from it directly, so `socket.pause()` has no effect. A stream of
+ * our own in between would nearly double the cost of a message.
  */
 interface ReadHandle {
   readStart?(): number;
   readStop?(): number;
 }
 
-/** A connection whose reading is paced. */
 interface Paced {
   readonly socket: Socket;
-  /** When it was last paused. */
   pausedAtMs: number;
-  /** The last turn in which something of it was worked on, and how long that took, in milliseconds. */
+  /** The last turn in which it was served, and the time that it used then. */
   turn: number;
   usedMs: number;
 }
 
-/** Connections that are paused. */
 interface Queue {
-  /** In the order in which they are let on. */
+  /** In the order of resuming. */
   readonly paused: Set<Paced>;
-  /** How many are let on in a turn: twice as many after one that had time left, half as many after one that had not. */
+  /** Connections to resume in a turn. Doubles after a turn with time left, and halves otherwise. */
   batch: number;
 }
 
-/** A connection that has used more of a turn is busy, in milliseconds. */
+/** A connection that uses more of a turn counts as busy. */
 const quietMs = 2;
 
 /**
- * Shares the event loop between the callers of a node and its own work. Node reads every socket that has something before it looks at a timer again: a
- * thousand callers who write at once would keep a leader from its heartbeats for seconds, and cost it its leadership.
- *
- * What callers send is counted in time. When it has used up its share of a turn, no more of their sockets are read in it; timers and the node's
- * own turn come next, and then those who have waited longest. Busy and quiet connections take turns: an administrator does not wait until the calls of a
- * crowd are answered. The sockets of peers are never paused. What is not read waits at the other end of the line, and costs this node nothing.
+ * Shares the event loop between callers and the node's own work. Node reads all ready sockets before it runs timers, so
+ * a burst of calls could delay heartbeats for seconds and cause an election.
+ * When callers have used their share of a turn, their sockets are paused. Later turns resume them, longest wait first.
+ * Busy and quiet connections alternate, so that an admin does not wait for a flood. Peers are never paused. Connections
+ * are identified by `nameOf`.
  */
 export class ReadPacer {
   readonly #byName = new Map<string, Paced>();
   readonly #flowing = new Set<Paced>();
   readonly #busy: Queue = { paused: new Set(), batch: 1 };
   readonly #quiet: Queue = { paused: new Set(), batch: 1 };
-  /** Of which connections were let on last. */
+  /** The queue that was resumed last. */
   #last = this.#busy;
-  /** Number of the turn, and what was worked on last in it. */
   #turn = 0;
   #current: Paced | undefined;
   #currentSinceMs = 0;
@@ -70,12 +64,12 @@ export class ReadPacer {
     private readonly limits = defaultPaceLimits,
   ) {}
 
-  /** Whether callers have waited so long for being read that they are better told to come back. */
+  /** Whether connections wait so long that load should be refused. */
   get isRefusing(): boolean {
     return this.#isRefusing;
   }
 
-  /** Paces this connection from now on, until it is closed. */
+  /** Paces a connection until it closes. */
   add(socket: Socket): void {
     const name = nameOf(socket);
     const paced = { socket, pausedAtMs: 0, turn: 0, usedMs: 0 };
@@ -87,7 +81,7 @@ export class ReadPacer {
     });
   }
 
-  /** Holds this connection no more: it is a peer's. @param name HOST:PORT of its other end */
+  /** Stops pacing the connection of a peer. */
   exempt(name: string): void {
     const paced = this.#byName.get(name);
     if (paced === undefined) return;
@@ -95,15 +89,11 @@ export class ReadPacer {
     readHandleOf(paced.socket)?.readStart?.();
   }
 
-  /** Cuts this connection. @param name HOST:PORT of its other end */
   disconnect(name: string): void {
     this.#byName.get(name)?.socket.destroy();
   }
 
-  /**
-   * Something of a caller is being worked on: it counts against the callers' share of this turn.
-   * @param name HOST:PORT of the other end of its connection
-   */
+  /** Reports that work for a connection begins. It counts against the callers' share of this turn. */
   spend(name?: string): void {
     const now = this.clock();
     this.#attribute(name === undefined ? undefined : this.#byName.get(name), now);
@@ -115,7 +105,7 @@ export class ReadPacer {
     }
   }
 
-  /** Runs this now where the turn has time for it, and otherwise in a later one, in the order of asking. */
+  /** Runs a task now if the turn has time left, or else in a later turn, in order. */
   schedule(run: () => void): void {
     if (this.#isExhausted || this.#waiting.length > 0) {
       this.#waiting.push(run);
@@ -125,7 +115,7 @@ export class ReadPacer {
     run();
   }
 
-  /** What was worked on last has taken until now. */
+  /** Charges the elapsed time to the current connection, and switches to the next. */
   #attribute(next: Paced | undefined, now: number): void {
     if (this.#current !== undefined) this.#current.usedMs += now - this.#currentSinceMs;
     this.#current = next;
@@ -150,12 +140,12 @@ export class ReadPacer {
       if (paced.turn === this.#turn) served.push(paced);
       else this.#quiet.paused.add(paced);
     }
-    // They come after those that were not read in this turn.
+    // Connections that were served in this turn queue last.
     for (const paced of served) (paced.usedMs > quietMs ? this.#busy : this.#quiet).paused.add(paced);
     this.#flowing.clear();
   }
 
-  /** The node's own turn comes in the same phase, and timers in the next one; then the sockets that are let on here are read. */
+  /** The node's own turn and the timers run before the resumed sockets are read. */
   #endTurn(): void {
     this.#awaitsEndOfTurn = false;
     const { paused, batch } = this.#last;
@@ -205,7 +195,7 @@ export class ReadPacer {
   }
 }
 
-/** HOST:PORT of the other end of a connection, as gRPC has it. */
+/** HOST:PORT of the remote end, as `getPeer` of grpc-js writes it. */
 export const nameOf = ({ remoteAddress, remotePort }: Socket) => `${remoteAddress}:${remotePort}`;
 
 function readHandleOf(socket: Socket): ReadHandle | undefined {

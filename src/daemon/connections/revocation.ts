@@ -4,7 +4,7 @@ import { identityIn } from '../../base/certificate-identity.js';
 
 const pemPattern = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
-/** Certificates between that of a caller and an authority; nobody has so many. */
+/** Longest certificate chain that is followed. */
 const chainMax = 10;
 
 /** The authorities in a PEM file. */
@@ -13,9 +13,9 @@ export function readAuthorities(ca: SecureContextOptions['ca']): readonly X509Ce
 }
 
 /**
- * Why a connection that was let in with a certificate would be refused now; undefined if it would not. A node whose certificate has ended stays until its connection breaks:
- * a cluster must not stop at night because all its certificates end at one moment.
- * @param nowMs milliseconds since 1970-01-01 UTC
+ * Why the certificate of an open connection is no longer valid; undefined if it is. Expired node certificates are
+ * tolerated, because they often all expire at once, which would stop the cluster.
+ * @param nowMs Unix milliseconds
  */
 export function revocationOf(
   certificate: X509Certificate | undefined,
