@@ -13,7 +13,7 @@ export const errorTextBytesMax = 1000;
 const factsBytesMax = 2000;
 const hintBytesMax = 300;
 
-/** The raftctl client reads the code in the `ErrorDetail`. The gRPC status is for other clients. */
+/** Our own client reads the code in the `ErrorDetail`. The gRPC status is for other clients. */
 const statusOfCode: Record<ErrorCode, status> = {
   E_INTERNAL: status.INTERNAL,
   E_USAGE: status.INVALID_ARGUMENT,

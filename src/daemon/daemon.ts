@@ -128,7 +128,7 @@ class RunningDaemon implements Daemon {
     await node.start();
     this.#startAnnouncing(advertise ?? this.address);
     const onPoll = () => {
-      listener.closeRevoked();
+      listener.closeRevoked(Date.now());
       dispatcher.endRevoked();
     };
     credentials.watch({ onTls: (tls) => listener.secureWith(tls), onPoll }, credentialsPollMs);

@@ -58,7 +58,7 @@ describe('bootstrap', () => {
   test.each<[string, BootstrapSpec | undefined, number, RegExp]>([
     ['no specification', undefined, 1, /^spec: /],
     ['no node', spec, 0, /^node_id: /],
-    ['a cluster id that is none', { ...spec, clusterId: 'prod' }, 1, /^spec.cluster_id: /],
+    ['an invalid cluster id', { ...spec, clusterId: 'prod' }, 1, /^spec.cluster_id: /],
     ['a name with control characters', { ...spec, name: 'a\nb' }, 1, /^spec.name: /],
     ['no voters', { ...spec, voters: [], learners: [1, 2, 3, 4] }, 1, /^spec.voters: /],
     ['a voter that is a learner too', { ...spec, learners: [3, 4] }, 1, /^spec.voters and spec.learners: .* twice/],

@@ -97,7 +97,7 @@ describe('bad input, what is in the messages', () => {
       /^E_REFUSED there is no other voter/,
     ],
     [
-      '19: a node that nobody knows',
+      '19: an unknown node',
       LeaderServiceService.transferLeader,
       { target: 2 ** 53 - 1, maxLag: undefined },
       /^E_NOT_FOUND/,
@@ -116,7 +116,7 @@ describe('bad input, what is in the messages', () => {
       /^taken/,
     ],
     [
-      '21: a cluster id that is none',
+      '21: an invalid cluster id',
       ClusterServiceService.bootstrap,
       { spec: { clusterId: 'c1', name: '', members: [], voters: [], learners: [] }, nodeId: 1 },
       /^E_USAGE spec.cluster_id/,
@@ -184,7 +184,7 @@ describe('bad input, what is in the messages', () => {
       { keepEntries: 2 ** 53 - 1 },
       /^taken/,
     ],
-    ['34: a condition that is none', compareAndSet, cas(undefined), /^E_USAGE expect/],
+    ['34: an invalid condition', compareAndSet, cas(undefined), /^E_USAGE expect/],
     [
       '34: a condition on a version that no write had',
       compareAndSet,
@@ -198,12 +198,7 @@ describe('bad input, what is in the messages', () => {
       /^E_USAGE expect.absent/,
     ],
     ['36: a page of more than there may be', list, ListRequest.fromPartial({ limit: 2 ** 32 - 1 }), /^taken/],
-    [
-      '36: a place that is none to go on after',
-      list,
-      ListRequest.fromPartial({ after: 'x'.repeat(2000) }),
-      /^E_USAGE after/,
-    ],
+    ['36: an invalid cursor', list, ListRequest.fromPartial({ after: 'x'.repeat(2000) }), /^E_USAGE after/],
     [
       '37: the history from a change that is still to come',
       HistoryServiceService.listEvents,
@@ -250,7 +245,7 @@ describe('bad input, what is in the messages', () => {
   test.each<[string, Buffer]>([
     ['15: bytes of no kind', Buffer.from('ff'.repeat(30), 'hex')],
     ['15: a number that does not end', Buffer.from(`08${'ff'.repeat(20)}`, 'hex')],
-    ['15: ten thousand groups in groups that nobody knows', Buffer.alloc(10_000, (15 << 3) | 3)],
+    ['15: ten thousand nested unknown groups', Buffer.alloc(10_000, (15 << 3) | 3)],
     ['15: a length beyond the end', Buffer.from('0a7f61', 'hex')],
     ['17: a key that is no UTF-8', Buffer.from('0a01ff12023131', 'hex')],
     ['19: an id of 2^64 - 1', Buffer.from('1a0b10ffffffffffffffffff01', 'hex')],

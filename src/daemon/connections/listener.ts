@@ -92,10 +92,10 @@ export class Listener {
     this.#authorities = readAuthorities(ca);
   }
 
-  /** Closes the connections whose certificates are no longer valid. */
-  closeRevoked(): void {
+  /** Closes the connections whose certificates are no longer valid. @param nowMs Unix milliseconds */
+  closeRevoked(nowMs: number): void {
     for (const socket of this.#certified) {
-      const reason = revocationOf(socket.getPeerX509Certificate(), this.#authorities, Date.now());
+      const reason = revocationOf(socket.getPeerX509Certificate(), this.#authorities, nowMs);
       if (reason === undefined) continue;
       this.onRefused(nameOf(socket), reason, 'E_TLS');
       socket.destroy();

@@ -23,7 +23,7 @@ export function revocationOf(
   nowMs: number,
 ): string | undefined {
   if (certificate === undefined) return undefined;
-  if (!isCertifiedBy(authorities, certificate)) return 'the authority of its certificate is none of ours any more';
+  if (!isCertifiedBy(authorities, certificate)) return 'the authority of its certificate is no longer trusted';
   const isNode = identityIn(certificate.subjectAltName)?.kind === 'node';
   return !isNode && Date.parse(certificate.validTo) < nowMs ? 'its certificate has expired' : undefined;
 }
