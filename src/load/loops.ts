@@ -35,8 +35,8 @@ export async function closedLoop(call: Call, options: LoadTimes & { readonly inF
 const lateAfterMs = 10;
 
 /**
- * Open loop: requests are due at a fixed rate, whether or not earlier ones are answered. Beyond `inFlightMax` they wait.
- * Latency counts from the due time, so a stalled server cannot hide the requests that it delayed (coordinated omission).
+ * Open loop: requests are due at a fixed rate, even if earlier ones are unanswered. Beyond `inFlightMax` they wait.
+ * Latency counts from the due time, so a stalled server cannot hide the requests that it delayed.
  */
 export async function openLoop(call: Call, options: LoadTimes & { perSecond: number; inFlightMax: number }) {
   const { perSecond, inFlightMax, signal } = options;

@@ -61,9 +61,9 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
     role: isLeader ? 'leader' : roleOf(status, set),
     set,
     address: node.address,
-    /** It answers this client. */
+    /** The node answers this client. */
     reachable: status !== undefined,
-    /** It answers or refuses this client, or a node that answers is connected to it. */
+    /** The node answers or refuses this client, or a reachable node is connected to it. */
     running: node.isRunning,
     term: status?.hardState?.term ?? null,
     commit: status?.log?.commit ?? null,
@@ -128,7 +128,7 @@ export function toProgressData(peer: PeerProgress, leader: NodeStatus) {
   };
 }
 
-/** The bounds and size of a log; zeros if there is none. */
+/** The bounds and size of a log; zeros without a log. */
 export function toLogData(log: LogStatus | undefined) {
   const { first = 0, last = 0, commit = 0, applied = 0, bytes = 0 } = log ?? {};
   return { first, last, commit, applied, bytes };

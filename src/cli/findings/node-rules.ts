@@ -20,7 +20,8 @@ export const nodeRules: Rules = {
         const next = [view.nodes.find((node) => node.id === id)?.error?.hint ?? `raftctl node show ${id}`];
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
       } else {
-        const what = `${name} is unreachable${lastSeenMs === null ? '' : ` for ${formatDuration(lastSeenMs)}`}${reason}`;
+const duration = lastSeenMs === null ? '' : ` for ${formatDuration(lastSeenMs)}`;
+const what = `${name} is unreachable${duration}${reason}`;
         const start = error?.code === 'E_CONN_TIMEOUT' ? `start ${name}, or resume it if it hangs` : `start ${name}`;
         const next = [start, `raftctl wait node=${id}:caught-up`];
         const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
@@ -99,7 +100,8 @@ export const nodeRules: Rules = {
   *outOfService({ members }) {
     for (const { id, name, role, drained, electionsPaused } of members) {
       if (drained) {
-        const what = `${name} is drained: it ${role === 'leader' ? 'leads only until another voter can' : 'does not lead'}`;
+const effect = role === 'leader' ? 'leads only until another voter can' : 'does not lead';
+const what = `${name} is drained: it ${effect}`;
         const next = [`raftctl node undrain ${id}`];
         yield { id: 'drained', code: 'W_DRAINED', severity: 'warning', what, next, nodes: [id] };
       } else if (electionsPaused) {
@@ -153,7 +155,7 @@ function replicationProblem(
     return { id: 'needs-snapshot', severity: 'warning', what: 'is behind the compacted log and needs a snapshot' };
   }
   if (state === 'probe' && earlier?.state === 'probe' && earlier.match === match) {
-    return { id: 'probe', severity: 'warning', what: 'is still being probed for the last entry that matches the leader' };
+    return { id: 'probe', severity: 'warning', what: 'is still being probed for its last matching entry' };
   }
   if (lag === null || lag <= maxLag) return undefined;
   return typeof earlier?.lag === 'number' && lag >= earlier.lag

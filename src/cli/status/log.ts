@@ -9,7 +9,7 @@ const lastDefault = 50;
 const summaryCharsMax = 100;
 
 /** A log entry in JSON output. */
-export type EntryData = ReturnType<typeof toEntryData>;
+type EntryData = ReturnType<typeof toEntryData>;
 
 /** A range of indexes, or the `last` N entries. Without a `node`, the leader is asked. */
 type EntryRange = Partial<Record<'from' | 'to' | 'last' | 'node', number | undefined>>;

@@ -37,7 +37,7 @@ export function topScreen(state: TopState, now: Date, terminal: Terminal): strin
   const spare = Math.max(1, bodyHeight - (cluster?.data.nodes.length ?? 0) - 3);
   const lowerHeight = panel === 'events' ? bodyHeight : Math.min(spare, panel ? panelLinesMax : eventLinesMax);
   const table = cluster ? tableLines(state, terminal).slice(0, Math.max(0, bodyHeight - lowerHeight)) : [];
-  const lower = (panel === undefined || panel === 'events' ? eventLines(state) : panelLines(state)).slice(0, lowerHeight);
+  const lower = panelLines(state).slice(0, lowerHeight);
   const gap = Array.from({ length: bodyHeight - table.length - lower.length }, (): Line => ['']);
   const lines: Line[] = [...header, ...table, ...gap, ...lower, [footer, 'dim']];
   return lines.slice(0, height).map(([text, color]) => {
@@ -129,6 +129,7 @@ function eventLines({ events }: TopState): Line[] {
 }
 
 function panelLines(state: TopState): Line[] {
+  if (state.panel === undefined || state.panel === 'events') return eventLines(state);
   const node = selectedNode(state);
   if (state.cluster === undefined || node === undefined) return [['no node is shown', 'dim']];
   const lines = state.panel === 'what-if' ? whatIfPanel(node, state.cluster) : nodePanel(node);

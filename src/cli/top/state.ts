@@ -25,7 +25,7 @@ export interface TopState {
   readonly paused?: boolean;
   readonly showConfig?: boolean;
   readonly selected?: number | undefined;
-  /** What the lower part shows instead of the latest events. `events` takes the whole screen. */
+  /** The panel that replaces the latest events. `events` takes the whole screen. */
   readonly panel?: 'node' | 'what-if' | 'events' | undefined;
 }
 
