@@ -11,7 +11,8 @@
  *
  * A streaming load uses `MeasuredWindow` directly. `mergeReports` combines several processes. Read next: `loops.ts`.
  */
-export { type Call, closedLoop, openLoop } from './loops.js';
+
 export { LatencyHistogram, type LatencySummary } from './latency-histogram.js';
 export { type LoadReport, type LoadReportJson, mergeReports, reportFromJson } from './load-report.js';
+export { type Call, closedLoop, openLoop } from './loops.js';
 export { MeasuredWindow, pause } from './measured-window.js';

@@ -79,8 +79,8 @@ export async function openLoop(call: Call, options: LoadTimes & { perSecond: num
   }
   for (; dueMs(next) < window.untilMs; next++) {
     if (dueMs(next) < window.fromMs) continue;
- window.late();
- window.took(window.untilMs - dueMs(next));
+    window.late();
+    window.took(window.untilMs - dueMs(next));
   }
   await Promise.all(inFlight);
   return window.report();

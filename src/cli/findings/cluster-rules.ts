@@ -108,7 +108,9 @@ type Cause = Pick<Finding, 'what'> & Partial<Finding>;
 
 /** This is only a note, because `identityRules` reports the fenced nodes or the copy. */
 function laterIncarnation({ data: { leader, nodes, copies } }: Facts): Cause | undefined {
-  const hasMetOne = nodes.some((node) => node.role === 'fenced' || copies.some((copy) => copy.address === node.address));
+  const hasMetOne = nodes.some(
+    (node) => node.role === 'fenced' || copies.some((copy) => copy.address === node.address),
+  );
   if (leader !== null || !hasMetOne) return undefined;
   return { severity: 'note', what: 'the nodes have heard of a later incarnation' };
 }

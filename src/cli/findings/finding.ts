@@ -22,7 +22,15 @@ export interface Finding {
 }
 
 /** A check of `cluster health`. */
-export type CheckId = 'leader' | 'quorum' | 'members' | 'replication' | 'configuration' | 'storage' | 'versions' | 'tolerance';
+export type CheckId =
+  | 'leader'
+  | 'quorum'
+  | 'members'
+  | 'replication'
+  | 'configuration'
+  | 'storage'
+  | 'versions'
+  | 'tolerance';
 
 /** The input of the rules. */
 export interface Facts {

@@ -14,7 +14,9 @@ export const identityRules: Rules = {
       code: 'W_FENCED',
       severity: 'acts-now',
       what: `${names} ${fenced.length === 1 ? 'is' : 'are'} fenced off by a later incarnation of the cluster`,
-      evidence: fenced.map(({ name, status }) => `${name} has ${status?.incarnation}, heard of ${status?.supersededBy}`),
+      evidence: fenced.map(
+        ({ name, status }) => `${name} has ${status?.incarnation}, heard of ${status?.supersededBy}`,
+      ),
       next: [
         `if that is only a copy: stop the copy and ${names}, then raftctl node unfence --data-dir DIR for each`,
         'if the cluster was recovered or restored without them: raftctl node reset --help',

@@ -20,8 +20,8 @@ export const nodeRules: Rules = {
         const next = [view.nodes.find((node) => node.id === id)?.error?.hint ?? `raftctl node show ${id}`];
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
       } else {
-const duration = lastSeenMs === null ? '' : ` for ${formatDuration(lastSeenMs)}`;
-const what = `${name} is unreachable${duration}${reason}`;
+        const duration = lastSeenMs === null ? '' : ` for ${formatDuration(lastSeenMs)}`;
+        const what = `${name} is unreachable${duration}${reason}`;
         const start = error?.code === 'E_CONN_TIMEOUT' ? `start ${name}, or resume it if it hangs` : `start ${name}`;
         const next = [start, `raftctl wait node=${id}:caught-up`];
         const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
@@ -100,8 +100,8 @@ const what = `${name} is unreachable${duration}${reason}`;
   *outOfService({ members }) {
     for (const { id, name, role, drained, electionsPaused } of members) {
       if (drained) {
-const effect = role === 'leader' ? 'leads only until another voter can' : 'does not lead';
-const what = `${name} is drained: it ${effect}`;
+        const effect = role === 'leader' ? 'leads only until another voter can' : 'does not lead';
+        const what = `${name} is drained: it ${effect}`;
         const next = [`raftctl node undrain ${id}`];
         yield { id: 'drained', code: 'W_DRAINED', severity: 'warning', what, next, nodes: [id] };
       } else if (electionsPaused) {

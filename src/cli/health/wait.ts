@@ -32,7 +32,9 @@ export async function waitFor(
   const stop = new AbortController();
   const timer = timeoutMs === 0 ? undefined : setTimeout(() => stop.abort(), timeoutMs);
   const checkAll = (cluster: Assessment) =>
-    Promise.all(wanted.map(async ({ text, check }) => ({ text, impossible: false, ...(await check(cluster, client)) })));
+    Promise.all(
+      wanted.map(async ({ text, check }) => ({ text, impossible: false, ...(await check(cluster, client)) })),
+    );
   const allUnmet = (detail: string) => wanted.map(({ text }) => ({ text, met: false, detail, impossible: false }));
   let conditions = allUnmet('the cluster did not answer in time');
   let problem: RaftctlError | undefined;

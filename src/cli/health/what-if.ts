@@ -80,7 +80,10 @@ export function verdictText({ verdict, tolerates }: WhatIfData): string {
 }
 
 /** The assumption, a row for each phase, the matrix, and the verdict. */
-export async function whatIfText(data: WhatIfData, options: TableOptions & { style: Style; exitCode: number; seenAt: Date }) {
+export async function whatIfText(
+  data: WhatIfData,
+  options: TableOptions & { style: Style; exitCode: number; seenAt: Date },
+) {
   const { style, exitCode, seenAt } = options;
   const table = (heads: string[], rows: string[][]) => renderTable(heads, rows, { ...options, indent: '  ' });
   const yesNo = (value: boolean) => (value ? 'yes' : 'NO');

@@ -57,13 +57,20 @@ export function checkError(message: string, results: readonly CheckResult[]): Ra
 }
 
 /** The results as a table, followed by the verdict: an error with advice, or a sentence for success. */
-export async function checkText(results: readonly CheckResult[], verdict: Error | string, style: Style, options: TableOptions) {
+export async function checkText(
+  results: readonly CheckResult[],
+  verdict: Error | string,
+  style: Style,
+  options: TableOptions,
+) {
   const rows = results.map((result) => {
     const isJudged = result.limit !== null || result.unit === null;
     return [result.name, valueText(result), limitText(result), isJudged ? (result.pass ? 'ok' : 'FAIL') : '-'];
   });
   const lines = [
-    verdict instanceof Error ? `${style.red('FAIL:')} ${escapeControl(verdict.message)}` : `${style.bold('ok:')} ${verdict}`,
+    verdict instanceof Error
+      ? `${style.red('FAIL:')} ${escapeControl(verdict.message)}`
+      : `${style.bold('ok:')} ${verdict}`,
     ...adviceOf(results).map((advice) => `  do: ${escapeControl(advice)}`),
   ];
   const table = await renderTable(['CHECK', 'MEASURED', 'LIMIT', 'RESULT'], rows, options);

@@ -17,7 +17,11 @@ const slowestMsMax = 500;
 const healthIntervalMs = 500;
 
 /** Judges a run at a fixed rate. @param stopped why it ended early, if it did */
-export function judgeLoad({ perSecond, latencies, errors }: LoadReport, rate: number, stopped: string | null): CheckResult[] {
+export function judgeLoad(
+  { perSecond, latencies, errors }: LoadReport,
+  rate: number,
+  stopped: string | null,
+): CheckResult[] {
   const { p50, p99, max } = latencies.summary();
   const failed = Object.values(errors).reduce((sum, count) => sum + count, 0);
   const advice = 'find what is slow: raftctl check disk on each node, raftctl check net, raftctl top';
@@ -36,11 +40,16 @@ export function judgeLoad({ perSecond, latencies, errors }: LoadReport, rate: nu
  * Runs a load, and stops it as soon as the cluster is unhealthy or has a new leader. `stopped` then gives the reason.
  * @throws RaftctlError E_REFUSED if the cluster is unhealthy at the start
  */
-export async function whileHealthy<Result>(getView: () => Promise<ClusterView>, run: (stop: AbortSignal) => Promise<Result>) {
+export async function whileHealthy<Result>(
+  getView: () => Promise<ClusterView>,
+  run: (stop: AbortSignal) => Promise<Result>,
+) {
   const start = await getView();
   const refusal = reasonToStop(start, start);
   if (refusal !== undefined) {
-    throw new RaftctlError('E_REFUSED', `refusing to load an unhealthy cluster: ${refusal}`, { hint: 'raftctl doctor' });
+    throw new RaftctlError('E_REFUSED', `refusing to load an unhealthy cluster: ${refusal}`, {
+      hint: 'raftctl doctor',
+    });
   }
   const stop = new AbortController();
   const monitor = async () => {

@@ -15,7 +15,11 @@ import { statusScreen } from './screen.js';
 /** The flags of a `WatchCommand`. */
 export const watchFlags = {
   watch: Flags.boolean({ char: 'w', description: 'refresh until Ctrl-C; --watch=5s also sets --interval' }),
-  interval: durationFlag({ description: 'time between updates', default: 2000, range: { least: '100ms', most: '24h' } }),
+  interval: durationFlag({
+    description: 'time between updates',
+    default: 2000,
+    range: { least: '100ms', most: '24h' },
+  }),
 };
 
 type Render = (view: ClusterView) => { data: object; warnings?: readonly Warning[]; text(): Promise<string> };
@@ -27,7 +31,9 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
   /** oclif has no flags with an optional value, so `--watch=5s` becomes two flags. Errors name the typed one. */
   override async init(): Promise<void> {
     const isShort = this.argv.findLast((arg) => /^--(?:watch=|interval)/.test(arg))?.startsWith('--watch=');
-    this.argv = this.argv.flatMap((arg) => (/^--watch=./.test(arg) ? ['--watch', arg.replace('watch', 'interval')] : arg));
+    this.argv = this.argv.flatMap((arg) =>
+      /^--watch=./.test(arg) ? ['--watch', arg.replace('watch', 'interval')] : arg,
+    );
     await super.init().catch((thrown: unknown) => {
       if (isShort && thrown instanceof Error) thrown.message = thrown.message.replace('--interval', '--watch');
       throw thrown;

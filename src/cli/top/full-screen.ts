@@ -59,16 +59,16 @@ export class FullScreen {
   }
 
   readonly close = (): void => {
- if (!this.#open) return;
- this.#open = false;
- this.input.setRawMode(false);
- this.output.write(leave);
+    if (!this.#open) return;
+    this.#open = false;
+    this.input.setRawMode(false);
+    this.output.write(leave);
     process.off('exit', this.close);
     for (const signal of fatalSignals) process.off(signal, this.#onSignal);
     this.output.off('resize', this.onResize);
     this.input.off('data', this.#onData);
     this.input.pause();
-  }
+  };
 
   readonly #onData = (text: string) => {
     for (const [key] of text.matchAll(keyPattern)) this.onKey(keyNames[key] ?? key);

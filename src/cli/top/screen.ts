@@ -53,7 +53,8 @@ function* headerLines(state: TopState, now: Date): Iterable<Line> {
   const { view, health, findings } = cluster;
   const { leader, config, quorum, nodes, change, changeState } = cluster.data;
   const name = `${view.name} ${view.clusterId.slice(0, 8)}`.trim();
-  const leads = leader && `term ${leader.term}  leader ${nameOf(leader.id, view)} ${orUnknown(leader.forMs, formatDuration)}`;
+  const leads =
+    leader && `term ${leader.term}  leader ${nameOf(leader.id, view)} ${orUnknown(leader.forMs, formatDuration)}`;
   const color = ({ healthy: 'bold', degraded: 'yellow', unavailable: 'red' } as const)[health];
   yield [`${name}  ${health}  ${leads ?? 'no leader'}  ${config.phase} @${config.index}  ${clock}`, color];
 
@@ -137,7 +138,9 @@ function panelLines(state: TopState): Line[] {
 }
 
 function* nodePanel(node: NodeData): Iterable<string> {
-  const [uptime, lastSeen, rtt] = [node.uptimeMs, node.lastSeenMs, node.rttMs].map((ms) => orUnknown(ms, formatDuration));
+  const [uptime, lastSeen, rtt] = [node.uptimeMs, node.lastSeenMs, node.rttMs].map((ms) =>
+    orUnknown(ms, formatDuration),
+  );
   const [db, free] = [node.dbBytes, node.diskFreeBytes].map((bytes) => orUnknown(bytes, formatBytes));
   const [term, version] = [orUnknown(node.term), orUnknown(node.version)];
   const service = node.drained ? '   drained' : node.electionsPaused ? '   elections paused' : '';
