@@ -81,8 +81,8 @@ export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): Ra
   }
   const ids = failed.map(({ id }) => id);
   const hint = ids.some(isFinal)
-    ? 'put it right: this cannot be accepted'
-    : `put it right, or accept it: --accept-risk ${ids.join()}`;
+    ? 'fix the cause: this cannot be accepted'
+    : `fix the cause, or accept the risk: --accept-risk ${ids.join()}`;
   return new RaftctlError('E_REFUSED', `${amount(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });
 }
 
@@ -91,7 +91,7 @@ function warningRefusal(verdicts: readonly PlanCheck[]): RaftctlError | undefine
   if (warnings.length === 0) return undefined;
   const ids = warnings.map(({ id }) => id).join(', ');
   const message = `not confirmed, and ${amount(warnings.length, 'check warns', 'checks warn')}: ${ids}`;
-  return new RaftctlError('E_NOT_CONFIRMED', message, { hint: 'to go on all the same, add --yes' });
+  return new RaftctlError('E_NOT_CONFIRMED', message, { hint: 'to continue anyway, add --yes' });
 }
 
 function hintFor(id: string, { facts }: CheckInput): string {

@@ -14,10 +14,12 @@ export function toleranceLoss({ safety }: CheckInput): Verdict {
   if (worst === undefined || worst.tolerates >= before) {
     return ok(`every phase tolerates ${amount(Math.max(before, 0), 'failure')} or more, as now`);
   }
-  const where = worst.phase === 'joint' ? 'while joint' : `with ${counted('voter', worst.sets[0]?.voters ?? [])}`;
+  const when = worst.phase === 'joint' ? 'during the change' : `with ${counted('voter', worst.sets[0]?.voters ?? [])}`;
   const drop = `failure tolerance drops ${before} -> ${Math.max(worst.tolerates, 0)}`;
-  if (worst.tolerates === STOPPED) return warn(`${drop}: ${where} too few voters are live, and writes stop`);
-  return warn(`${drop}: ${where} the loss of ${describeCuts(worst.minimalCuts.map(({ ids }) => ids))} stops writes`);
+  if (worst.tolerates === STOPPED) return warn(`${drop}: ${when}, too few voters are live, and writes stop`);
+  const cuts = worst.minimalCuts.map(({ ids }) => ids);
+  const lost = cuts.every((cut) => cut.length === 1) ? `node ${cuts.join(' or node ')}` : describeCuts(cuts);
+  return warn(`${drop}: ${when}, losing ${lost} stops writes`);
 }
 
 /** An even number of voters needs one more acknowledgement, but tolerates no more failures. */
@@ -26,7 +28,7 @@ export function evenVoters({ now, target }: CheckInput): Verdict {
   if (count % 2 === 1) return ok(`${amount(count, 'voter')}, an odd number`);
   if (target.voters.join() === now.voters.join()) return ok(`${count} voters, an even number, as now`);
   const lost = count - majority(count);
-  return warn(`${count} voters, an even number, tolerate ${amount(lost, 'failure')}, no more than ${count - 1} do`);
+  return warn(`${count} voters tolerate ${amount(lost, 'failure')}, the same as ${count - 1}`);
 }
 
 /** Whether a majority of the new voters is live and caught up. New nodes count, as the change waits for them. */
@@ -47,7 +49,7 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
 export function outgoingQuorumLive({ facts }: CheckInput): Verdict {
   const sets = quorumSets(voterSets(facts.confState), facts.live);
   const message = sets
-    .map(({ voters, needed, live }) => `the voters of now ${braces(voters)} need ${needed}, ${live} are live`)
+    .map(({ voters, needed, live }) => `the current voters ${braces(voters)} need ${needed}, ${live} are live`)
     .join('; ');
   return sets.every(({ needed, live }) => live >= needed) ? ok(message) : fail(message);
 }
@@ -69,15 +71,14 @@ export function learnerReady(input: CheckInput): Verdict {
   const { facts, request, now, changes } = input;
   const maxLag = maxLagOf(input);
   const learners = changes.catchUp.filter((id) => now.learners.includes(id));
-  if (learners.length === 0) return ok('no learner of now is promoted');
+  if (learners.length === 0) return ok('no existing learner is promoted');
   const problems = learners.flatMap((id) => {
     const peer = facts.progress.get(id);
     const name = nodeName(facts, id);
-    if (!facts.live.has(id) && isEmpty(facts, id))
-      return `${name} has never had anything of the log, and cannot vote without`;
+    if (!facts.live.has(id) && isEmpty(facts, id)) return `${name} has an empty log and cannot become a voter`;
     if (!facts.live.has(id)) return `${name} is not live`;
-    if (peer === undefined) return `${name} is not followed by the leader`;
-    if (peer.match === undefined) return `how far ${name} is, the leader does not know yet`;
+    if (peer === undefined) return `${name} is not tracked by the leader`;
+    if (peer.match === undefined) return `the progress of ${name} is not known yet`;
     if (peer.state !== 'replicate')
       return `${name} is in state ${peer.state}, at index ${peer.match} of ${facts.commit}`;
     const lag = lagOf(facts, id) ?? 0;
@@ -119,7 +120,8 @@ export function noTransferInFlight({ facts }: CheckInput): Verdict {
 
 export function configIndex({ facts, request }: CheckInput): Verdict {
   const { configIndex } = facts;
-  if (request.ifConfigIndex === 0) return ok(`the configuration is that of index ${configIndex}, whichever is meant`);
+  if (request.ifConfigIndex === 0)
+    return ok(`the configuration is that of index ${configIndex}; the request expects no particular one`);
   return request.ifConfigIndex === configIndex
     ? ok(`the configuration is that of index ${configIndex}, as expected`)
     : fail(`the configuration is that of index ${configIndex}, not ${request.ifConfigIndex}`);
@@ -147,9 +149,9 @@ export function leaderRemoved(input: CheckInput): Verdict {
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
     if (before.includes(transferee) && !facts.live.has(transferee))
-      return fail(`${does}; ${name}, which is to lead, is not live`);
+      return fail(`${does}; ${name}, the successor, is not live`);
     if (facts.said.get(transferee)?.declinesLeadership === true) {
-      const message = `${does}; ${name}, which is to lead, does not want to`;
+      const message = `${does}; ${name}, the successor, declines leadership`;
       return stays ? warn(message) : fail(message);
     }
     return ok(

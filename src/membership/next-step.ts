@@ -90,7 +90,7 @@ function goForward(situation: ChangeSituation): NextStep {
   // Ready learners are checked again only at their promotion, so a spare may be down in between.
   if (isHeld && record.phase === ChangePhase.READY) return waitForPromotion(record, changes.catchUp);
   if (!situation.isCaughtUp()) {
-    const text = 'waiting until those that are to vote have caught up';
+    const text = 'waiting until the new voters have caught up';
     const waitsFor = changes.catchUp.length > 0 ? 'catching-up' : 'majority';
     return { kind: 'wait', for: waitsFor, phase: ChangePhase.CATCHING_UP, text };
   }

@@ -33,7 +33,7 @@ export function idReuse(input: CheckInput): Verdict {
     if (member?.instance === undefined) return `${left}, with a data directory that is not known`;
     return said !== undefined && said !== member.instance ? `${left}, and comes back with another data directory` : [];
   });
-  if (problems.length > 0) return fail(`${problems.join('; ')}: a new node needs an id that nobody had`);
+  if (problems.length > 0) return fail(`${problems.join('; ')}: a new node needs an unused id`);
   const ids = listIds(returning.map(({ member }) => member?.id ?? 0));
   return ok(`${ids} was a voter before: it may return with its own data directory only`);
 }
@@ -77,8 +77,8 @@ export function zoneSpof({ facts, now, target }: CheckInput): Verdict {
   const after = fatalZone(target);
   if (after === undefined) return ok(`no zone alone holds what the new voters ${braces(target.voters)} need`);
   const holds = `zone ${after.zone} has ${listIds(after.ids)} of the new voters ${braces(target.voters)}`;
-  if (fatalZone(now) !== undefined) return ok(`${holds}; without a zone writes stop now, too`);
-  return warn(`${holds}: its loss alone stops writes, which no zone's does now`);
+  if (fatalZone(now) !== undefined) return ok(`${holds}; one zone is already a single point of failure`);
+  return warn(`${holds}: it becomes a single point of failure`);
 }
 
 /** Warns if the leader must send large snapshots. */
@@ -107,7 +107,7 @@ export function diskSpace(input: CheckInput): Verdict {
   }
   const unknown = receivers.filter(({ free }) => free === undefined).map(({ id }) => id);
   if (receivers.length === 0) return ok('no snapshot has to be sent');
-  if (unknown.length === 0) return ok('there is room for a snapshot on all that need one');
+  if (unknown.length === 0) return ok('all nodes that need a snapshot have space for it');
   return ok(`the free space of ${listIds(unknown)} is not known; ${byteSize(needed)} are needed`);
 }
 
@@ -122,7 +122,7 @@ export function clockSkew({ facts, target }: CheckInput): Verdict {
     const seconds = (Math.abs(offsetMs) / 1000).toFixed(1);
     return `the clock of ${nodeName(facts, id)} is ${seconds} s ${offsetMs > 0 ? 'ahead of' : 'behind'} the leader's`;
   });
-  return warn(`${each.join('; ')}: dates of what happens will not fit together`);
+  return warn(`${each.join('; ')}: timestamps will be inconsistent`);
 }
 
 /** The facts that the new nodes have reported about themselves. */
@@ -137,7 +137,7 @@ function okIfReported(input: CheckInput, what: keyof SaidFacts, sentence: string
   const silent = except(added, known);
   const parts = [
     ...(known.length > 0 || added.length === 0 ? [`${amount(known.length, 'new node')}, ${sentence}`] : []),
-    ...(silent.length > 0 ? [`${listIds(silent)} said nothing of it yet`] : []),
+    ...(silent.length > 0 ? [`${listIds(silent)} did not report this yet`] : []),
   ];
   return ok(parts.join('; '));
 }
@@ -170,7 +170,7 @@ export function featureCompat(input: CheckInput): Verdict {
 /** Whether the certificates of new or moved nodes match their addresses. */
 export function tlsIdentity({ facts, target }: CheckInput): Verdict {
   const { certificateMismatch } = facts;
-  if (certificateMismatch === undefined) return ok('the nodes speak in plain text');
+  if (certificateMismatch === undefined) return ok('the nodes do not use TLS');
   const addresses = new Map(facts.members.map(({ id, address }) => [id, address]));
   const dialled = target.members.filter(({ id, address }) => addresses.get(id) !== address);
   const known = dialled.flatMap(({ id, address }) => {
@@ -185,7 +185,7 @@ export function tlsIdentity({ facts, target }: CheckInput): Verdict {
   if (problems.length > 0) return fail(problems.join('; '));
   const silent = dialled.filter(({ id }) => !known.some((other) => other.id === id)).map(({ id }) => id);
   const fit = `${amount(known.length, 'certificate')} compared with the address`;
-  return ok(silent.length === 0 ? fit : `${fit}; ${listIds(silent)} said nothing of it yet`);
+  return ok(silent.length === 0 ? fit : `${fit}; ${listIds(silent)} did not report this yet`);
 }
 
 /** The features that a change needs and that older versions lack. */

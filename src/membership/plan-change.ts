@@ -69,7 +69,7 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
 
 function checkSuccessor({ leaderAfter }: ChangeMembersRequest, { voters }: TargetSets): void {
   if (leaderAfter === undefined || voters.includes(leaderAfter)) return;
-  const message = `node ${leaderAfter} is to lead afterwards, but is no voter of the target: those are ${voters.join(', ')}`;
+  const message = `node ${leaderAfter} is to lead afterwards, but is not among the new voters: ${voters.join(', ')}`;
   throw new RaftctlError('E_USAGE', message);
 }
 

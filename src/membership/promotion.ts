@@ -28,7 +28,7 @@ export function promotionText(
   watched: readonly number[],
 ): string | undefined {
   if (promotion?.when === PromoteWhen.MANUAL) {
-    return `until somebody promotes ${listIds(newVoters)}: raftctl member promote ${newVoters.join(' ')}`;
+    return `until an operator promotes ${listIds(newVoters)}: raftctl member promote ${newVoters.join(' ')}`;
   }
   if (promotion?.when !== PromoteWhen.VOTER_DOWN) return undefined;
   const voters = `${watched.length === 1 ? '' : 'one of '}${counted('voter', watched)}`;
@@ -46,7 +46,7 @@ export function checkPromotion(request: ChangeMembersRequest, now: TargetSets, t
   const { promotion, keepSpare } = request;
   const newVoters = except(target.voters, now.voters);
   if (promotion !== undefined && newVoters.length === 0) {
-    throw new RaftctlError('E_USAGE', 'the change makes no new voter: there is nobody to promote');
+    throw new RaftctlError('E_USAGE', 'the change makes no new voter: there is nothing to promote');
   }
   if (keepSpare !== true) return;
   if (newVoters.length > 0) {

@@ -116,3 +116,10 @@ function sameIds(left: readonly number[], right: readonly number[]): boolean {
 function isV2(change: ConfChange | ConfChangeV2): change is ConfChangeV2 {
   return 'changes' in change;
 }
+
+/** The ids of all members of a configuration. */
+export function configuredIds(confState: ConfState | undefined): Set<number> {
+  if (confState === undefined) return new Set();
+  const { voters, votersOutgoing, learners, learnersNext } = confState;
+  return new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext]);
+}

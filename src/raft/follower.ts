@@ -1,6 +1,6 @@
 import { type Message, MessageType, type Snapshot } from '../gen/raft/v1/raft.js';
 import { restore } from './changer.js';
-import { configuredIds } from './conf-state.js';
+import { configuredIds } from './conf-change.js';
 import { INVALID_ID, INVALID_INDEX, isNodeId } from './counts.js';
 import { startCampaign } from './election.js';
 import { RaftError } from './errors.js';

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
 import { majority } from '../base/majority.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
-import { configuredIds } from '../raft/conf-state.js';
+import { configuredIds } from '../raft/conf-change.js';
 import { isTermNear } from '../raft/terms.js';
 import { positionOf } from './choose-base.js';
 import type { CollectedNode, ConfigurationAt } from './collected-node.js';

@@ -13,7 +13,7 @@ import type {
   StateView,
   TurnWrites,
 } from '../node/ports.js';
-import { configuredIds } from '../raft/conf-state.js';
+import { configuredIds } from '../raft/conf-change.js';
 import { SnapshotTemporarilyUnavailableError } from '../raft/errors.js';
 import { emptyConfState } from '../raft/messages.js';
 import type { GetEntriesContext, RaftState } from '../raft/storage.js';

@@ -42,7 +42,7 @@ afterEach(() => {
 
 const sent = () => nodes[0].requests<ChangeMembersRequest>('changeMembers')[0];
 const manual = { when: PromoteWhen.MANUAL, voterDownMs: 0 };
-const waits = '4 ready: waiting until somebody promotes 4: raftctl member promote 4';
+const waits = '4 ready: waiting until an operator promotes 4: raftctl member promote 4';
 const fourth = ChangePlan.fromPartial({ ...plan, from: { voters: [1, 2, 3] }, to: { voters: [1, 2, 3, 4] } });
 /** A change that waits for somebody. */
 const waiting = () =>

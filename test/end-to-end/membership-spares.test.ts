@@ -39,7 +39,7 @@ describe('a spare', () => {
     await cluster.succeed(['cluster', 'health'], via);
     const status = await cluster.runText(['member', 'change', 'status'], via);
     expect(status).toMatchObject({ exitCode: 8 });
-    expect(status.stdout).toContain('4 ready: waiting until somebody promotes 4: raftctl member promote 4');
+    expect(status.stdout).toContain('4 ready: waiting until an operator promotes 4: raftctl member promote 4');
     expect((await cluster.run(['member', 'remove', '--yes', '4'], via)).exitCode).toBe(10);
     expect(await cluster.succeed<Change>(['member', 'promote', '--yes', '4'], via)).toMatchObject({
       id,

@@ -115,7 +115,7 @@ describe('a new voter that never arrives', () => {
     expect(held.json.errors[0]?.message).toMatch(/no answer/);
     const refused = await run('member', 'promote', '--yes', String(frozen));
     expect([refused.exitCode, refused.json.errors[0]?.code]).toEqual([9, 'E_REFUSED']);
-    expect(refused.json.errors[0]?.facts.join()).toContain(`n${frozen} has never had anything of the log`);
+    expect(refused.json.errors[0]?.facts.join()).toContain(`n${frozen} has an empty log`);
     await load.acknowledges(20);
     // This covers the earlier tests too.
     expect(await causes()).not.toContain('entered-joint');
@@ -129,7 +129,7 @@ describe('a new voter that never arrives', () => {
     await cluster.succeed(['member', 'change', '--yes', '--learners', `${absent},${frozen}`, ...peer], old);
     const refused = await run(...change, ...risks);
     expect([refused.exitCode, refused.json.errors[0]?.code]).toEqual([9, 'E_REFUSED']);
-    expect(refused.json.errors[0]?.facts.join()).toContain(`n${absent} has never had anything of the log`);
+    expect(refused.json.errors[0]?.facts.join()).toContain(`n${absent} has an empty log`);
     expect(await config()).toMatchObject({ joint: false, voters: old, learners: [absent, frozen] });
     await load.acknowledges(20);
   });

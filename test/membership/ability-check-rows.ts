@@ -25,7 +25,7 @@ const shows = (...certificateNames: string[]): SaidFacts => ({ abilities: { feat
 
 /** Cases for the checks of features and certificates. */
 export const abilityCheckRows: CheckRow[] = [
-  ['feature-compat', three, {}, fourth, 'ok: 4 said nothing of it yet'],
+  ['feature-compat', three, {}, fourth, 'ok: 4 did not report this yet'],
   ['feature-compat', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, with the 6 features that the cluster uses'],
   [
     'feature-compat',
@@ -72,14 +72,14 @@ export const abilityCheckRows: CheckRow[] = [
     'ok: n4 is not live: the change waits until it is ready',
   ],
 
-  ['tls-identity', three, saying({ 4: shows('elsewhere') }), fourth, 'ok: the nodes speak in plain text'],
+  ['tls-identity', three, saying({ 4: shows('elsewhere') }), fourth, 'ok: the nodes do not use TLS'],
   ['tls-identity', three, overTls, { voters: [1, 3] }, 'ok: 0 certificates compared with the address'],
   [
     'tls-identity',
     three,
     { ...overTls, ...saying({ 4: shows('10.0.0.4:7400') }) },
     { learners: [4, 5], peers: [4, 5] },
-    'ok: 1 certificate compared with the address; 5 said nothing of it yet',
+    'ok: 1 certificate compared with the address; 5 did not report this yet',
   ],
   [
     'tls-identity',

@@ -97,25 +97,19 @@ const table: CheckRow[] = [
     three,
     {},
     { voters: [1, 3] },
-    'warn: failure tolerance drops 1 -> 0: with voters 1,3 the loss of 1 alone, 3 alone stops writes',
+    'warn: failure tolerance drops 1 -> 0: with voters 1,3, losing node 1 or node 3 stops writes',
   ],
   [
     'tolerance-loss',
     { voters: [1, 2, 3], learners: [4, 5] },
     live(1, 2, 3, 4),
     { voters: [3, 4, 5] },
-    'warn: failure tolerance drops 1 -> 0: while joint the loss of 3 alone, 4 alone, 1+2 stops writes',
+    'warn: failure tolerance drops 1 -> 0: during the change, losing 3 alone, 4 alone, 1+2 stops writes',
   ],
 
   ['even-voters', three, {}, { learners: [4], peers: [4] }, 'ok: 3 voters, an odd number'],
   ['even-voters', { voters: [1, 2] }, {}, { learners: [4], peers: [4] }, 'ok: 2 voters, an even number, as now'],
-  [
-    'even-voters',
-    three,
-    {},
-    { voters: [1, 2, 3, 4], peers: [4] },
-    'warn: 4 voters, an even number, tolerate 1 failure, no more than 3 do',
-  ],
+  ['even-voters', three, {}, { voters: [1, 2, 3, 4], peers: [4] }, 'warn: 4 voters tolerate 1 failure, the same as 3'],
 
   ['incoming-quorum-live', three, {}, { voters: [1, 3] }, 'ok: the new voters {1,3} need 2, 2 are live and caught up'],
   [
@@ -140,10 +134,10 @@ const table: CheckRow[] = [
     'ok: the new voters {1,2,3} need 2, 3 are live and caught up: 2,3 to be waited for',
   ],
 
-  ['outgoing-quorum-live', three, live(1, 3), { voters: [1, 3] }, 'ok: the voters of now {1,2,3} need 2, 2 are live'],
-  ['outgoing-quorum-live', three, live(1), { voters: [1] }, 'fail: the voters of now {1,2,3} need 2, 1 are live'],
+  ['outgoing-quorum-live', three, live(1, 3), { voters: [1, 3] }, 'ok: the current voters {1,2,3} need 2, 2 are live'],
+  ['outgoing-quorum-live', three, live(1), { voters: [1] }, 'fail: the current voters {1,2,3} need 2, 1 are live'],
 
-  ['learner-ready', three, {}, { voters: [1, 2, 3, 4], peers: [4] }, 'ok: no learner of now is promoted'],
+  ['learner-ready', three, {}, { voters: [1, 2, 3, 4], peers: [4] }, 'ok: no existing learner is promoted'],
   [
     'learner-ready',
     { voters: [1, 2, 3], learners: [4] },
@@ -177,7 +171,7 @@ const table: CheckRow[] = [
     { voters: [1, 2, 3], learners: [4] },
     behind(4, undefined, 'probe'),
     { voters: [1, 2, 4] },
-    'fail: how far n4 is, the leader does not know yet',
+    'fail: the progress of n4 is not known yet',
   ],
   ['learner-ready', { voters: [1, 2, 3], learners: [4] }, live(1, 2, 3), { voters: [1, 2, 4] }, 'fail: n4 is not live'],
 
@@ -238,14 +232,14 @@ const table: CheckRow[] = [
     three,
     declining(2),
     { voters: [1, 2], leaderAfter: 2 },
-    'warn: the leader, n1, stays a voter; n2, which is to lead, does not want to',
+    'warn: the leader, n1, stays a voter; n2, the successor, declines leadership',
   ],
   [
     'leader-removed',
     three,
     declining(2),
     { voters: [2, 3], leaderAfter: 2 },
-    'fail: the leader, n1, leaves the voters; n2, which is to lead, does not want to',
+    'fail: the leader, n1, leaves the voters; n2, the successor, declines leadership',
   ],
   [
     'leader-removed',
@@ -259,7 +253,7 @@ const table: CheckRow[] = [
     three,
     live(1, 3),
     { voters: [1, 2], leaderAfter: 2 },
-    'fail: the leader, n1, stays a voter; n2, which is to lead, is not live',
+    'fail: the leader, n1, stays a voter; n2, the successor, is not live',
   ],
 ];
 
@@ -355,10 +349,8 @@ describe('a plan is refused', () => {
     const learner = { voters: [1, 2, 3], learners: [4] };
     const silent = { ...live(1, 2, 3), ...behind(4, match, 'probe') };
     const planned = plan(healthy(learner, silent), wanted);
-    expect(verdictOf(planned, 'learner-ready')).toBe(
-      'fail: n4 has never had anything of the log, and cannot vote without',
-    );
-    expect(planned.refusal).toMatchObject({ code: 'E_REFUSED', hint: 'put it right: this cannot be accepted' });
+    expect(verdictOf(planned, 'learner-ready')).toBe('fail: n4 has an empty log and cannot become a voter');
+    expect(planned.refusal).toMatchObject({ code: 'E_REFUSED', hint: 'fix the cause: this cannot be accepted' });
     // A new leader has heard nothing of it either; but the cluster knows its data directory.
     const members = healthy(learner).members.map((one) => (one.id === 4 ? { ...one, instance: directory('4') } : one));
     const dead = plan(healthy(learner, { ...silent, members }), wanted);

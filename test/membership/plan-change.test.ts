@@ -92,7 +92,7 @@ describe('the steps of a plan', () => {
 
   it('refuse a successor that will not be a voter', () => {
     expect(() => plan(healthy(three), { voters: [1, 3], leaderAfter: 2 })).toThrow(
-      'node 2 is to lead afterwards, but is no voter of the target: those are 1, 3',
+      'node 2 is to lead afterwards, but is not among the new voters: 1, 3',
     );
   });
 

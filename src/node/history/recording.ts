@@ -5,7 +5,7 @@ import { ControlCommand } from '../../gen/raftctl/v1/control.js';
 import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { Command, CommandKind } from '../../gen/raftctl/v1/proposal.js';
-import { configuredIds } from '../../raft/conf-state.js';
+import { configuredIds } from '../../raft/conf-change.js';
 import { ProposalDroppedError } from '../../raft/errors.js';
 import type { SoftState } from '../../raft/raft.js';
 import type { NodeContext } from '../context.js';

@@ -9,7 +9,7 @@ import type {
 import { EventType } from '../../gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, ChangeResult, type MembershipContext } from '../../gen/raftctl/v1/member.js';
 import { isBeyondAbort, settledSets, waitsForPromotion } from '../../membership/index.js';
-import { configuredIds } from '../../raft/conf-state.js';
+import { configuredIds } from '../../raft/conf-change.js';
 import type { StateTxn, StateView } from '../ports.js';
 import { appendEvent } from './history-records.js';
 import {

@@ -3,7 +3,7 @@ import type { ConfState } from '../../gen/raft/v1/raft.js';
 import type { RecordInstance, SetMember } from '../../gen/raftctl/v1/control.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
 import { Member, type MembershipContext, Tombstone } from '../../gen/raftctl/v1/member.js';
-import { configuredIds } from '../../raft/conf-state.js';
+import { configuredIds } from '../../raft/conf-change.js';
 import type { StateRecord, StateTxn, StateView } from '../ports.js';
 import { appendEvent } from './history-records.js';
 import {

@@ -37,7 +37,7 @@ describe('a change that waits to be promoted', () => {
     const first = await lead(cluster, 1);
     const last = (await follow({ ...fourth, promotion: manual })).at(-1);
     expect(last).toMatchObject({ phase: ChangePhase.READY });
-    expect(last?.text).toBe('4 ready: waiting until somebody promotes 4: raftctl member promote 4');
+    expect(last?.text).toBe('4 ready: waiting until an operator promotes 4: raftctl member promote 4');
     expect(shape(first)).toBe('123//4/');
     await expect(follow({ learners: sets() })).rejects.toThrow('is running: 4 ready');
 
