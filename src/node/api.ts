@@ -1,5 +1,5 @@
 import type { RaftctlError } from '../base/errors.js';
-import type { ConfState, Entry } from '../gen/raft/v1/raft.js';
+import type { Entry } from '../gen/raft/v1/raft.js';
 import type {
   BootstrapSpec,
   GetStateHashResponse,
@@ -33,46 +33,46 @@ import type {
 } from '../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
 import type { CommandKind, Consistency, Session } from '../gen/raftctl/v1/proposal.js';
-import type { SnapshotSource } from './ports.js';
+import type { AppliedMark, SnapshotSource } from './ports.js';
 
-/** A proposal as a client makes it. */
+/** A client's proposal. */
 export interface Proposal {
   readonly kind: CommandKind;
-  /** Copied when its turn comes: it must not be changed before there is an outcome. */
+  /** Not copied until the proposal enters the log. The caller must not modify it before the outcome is known. */
   readonly payload: Uint8Array;
-  /** Left out: the proposal has no protection against being applied twice. */
+  /** Without a session, a retried proposal may be applied twice. */
   readonly session?: Session | undefined;
 }
 
-/** What became of a proposal: where it stands in the log, and what the state machine answered. */
+/** The log position of an applied proposal, and the state machine's result. */
 export interface ProposalResult {
   readonly index: number;
   readonly term: number;
   readonly result: Uint8Array;
-  /** The session had it before; index, term and result are those of the first time. */
+  /** True for a retry. Index, term and result are then those of the first attempt. */
   readonly duplicate: boolean;
 }
 
-/** Told once what became of each of many proposals. @param position counts from 0 in the order in which they were given */
+/** Called once for each proposal of a batch. `position` counts from 0 in the order of the batch. */
 export type OutcomeListener = (outcome: ProposalResult | RaftctlError, position: number) => void;
 
-/** Says when queries may look into the state: what one finds may be ten thousand times as large as what it asks. */
+/** Throttles queries, whose results may be far larger than their requests. */
 export interface ReadPermits {
-  /** Undefined: at once. Otherwise once this resolves, and never where it rejects. */
+  /** Returns undefined if the query may run now, or else a promise to wait for. */
   ask(): Promise<void> | undefined;
-  /** Told how many bytes a query has found, before another one asks. */
+  /** Reports the size of a result, before the next query asks. */
   found(bytes: number): void;
 }
 
-/** How long the caller waits. */
+/** Cancellation and throttling of a call. */
 export interface CallOptions {
   /** Aborted when the caller has gone or its deadline has passed. */
   readonly signal?: AbortSignal;
-  /** Asked by a query when all that it must see is there. */
+  /** Asked just before a query reads the state. */
   readonly permits?: ReadPermits;
 }
 
-/** Resolves when it is the turn of a caller to read; undefined: at once. Rejects if it has gone by then. */
+/** Waits for a read permit; undefined if there is no need to wait. Rejects if the caller has gone by then. */
 export function turnOf(call: CallOptions): Promise<void> | undefined {
   return call.permits?.ask()?.then(() => {
     if (call.signal?.aborted === true) call.permits?.found(0);
@@ -95,7 +95,7 @@ export interface TransferResult {
   readonly unchanged: boolean;
 }
 
-/** One entry of the log with what a person wants to know of it. */
+/** A log entry with a summary for display. */
 export interface DescribedEntry {
   readonly entry: Entry;
   readonly committed: boolean;
@@ -104,90 +104,81 @@ export interface DescribedEntry {
   readonly size: number;
 }
 
-/**
- * What a running node can be asked: the control plane is a thin layer of gRPC over this. Every call that fails throws `RaftctlError`
- * with a code of `src/base/error-codes.ts`, and says whether anything was changed.
- */
+/** A configuration and the index of the entry that created it. */
+export type Configuration = Pick<AppliedMark, 'configIndex' | 'confState'>;
+
+/** The calls of a running node. A failed call throws `RaftctlError`, which says whether anything was changed. */
 export interface NodeApi {
   readonly id: number;
   status(): NodeStatus;
-  /** Whether it is a member of its cluster and knows a leader, as `status()` says at a far higher price. */
+  /** Whether the node is a member and knows a leader. Much cheaper than `status()`. */
   isServing(): boolean;
-  /** Calls `listener` after every turn that changed what `status()` says; returns what ends it. */
+  /** Calls `listener` after every turn that may have changed the status. Returns a function that unsubscribes. */
   onStatusChange(listener: () => void): () => void;
 
-  /** What this node was bootstrapped with; undefined on a fresh one. */
+  /** Undefined on a fresh node. */
   bootstrapSpec(): BootstrapSpec | undefined;
   /** Checks only. Throws E_ALREADY_BOOTSTRAPPED, E_WRONG_NODE, E_USAGE. */
   prepareBootstrap(spec: BootstrapSpec, nodeId: number): void;
-  /** False where the node had been bootstrapped with just this. */
+  /** Returns false if the node was already bootstrapped with the same specification. */
   bootstrap(spec: BootstrapSpec, nodeId: number): Promise<boolean>;
 
-  /** Resolves when it is applied here, on the leader. Proposals that come at the same time may share an entry, and then have its index. */
+  /** Resolves when the leader has applied the proposal. Concurrent proposals may share an entry and its index. */
   propose(proposal: Proposal, options?: CallOptions): Promise<ProposalResult>;
-  /**
-   * Proposes many at once. The listener is told of each when it is applied here or refused, within a turn of the loop or before this returns: it must
-   * be quick, and must not throw.
-   */
+  /** Proposes a batch. The listener may run before this returns. It must be fast and must not throw. */
   proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener): void;
   query(query: Uint8Array, consistency: Consistency, options?: CallOptions): Promise<QueryResult>;
-  /** Name of the state machine, so that a call for another one can be refused. */
+  /** Name of the state machine. */
   readonly stateMachine: string;
 
-  listMembers(): {
-    configIndex: number;
-    confState: ConfState;
-    members: Member[];
-    announced: Member[];
-    removed: Tombstone[];
-  };
-  /** A node says where it is. Throws E_REFUSED where it is a member's id with another data directory than the member's. */
+  listMembers(): Configuration & { members: Member[]; announced: Member[]; removed: Tombstone[] };
+  /** Registers a node's address. Throws E_REFUSED for a member's id with a different data directory. */
   announce(announcement: AnnounceRequest): AnnounceResponse;
-  /** Events of a change, the plan first. The change goes on when the iteration is given up. */
+  /** Starts a change and streams its events, the plan first. The change continues if the caller stops reading. */
   changeMembers(request: ChangeMembersRequest, options?: CallOptions): AsyncIterable<ChangeMembersResponse>;
-  /** Changes that are remembered, newest first; 0 stands for all of them. */
+  /** Recent changes, newest first. A limit of 0 means all. */
   listChanges(limit: number): ChangeRecord[];
-  /** The change of this id, or where it is empty the one that runs, or else the last one. Throws E_NOT_FOUND. */
+  /** An empty id means the running change, or else the last one. Throws E_NOT_FOUND. */
   getChange(id: string): GetChangeResponse;
   /** Events of a change until it ends, its state first. Throws E_NOT_LEADER, E_NOT_FOUND. */
   watchChange(id: string, options?: CallOptions): AsyncIterable<ChangeMembersResponse>;
-  /** Takes a change back that has not ended. Throws E_NOT_LEADER, E_NOT_FOUND, E_CONFLICT where it has ended. */
+  /** Aborts a running change. Throws E_NOT_LEADER, E_NOT_FOUND, and E_CONFLICT if it has ended. */
   abortChange(request: AbortChangeRequest, options?: CallOptions): Promise<AbortChangeResponse>;
-  /** Promotes the new voters of a change that waits for it. Throws E_NOT_LEADER, E_NOT_FOUND, E_CONFLICT where it does not. */
+  /** Promotes the new voters of a waiting change. Throws E_NOT_LEADER, E_NOT_FOUND, E_CONFLICT. */
   promoteChange(request: PromoteChangeRequest, options?: CallOptions): Promise<PromoteChangeResponse>;
   updateMember(request: UpdateMemberRequest, options?: CallOptions): Promise<UpdateMemberResponse>;
-  /** @param changeId whose joint configuration is meant; empty: whichever it is */
-  leaveJoint(changeId: string, options?: CallOptions): Promise<{ configIndex: number; confState: ConfState }>;
+  /** Leaves the joint configuration of a change. An empty id means the current joint configuration. */
+  leaveJoint(changeId: string, options?: CallOptions): Promise<Configuration>;
 
   transferLeader(target: number, maxLag: number | undefined, options?: CallOptions): Promise<TransferResult>;
   /** @param cooldownMs how long this node does not campaign afterwards */
   stepDown(cooldownMs: number, options?: CallOptions): Promise<TransferResult>;
 
-  /** Settings of this node itself, kept in its data directory. */
+  /** Drain and election settings apply to this node only and survive restarts. */
   drain(options?: CallOptions): Promise<DrainResponse>;
   undrain(): Promise<UndrainResponse>;
   setElections(paused: boolean, options?: CallOptions): Promise<SetElectionsResponse>;
 
-  /** What the cluster remembers of what happened to it. */
+  /** Lists the cluster's history. */
   listEvents(request: ListEventsRequest): ListEventsResponse;
   watchEvents(request: WatchEventsRequest, options?: CallOptions): AsyncIterable<HistoryEvent>;
 
-  /** Has an audit record written into the log; resolves when it is applied. Throws E_NOT_LEADER, and as `propose`. */
+  /** Appends an audit record and resolves when it is applied. Throws as `propose`. */
   recordAudit(event: HistoryEvent, options?: CallOptions): Promise<void>;
-  /** The state hashed as of one index on all nodes, to be compared. */
+  /** Hashes of the state at one index, for comparing replicas. */
   readonly stateHashes: {
-    /** Has all nodes do it. Throws E_NOT_LEADER, E_CONFLICT, E_USAGE for an index that is past. */
+    /** Makes all nodes hash their state. Throws E_NOT_LEADER, E_CONFLICT, and E_USAGE for a past index. */
     begin(command: HashState, options?: CallOptions): Promise<{ index: number }>;
-    /** How far this node has come with it. */
+    /** This node's progress or result. */
     result(index: number): GetStateHashResponse;
   };
 
   triggerSnapshot(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }>;
-  /** A snapshot to be read: with all that was acknowledged before the call, or where it may be stale whatever this node has applied. */
+  /** Takes a snapshot for download. Unless `stale`, it includes every write acknowledged before the call. */
   saveSnapshot(stale: boolean, reason: string, options?: CallOptions): Promise<SnapshotSource>;
   listSnapshots(): readonly SnapshotInfo[];
 
   logInfo(): { log: LogStatus; terms: TermRun[] };
-  /** Ascending, `from` and `to` inclusive; 0 stands for the first and the last. */
+  /** Ascending, `from` and `to` inclusive. 0 means the first and the last entry. */
   logEntries(from: number, to: number, limit: number): Iterable<DescribedEntry>;
 }

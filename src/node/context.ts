@@ -1,48 +1,63 @@
 import { RaftctlError } from '../base/errors.js';
-import { describeLoss, type LostEntries, replaceCommand } from '../base/peer-facts.js';
+import { describeLoss, replaceCommand } from '../base/peer-facts.js';
+import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
-import type { SoftState } from '../raft/raft.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
-import { noQuorumError, type QuorumView, QuorumWatch } from './health/quorum.js';
-import { Workload } from './health/workload.js';
-import type { Conditions } from './loop/conditions.js';
+import type { SnapshotTransfer } from './health/peer-progress.js';
+import { QuorumWatch } from './health/quorum.js';
+import { RunningCalls, Workload } from './health/workload.js';
+import { Conditions, type WaitLimits } from './loop/conditions.js';
+import { newCore } from './loop/core.js';
 import type { NodeOptions } from './options.js';
-import type { AppliedMark } from './ports.js';
+import type { AppliedMark, LinkStatus } from './ports.js';
+import { ReplicatedState } from './state/replicated-state.js';
+import { SESSIONS_MAX } from './state/sessions.js';
 
-/** What the parts of one node share: its doors, its core, and what they know of the cluster. */
+/** What an operator can do with a node that is fenced off. */
+export const supersededHint =
+  'if a plan names this node: stop it, and raftctl recover apply, or raftctl snapshot restore apply; otherwise raftctl node reset, and add it under a new id; if the other incarnation is only a copy, stop the copy, and raftctl node unfence';
+
+/** State that all parts of a node share: the ports, the Raft core and the node's view of its cluster. */
 export class NodeContext {
+  core: RawNode;
+  /** The last applied entry, flushed or not. */
+  applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
-  /** Voters that left, those that left last first. */
+  /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
-  /** Last soft state that the core told. */
-  softState: SoftState = { leaderId: 0, raftState: 'follower' };
-  /** When this node became leader; undefined where it is not. */
+  /** Undefined unless this node is the leader. */
   leaderSinceMs: number | undefined;
-  /** Where apply stands, written or not. */
-  applied: AppliedMark;
   stopping = false;
-  /** Incarnation to which the cluster was recovered without this node; undefined where it was not. */
+  /** Set if the cluster was recovered to this incarnation without this node. */
   supersededBy: number | undefined;
-  /** Whether this node neither votes nor campaigns for now, since its cluster may have been recovered without it. */
+  /** While set, the node neither votes nor campaigns: its cluster may have been recovered without it. */
   abstains = false;
-  /** Entries that this node has lost; undefined: none, as far as it knows. */
+  /** Set once the node knows that it has lost entries. */
   lost: LostEntries | undefined;
   /** Ticks since the start. */
   ticks = 0;
+  readonly state: ReplicatedState;
+  readonly calls: RunningCalls;
   readonly workload: Workload;
   readonly space: SpaceWatch;
-  readonly quorum = new QuorumWatch(() => this.quorumView());
+  readonly quorum: QuorumWatch = new QuorumWatch(this);
+  readonly conditions = new Conditions();
+  /** Snapshots being sent, by peer. */
+  readonly snapshotTransfers = new Map<number, SnapshotTransfer>();
 
   constructor(
     readonly options: NodeOptions,
-    public core: RawNode,
-    readonly conditions: Conditions,
-    /** Asks for a turn of the loop: something was asked of the core. */
+    /** Schedules a turn of the loop. Call it after giving input to the core. */
     readonly wake: () => void,
+    /** Stops the loop for good and fails all waiting calls. */
+    readonly halt: () => void,
   ) {
     this.applied = options.store.applied;
+    this.core = newCore(options, options.store, this.applied.index);
+    this.state = new ReplicatedState(options.stateMachine, SESSIONS_MAX);
+    this.calls = new RunningCalls(options.config.callsMax, () => options.metrics.refused('E_OVERLOADED'));
     this.workload = new Workload(options.clock, options.cpuMs, options.memoryBytes);
     this.space = new SpaceWatch(options);
   }
@@ -55,7 +70,26 @@ export class NodeContext {
     return this.options.store.identity.clusterId !== '';
   }
 
-  /** Index up to which the log of `id` is known to match; 0 where this node does not lead it. */
+  get isJoint(): boolean {
+    return this.applied.confState.votersOutgoing.length > 0;
+  }
+
+  /** A new leader knows all that earlier leaders committed only after it applies an entry of its own term. */
+  get hasAppliedOwnTerm(): boolean {
+    return this.applied.term === this.core.raft.term;
+  }
+
+  get electionTimeoutMs(): number {
+    return this.options.config.electionTicks * this.options.config.tickMs;
+  }
+
+  /** Whether `id` is an incoming or outgoing voter. */
+  isVoter(id: number): boolean {
+    const { voters, votersOutgoing } = this.applied.confState;
+    return voters.includes(id) || votersOutgoing.includes(id);
+  }
+
+  /** The match index of `id`; 0 unless this node is the leader. */
   matchOf(id: number): number {
     return this.isLeader ? (this.core.raft.tracker.get(id)?.matched ?? 0) : 0;
   }
@@ -64,88 +98,65 @@ export class NodeContext {
     return this.members.find((member) => member.id === id);
   }
 
-  /** Peers with a live connection. */
-  connectedIds(): Set<number> {
-    return new Set(this.options.transport.links().flatMap((link) => (link.connected ? [link.id] : [])));
+  linkTo(id: number): LinkStatus | undefined {
+    return this.options.transport.links().find((link) => link.id === id);
   }
 
-  /** Peers that have said that they do not want to lead. */
-  decliningIds(): Set<number> {
-    return new Set(
-      this.options.transport.links().flatMap((link) => (link.declinesLeadership === true ? [link.id] : [])),
-    );
+  /** Starts a timer of `count` election timeouts. The returned function says whether it has expired. */
+  electionTimer(count: number): () => boolean {
+    const lastTick = this.ticks + count * this.options.config.electionTicks;
+    return () => this.ticks >= lastTick;
   }
 
-  quorumView(): QuorumView {
-    return {
-      selfId: this.options.id,
-      confState: this.applied.confState,
-      members: this.members,
-      links: this.options.transport.links(),
-    };
+  /** Waits until this leader has applied an entry of its term and `isReady` holds. Throws as `requireLeader`. */
+  async untilLeaderReady(limits: WaitLimits, isReady = () => true): Promise<void> {
+    this.requireLeader();
+    await this.conditions.until(() => {
+      if (this.hasAppliedOwnTerm && isReady()) return true;
+      if (!this.isLeader) throw this.notLeaderError();
+      return false;
+    }, limits);
   }
 
-  quorumReachable(): boolean {
-    return this.quorum.isReachable;
-  }
-
-  /** Throws unless this node leads and has a quorum in reach. */
-  requireLeader(): void {
+  /** @throws RaftctlError E_STOPPED */
+  requireRunning(): void {
     if (this.stopping) throw this.stoppedError();
+  }
+
+  /** @throws RaftctlError E_STOPPED, E_NOT_BOOTSTRAPPED, E_NOT_LEADER, E_NO_LEADER, E_NO_QUORUM */
+  requireLeader(): void {
+    this.requireRunning();
     if (!this.isLeader) throw this.notLeaderError();
-    if (!this.quorumReachable()) throw noQuorumError(this.quorumView());
+    if (!this.quorum.isReachable) throw this.quorum.error();
   }
 
-  /** Why no call is taken any more. */
+  /** The error is retryable, because another node may accept the call. */
   stoppedError(): RaftctlError {
-    const { supersededBy, lost, options } = this;
-    if (lost !== undefined) return lostError(options.id, lost);
-    return supersededBy === undefined ? stoppedError() : supersededError(options.id, supersededBy);
+    const { id } = this.options;
+    if (this.lost !== undefined) {
+      const message = `${describeLoss(`node ${id}`, this.lost)}: it takes part in nothing any more`;
+      return new RaftctlError('E_STOPPED', message, { retryable: true, hint: `replace it: ${replaceCommand(id)}` });
+    }
+    if (this.supersededBy !== undefined) {
+      const message = `node ${id} is fenced off: the cluster is at incarnation ${this.supersededBy} without it`;
+      return new RaftctlError('E_STOPPED', message, { retryable: true, hint: supersededHint });
+    }
+    return new RaftctlError('E_STOPPED', 'the node is stopping', { retryable: true });
   }
 
-  /** Why a call that needs the leader fails here: with a hint where there is one, and who is missing where there is none. */
+  /** The error names the leader, or the missing voters if there is no leader. */
   notLeaderError(): RaftctlError {
+    const { id } = this.options;
     if (!this.isBootstrapped) {
-      return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${this.options.id} belongs to no cluster yet`, {
+      return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, {
         hint: 'raftctl cluster bootstrap --node ID=HOST:PORT … , or add it to a cluster: raftctl member add',
       });
     }
-    const leaderId = this.core.raft.leaderId;
-    if (leaderId === 0 || leaderId === this.options.id) {
-      return noQuorumError(this.quorumView(), this.quorumReachable() ? 'E_NO_LEADER' : 'E_NO_QUORUM');
-    }
-    return new RaftctlError('E_NOT_LEADER', `node ${this.options.id} is not the leader; node ${leaderId} is`, {
+    const { leaderId, term } = this.core.raft;
+    if (leaderId === 0 || leaderId === id) return this.quorum.error();
+    return new RaftctlError('E_NOT_LEADER', `node ${id} is not the leader; node ${leaderId} is`, {
       retryable: true,
-      leaderHint: { id: leaderId, address: this.memberById(leaderId)?.address ?? '', term: this.core.raft.term },
+      leaderHint: { id: leaderId, address: this.memberById(leaderId)?.address ?? '', term },
     });
   }
 }
-
-/** A call that comes, or waits, while the node goes down. */
-export function stoppedError(): RaftctlError {
-  return new RaftctlError('E_STOPPED', 'the node is stopping', { retryable: true });
-}
-
-/** A call on a node without which the cluster was recovered: others may take it. */
-function supersededError(id: number, incarnation: number): RaftctlError {
-  return new RaftctlError(
-    'E_STOPPED',
-    `node ${id} is fenced off: the cluster is at incarnation ${incarnation} without it`,
-    {
-      retryable: true,
-      hint: supersededHint,
-    },
-  );
-}
-
-/** A call on a node that has lost entries: others may take it. */
-function lostError(id: number, lost: LostEntries): RaftctlError {
-  return new RaftctlError('E_STOPPED', `${describeLoss(`node ${id}`, lost)}: it takes part in nothing any more`, {
-    retryable: true,
-    hint: `replace it: ${replaceCommand(id)}`,
-  });
-}
-
-/** What to do with such a node. */
-export const supersededHint =
-  'if a plan names this node: stop it, and raftctl recover apply, or raftctl snapshot restore apply; otherwise raftctl node reset, and add it under a new id; if the other incarnation is only a copy, stop the copy, and raftctl node unfence';

@@ -1,23 +1,27 @@
 /**
- * The node: carries the core between its doors. Time, disk, network and state machine come in through the ports; the core turns
- * each input into a `Ready`; the driver sees to everything the Ready asks for.
+ * The node drives the Raft core. Time, disk, network and the state machine come in through the ports (ports.ts).
+ * The core turns input into a `Ready`, and the driver does what the Ready asks for. One pass of this loop is a "turn".
  *
  * ```
- *   control ──► propose · query · changeMembers · transferLeader · …            (node-api.ts)
+ *   control ──► propose · query · changeMembers · transferLeader · …                  (api.ts)
  *                  │
- *               inbox ──► core ──► Ready ──┬─► transport      at once, or when flushed      (driver.ts)
- *   messages, ticks ─┘                     ├─► store          one transaction a turn
- *                                          └─► state machine  within that transaction       (applier.ts)
+ *               inbox ──► core ──► Ready ──┬─► transport      now, or after the flush (loop/driver.ts)
+ *   messages, ticks ─┘                     ├─► store          one write per Ready
+ *                                          └─► state machine  committed entries       (loop/applier.ts)
  * ```
  *
- * A node must never: wait for its disk before it takes the next input; promise to a peer what is not flushed; find an answer by order;
- * know LMDB or gRPC. Whoever embeds it gives it the ports of ports.ts: `new RaftNode(options)`, `start()`, and at the end `stop()`.
+ * - A write becomes durable in `Driver.persist` (loop/driver.ts). Its path: calls/proposing.ts → loop/inbox.ts →
+ *   loop/driver.ts → loop/applier.ts → state/replicated-state.ts → loop/proposals.ts, which answers the caller.
+ * - A learner is promoted in `ChangeRun.proposeConfiguration` (changes/executor.ts), once changes/catch-up.ts finds it
+ *   ready. The promotion takes effect on each node in `Applier.applyConfChange` (loop/applier.ts).
  *
- * Read next: ports.ts (the doors), driver.ts (a turn), raft-node.ts (how the parts hang together), membership-changes.ts (and changes/).
+ * A node must never block on its disk, acknowledge unflushed data, match results to callers by order, or import LMDB
+ * or gRPC. Read next: ports.ts, loop/driver.ts, and node-parts.ts, which connects all parts.
  */
 
 export type {
   CallOptions,
+  Configuration,
   DescribedEntry,
   NodeApi,
   OutcomeListener,
@@ -27,29 +31,6 @@ export type {
   ReadPermits,
   TransferResult,
 } from './api.js';
-export type { CredentialsStatus, NodeOptions } from './options.js';
-export { defaultNodeConfig, type NodeConfig } from './options.js';
-export type {
-  AppliedCommand,
-  AppliedMark,
-  LinkStatus,
-  LogStore,
-  Metrics,
-  MonotonicClock,
-  NodeIdentity,
-  NodeSettings,
-  PeerIdentity,
-  SnapshotSink,
-  SnapshotSource,
-  SnapshotStore,
-  StateMachine,
-  StateRange,
-  StateRecord,
-  StateTxn,
-  StateView,
-  Ticker,
-  Transport,
-  TransportEvents,
-  TurnWrites,
-} from './ports.js';
+export { type CredentialsStatus, defaultNodeConfig, type NodeConfig, type NodeOptions } from './options.js';
+export type * from './ports.js';
 export { RaftNode } from './raft-node.js';

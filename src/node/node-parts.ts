@@ -1,161 +1,117 @@
 import { failureFields } from '../base/errors.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
+import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { checkMessage } from '../raft/malformed.js';
 import type { SoftState } from '../raft/raft.js';
 import { Proposing } from './calls/proposing.js';
 import { Reading } from './calls/reading.js';
 import { StateHashing } from './calls/state-hashing.js';
 import { MembershipChanges } from './changes/changes.js';
-import { NodeContext, stoppedError } from './context.js';
+import { NodeContext } from './context.js';
 import { PeerProgresses } from './health/peer-progress.js';
-import { RunningCalls } from './health/workload.js';
 import { HistoryFeed } from './history/feed.js';
-import { HistoryRecording, SpaceAlarms } from './history/recording.js';
-import { Candidacy, Draining, Yielding } from './leadership/candidacy.js';
-import { Leadership } from './leadership/transfer.js';
+import { HistoryRecording } from './history/recording.js';
+import { Candidacy } from './leadership/candidacy.js';
 import { Applier } from './loop/applier.js';
-import { Conditions } from './loop/conditions.js';
-import { newCore } from './loop/core.js';
-import { Driver } from './loop/driver.js';
-import { MemberAddresses } from './members/addresses.js';
-import { DataLoss } from './members/data-loss.js';
-import { Fencing, InstanceRecording, selfIdentity } from './members/identity.js';
+import { Driver, type DriverHooks } from './loop/driver.js';
+import { haltIfLost, onLossRevealed, recordLoss } from './members/data-loss.js';
+import { Fencing } from './members/fencing.js';
+import { selfIdentity } from './members/identity.js';
 import { answersOfFreshNode, Joining } from './members/joining.js';
 import { KnownPeers } from './members/known-peers.js';
-import { MemberUpdates, Roster } from './members/roster.js';
+import { Roster } from './members/roster.js';
+import { MemberUpdates } from './members/updates.js';
 import type { NodeOptions } from './options.js';
 import type { StateView } from './ports.js';
-import { NodeReport } from './report.js';
-import { nodeSnapshots, type Snapshots } from './snapshots.js';
-import { ReplicatedState } from './state/replicated-state.js';
-import { SESSIONS_MAX } from './state/sessions.js';
+import { nodeStatus } from './report.js';
+import { Snapshots } from './snapshots.js';
 
-/** What a node is made of, put together once, and whom each turn of its loop concerns. What others ask of the node is `RaftNode`'s. */
+/** Creates the parts of a node, and passes them the events of the transport and the loop. */
 export class NodeParts {
-  readonly stateHashes: StateHashing;
   readonly context: NodeContext;
-  readonly state: ReplicatedState;
   readonly proposing: Proposing;
   readonly reading: Reading;
-  readonly leadership: Leadership;
-  readonly snapshots: Snapshots;
-  readonly changes: MembershipChanges;
-  readonly roster: Roster;
-  readonly report: NodeReport;
-  readonly joining: Joining;
+  readonly stateHashes: StateHashing;
   readonly candidacy: Candidacy;
-  readonly draining: Draining;
   readonly history: HistoryFeed;
-  readonly calls: RunningCalls;
+  readonly snapshots: Snapshots;
+  readonly roster: Roster;
+  readonly peers: KnownPeers;
   readonly updates: MemberUpdates;
+  readonly joining: Joining;
+  readonly changes: MembershipChanges;
   readonly statusListeners = new Set<() => void>();
   readonly fatalListeners = new Set<(reason: unknown) => void>();
-  private hasFailed = false;
   private readonly driver: Driver;
   private readonly applier: Applier;
+  private readonly recording: HistoryRecording;
   private readonly progresses: PeerProgresses;
   private readonly fencing: Fencing;
-  private readonly dataLoss: DataLoss;
-  private readonly yielding: Yielding;
-  private readonly spaceAlarms: SpaceAlarms;
-  private readonly recording: HistoryRecording;
-  private readonly roles: RoleChanges;
-  private readonly instances: InstanceRecording;
-  private readonly addresses: MemberAddresses;
-  readonly peers: KnownPeers;
+  private readonly startedMs: number;
+  private softState: SoftState = { leaderId: 0, raftState: 'follower' };
+  private hasFailed = false;
 
   constructor(private readonly options: NodeOptions) {
-    const conditions = new Conditions();
-    this.calls = new RunningCalls(options.config.callsMax, () => options.metrics.refused('E_OVERLOADED'));
-    this.state = new ReplicatedState(options.stateMachine, SESSIONS_MAX);
-    this.context = new NodeContext(
-      options,
-      newCore(options, options.store, options.store.applied.index),
-      conditions,
-      () => this.driver.schedule(),
-    );
-    this.proposing = new Proposing(this.context, this.calls, () => this.driver.inbox);
-    this.updates = new MemberUpdates(this.context, this.proposing);
-    this.instances = new InstanceRecording(this.context, this.proposing);
-    this.reading = new Reading(this.context, this.state);
-    this.leadership = new Leadership(this.context);
-    this.candidacy = new Candidacy(this.context);
-    this.addresses = new MemberAddresses(this.context, this.proposing, this.candidacy);
-    this.draining = new Draining(this.context, this.candidacy, this.leadership, this.calls);
-    this.recording = new HistoryRecording(this.context);
-    this.yielding = new Yielding(this.context, this.candidacy, this.leadership);
-    this.spaceAlarms = new SpaceAlarms(this.context, this.recording);
-    this.history = new HistoryFeed(this.context);
-    this.progresses = new PeerProgresses(options.clock);
-    this.roles = new RoleChanges(this.context, this.recording, this.reading, this.progresses, this.proposing);
-    this.roster = new Roster(this.context);
-    this.peers = new KnownPeers(this.context);
-    this.snapshots = nodeSnapshots(
-      this.context,
-      (message) => this.takeMessages([message]),
-      (...told) => this.recording.onSnapshotSent(...told),
-    );
-    this.changes = new MembershipChanges(
-      this.context,
-      this.proposing,
-      this.roster.announcements,
-      this.leadership,
-      this.snapshots,
-    );
-    this.fencing = new Fencing(this.context, () => this.halt());
-    this.report = new NodeReport(
-      this.context,
-      this.progresses,
-      this.snapshots,
-      this.changes,
-      this.candidacy,
-      this.calls,
-      this.fencing,
-    );
-    this.stateHashes = new StateHashing(this.context, this.proposing);
-    const { pending } = this.proposing;
-    this.applier = new Applier(this.context, this.state, pending, (view) => this.loadRecords(view), this.stateHashes);
-    this.driver = this.newDriver();
-    this.dataLoss = new DataLoss(this.context, () => this.halt());
-    this.joining = new Joining(this.context, this.driver, () => {
+    const wake = () => this.driver.schedule();
+    const context = new NodeContext(options, wake, () => this.halt());
+    this.context = context;
+    this.startedMs = options.clock();
+    this.driver = new Driver(context.core, { ...options, workload: context.workload, hooks: this.driverHooks() });
+    this.proposing = new Proposing(context, this.driver.inbox);
+    this.reading = new Reading(context);
+    this.stateHashes = new StateHashing(context, this.proposing);
+    this.applier = new Applier(context, this.proposing.pending, (view) => this.loadRecords(view), this.stateHashes);
+    this.candidacy = new Candidacy(context);
+    this.history = new HistoryFeed(context);
+    this.recording = new HistoryRecording(context);
+    this.progresses = new PeerProgresses(options, context.snapshotTransfers);
+    this.snapshots = new Snapshots(context, {
+      onRedundantOffer: (message) => this.enqueue([message]),
+      onSent: (to, snapshot, failure) => this.recording.onSnapshotSent(to, snapshot, failure),
+    });
+    this.roster = new Roster(context);
+    this.peers = new KnownPeers(context);
+    this.updates = new MemberUpdates(context, this.proposing, this.candidacy);
+    this.fencing = new Fencing(context);
+    this.joining = new Joining(context, this.driver, () => {
       this.candidacy.enforce();
       this.loadRecords(options.store.view());
     });
+    this.changes = new MembershipChanges(context, this.proposing, this.roster.announcements);
   }
 
-  /** Begins to take messages and ticks. */
   async start(): Promise<void> {
     const { store, transport, ticker } = this.options;
     store.onFailure((reason) => this.onFailure(reason));
     if (this.hasFailed) return;
     this.candidacy.enforce();
-    transport.start(selfIdentity(this.context, this.addresses, this.peers), {
+    transport.start(selfIdentity(this.context, this.updates, this.peers), {
       onMessages: (messages) => this.onMessages(messages),
       onUnreachable: (id) => {
-        this.context.quorum.lookAgain();
+        this.context.quorum.invalidate();
         this.context.core.reportUnreachable(id);
         this.driver.schedule();
       },
       onSnapshotOffered: async (message) => {
-        // Before its file is loaded, not after.
+        // Validate the message before the file is loaded.
         checkMessage(this.context.core.raft, message);
         return this.snapshots.receive(message);
       },
-      onSnapshotReceived: (message) => this.takeMessages([message]),
+      onSnapshotReceived: (message) => this.enqueue([message]),
       onAdopt: (clusterId, machine, incarnation) => this.joining.adopt(clusterId, machine, incarnation),
-      onSuperseded: (...told) => this.fencing.onSuperseded(...told),
-      onLost: (lost) => this.dataLoss.onLost(lost),
-      // A leader has all that is committed: its followers need not hear it from others. A fresh node does not know whom to believe.
+      onSuperseded: (by, incarnation, seen) => this.fencing.onSuperseded(by, incarnation, seen),
+      onLost: (lost) => recordLoss(this.context, lost),
+      // A follower learns commits from its leader. A fresh node cannot tell which peers to trust.
       onCommitted: (entry) => {
         const { core, members } = this.context;
         if (core.raft.leaderId === 0 && members.length > 0) core.hearCommitted(entry);
       },
-      onMembers: (from, told) => this.peers.hear(from, told),
+      onMembers: (from, members) => this.peers.hear(from, members),
     });
     if (this.fencing.enforce()) return;
     this.loadRecords(store.view());
-    if (this.dataLoss.enforce()) return;
-    this.addresses.onStart();
+    if (haltIfLost(this.context)) return;
+    this.updates.onStart();
     ticker.start(() => {
       this.driver.inbox.tick();
       this.driver.schedule();
@@ -163,87 +119,112 @@ export class NodeParts {
     this.driver.schedule();
   }
 
-  private newDriver(): Driver {
-    const { config, store, transport, clock, logger, metrics, defer } = this.options;
-    return new Driver(this.context.core, {
-      ...{ config, store, transport, clock, logger, metrics, defer },
-      workload: this.context.workload,
-      hooks: {
-        beforeReady: () => this.reading.beginRound(),
-        onTick: () => this.onTick(),
-        hasRoomForEntries: () => this.context.space.hasRoomForEntries,
-        apply: (entries) => this.applier.apply(entries),
-        onSnapshotInstalled: () => {
-          metrics.snapshotInstalled();
-          this.context.applied = store.applied;
-          this.loadRecords(store.beginApply());
-        },
-        sendSnapshot: (message) => this.snapshots.send(message),
-        onTimeoutNow: () => this.reading.giveUpLease(),
-        onReadStates: (states) => this.reading.onReadStates(states),
-        onSoftState: (soft) => this.roles.onSoftState(soft),
-        toEntries: (proposals) => this.proposing.toEntries(proposals),
-        onEntriesDropped: (entries, reason) => this.proposing.onDropped(entries, reason),
-        onLost: (thrown, from) => this.dataLoss.onRefused(thrown, from),
-        afterTurn: () => this.afterTurn(),
-        onFatal: (reason) => this.onFailure(reason),
+  status(): NodeStatus {
+    const change = this.changes.records.running;
+    return {
+      ...nodeStatus(this.context),
+      uptimeMs: Math.round(this.options.clock() - this.startedMs),
+      progress: this.progresses.describe(this.context.core.status().progress),
+      runningChange: change?.id ?? '',
+      change,
+      cooldownMs: this.candidacy.cooldownMs,
+      laterNodes: this.fencing.laterNodes(),
+    };
+  }
+
+  private driverHooks(): DriverHooks {
+    const { store, metrics } = this.options;
+    return {
+      beforeReady: () => this.reading.beginRound(),
+      onTick: () => this.onTick(),
+      isDiskFull: () => this.context.space.isFull,
+      apply: (entries) => this.applier.apply(entries),
+      onSnapshotInstalled: () => {
+        metrics.snapshotInstalled();
+        this.context.applied = store.applied;
+        this.loadRecords(store.beginApply());
       },
-    });
+      sendSnapshot: (message) => this.snapshots.send(message),
+      onTimeoutNow: () => this.reading.giveUpLease(),
+      onReadStates: (states) => this.reading.onReadStates(states),
+      onSoftState: (state) => this.onSoftState(state),
+      toEntries: (proposals) => this.proposing.toEntries(proposals),
+      onEntriesDropped: (entries, reason) => this.proposing.onDropped(entries, reason),
+      onLost: (error, from) => onLossRevealed(this.context, error, from),
+      afterTurn: () => this.afterTurn(),
+      onFatal: (reason) => this.onFailure(reason),
+    };
   }
 
   private onMessages(messages: readonly Message[]): void {
     if (this.context.stopping) return;
-    if (this.context.members.length > 0) this.takeMessages(messages);
+    if (this.context.members.length > 0) this.enqueue(messages);
     else this.options.transport.send(answersOfFreshNode(messages));
   }
 
-  private takeMessages(messages: readonly Message[]): void {
+  private enqueue(messages: readonly Message[]): void {
     if (this.context.stopping) return;
     this.options.metrics.messagesReceived(messages.length);
     this.recording.onMessages(messages);
-    const taken = this.context.abstains ? messages.filter(({ msgType }) => !isVoteRequest(msgType)) : messages;
-    const dropped = this.driver.inbox.offerMessages(taken);
+    const accepted = this.context.abstains ? messages.filter(({ msgType }) => !isVoteRequest(msgType)) : messages;
+    const dropped = this.driver.inbox.offerMessages(accepted);
     if (dropped > 0) this.options.logger.warn('the inbox is full: messages were dropped', { dropped });
     this.driver.schedule();
   }
 
   private onTick(): void {
     this.context.ticks++;
-    this.context.quorum.lookAgain();
+    this.context.quorum.invalidate();
     this.fencing.onTick();
-    this.spaceAlarms.onTick();
-    this.candidacy.onTick();
-    this.yielding.onTick();
+    if (this.context.space.refresh()) this.options.transport.announceIntent();
+    // Record first: a leader with a full disk starts a transfer next, which blocks proposals.
     this.recording.onTick();
+    this.candidacy.onTick();
     this.reading.onTick();
-    this.instances.onTick();
-    this.addresses.onTick();
+    this.updates.onTick();
     if (this.context.isLeader) this.progresses.observe(this.context.core.raft);
   }
 
-  /** The cluster's own records may say something else now. */
+  private onSoftState(state: SoftState): void {
+    const { softState: before, options, context } = this;
+    this.softState = state;
+    this.recording.onSoftState(before, state);
+    if (before.leaderId !== state.leaderId) {
+      options.metrics.leaderChanged();
+      options.logger.info('leader', { leader: state.leaderId, term: context.core.raft.term });
+      this.reading.onLeaderChanged();
+    }
+    if (state.raftState === 'leader') {
+      context.leaderSinceMs ??= options.clock();
+    } else if (before.raftState === 'leader') {
+      context.leaderSinceMs = undefined;
+      this.progresses.clear();
+      this.proposing.onLeadershipLost();
+    }
+  }
+
+  /** Reloads the members and the change records from the replicated state. */
   private loadRecords(view: StateView): void {
     this.roster.load(view);
-    this.context.quorum.lookAgain();
-    this.changes.onRecords(view);
+    this.context.quorum.invalidate();
+    this.changes.records.refresh(view);
   }
 
   private afterTurn(): void {
     this.recording.afterTurn();
-    this.changes.onTurn();
+    this.changes.executor.onTurn();
     this.context.conditions.check();
     this.snapshots.onTurnEnded();
     this.snapshots.maybeTake();
     for (const listener of this.statusListeners) listener();
   }
 
-  /** Ends what waits, and takes nothing any more. */
-  halt(): void {
+  private halt(): void {
     this.context.stopping = true;
     this.options.ticker.stop();
     this.driver.stop();
     this.proposing.stop();
-    this.context.conditions.failAll(stoppedError());
+    this.context.conditions.failAll(this.context.stoppedError());
   }
 
   private onFailure(reason: unknown): void {
@@ -257,34 +238,4 @@ export class NodeParts {
 
 function isVoteRequest(type: MessageType): boolean {
   return type === MessageType.REQUEST_VOTE || type === MessageType.REQUEST_PRE_VOTE;
-}
-
-/** Tells the parts of a node that are concerned of each change of leader, and of this node's own role. */
-export class RoleChanges {
-  constructor(
-    private readonly context: NodeContext,
-    private readonly recording: HistoryRecording,
-    private readonly reading: Reading,
-    private readonly progresses: PeerProgresses,
-    private readonly proposing: Proposing,
-  ) {}
-
-  onSoftState(soft: SoftState): void {
-    const { softState, options } = this.context;
-    this.context.softState = soft;
-    this.recording.onSoftState(softState, soft);
-    if (softState.leaderId !== soft.leaderId) {
-      options.metrics.leaderChanged();
-      options.logger.info('leader', { leader: soft.leaderId, term: this.context.core.raft.term });
-      this.reading.onLeaderChanged();
-    }
-    const wasLeader = softState.raftState === 'leader';
-    const isLeader = soft.raftState === 'leader';
-    if (isLeader && !wasLeader) this.context.leaderSinceMs = options.clock();
-    if (wasLeader && !isLeader) {
-      this.context.leaderSinceMs = undefined;
-      this.progresses.clear();
-      this.proposing.onLeadershipLost();
-    }
-  }
 }

@@ -5,13 +5,13 @@ import type { NodeAbilities } from '../gen/raftctl/v1/member.js';
 import type { Tracer } from '../raft/trace.js';
 import type { LogStore, Metrics, MonotonicClock, StateMachine, Ticker, Transport } from './ports.js';
 
-/** How what a node shows others of itself stands. */
+/** The state of a node's credential files. */
 export interface CredentialsStatus {
-  /** Why what its files hold now is not in use; undefined where it is. */
+  /** Set if the current files could not be loaded; says why. */
   readonly credentialsProblem: string | undefined;
 }
 
-/** Everything a node is made of: `new RaftNode(options)`, then `start()`, and at the end `stop()`. */
+/** The identity, settings and ports of a node. */
 export interface NodeOptions {
   readonly id: number;
   readonly name: string;
@@ -20,52 +20,49 @@ export interface NodeOptions {
   /** Version of this program. */
   readonly version: string;
   readonly config: NodeConfig;
-  /** Whether an administrator has given it addresses of members: while it is fresh, it hears only those of whom it is told there. */
+  /** Whether the node was started with `--join`. While fresh, it then accepts only peers that the seeds name. */
   readonly hasSeeds?: boolean;
   readonly store: LogStore;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;
   readonly ticker: Ticker;
   readonly clock: MonotonicClock;
-  /** Milliseconds since 1970-01-01 UTC; may jump. For people to read, never to decide by. */
+  /** Milliseconds since the Unix epoch. May jump, so it is for display only. */
   readonly wallClock: () => number;
-  /** Runs a turn of the loop soon, after what is already waiting: `setImmediate`, or the simulator's own. */
+  /** Runs a function after pending I/O, like `setImmediate`. */
   readonly defer: (run: () => void) => void;
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  /** What the node shows others of itself; left out, nothing. */
   readonly credentials?: (() => CredentialsStatus) | undefined;
-  /** The certificate that it shows; undefined where nodes speak in plain text. */
+  /** Undefined without TLS. */
   readonly certificate?: NodeCertificate | undefined;
-  /** Processor time that the process has used so far, in milliseconds; left out where nobody knows. */
+  /** CPU time that the process has used, in milliseconds. */
   readonly cpuMs?: () => number;
-  /** Memory that the process uses, in bytes, if possible without the pages of files; left out if it is not known. */
+  /** Memory that the process uses, in bytes, if possible without file-backed pages. */
   readonly memoryBytes?: () => number;
-  /** Takes the events of the core, for a trace that can be validated. */
+  /** Receives the core's events, for trace validation. */
   readonly trace?: Tracer | undefined;
 }
 
-/** Settings of a node. Every limit has a name and a unit; past it the node refuses with a typed error that names it. */
+/** Settings of a node. A request beyond a limit is refused with an error that names the limit. */
 export interface NodeConfig {
-  /** Milliseconds of a tick. */
   readonly tickMs: number;
-  /** Ticks without a leader before a node campaigns; the time-out is drawn from one to two times this. */
+  /** Ticks without a leader before a node campaigns. The actual timeout is random, from one to two times this. */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** Entries applied since the last snapshot that make the node take the next one. */
+  /** A snapshot is due after this many applied entries. */
   readonly snapshotEntries: number;
-  /** Bytes of log since the last snapshot that make the node take the next one. */
+  /** A snapshot is also due after the log has grown by this many bytes. */
   readonly snapshotLogBytes: number;
-  /** Entries kept in the log behind an automatic snapshot, for followers that lag. */
+  /** Entries that an automatic snapshot leaves in the log for slow followers. */
   readonly keepEntries: number;
-  /** Bytes that snapshots for peers may send in a second, all of them together. */
+  /** Rate limit shared by all snapshots sent to peers. */
   readonly snapshotBytesPerSecondMax: number;
-  /** Proposals that wait for the loop, and as many messages of peers. */
+  /** Limits of the inbox. Each applies separately to proposals and to peer messages. */
   readonly inboxItemsMax: number;
-  /** Bytes of either. */
   readonly inboxBytesMax: number;
-  /** Proposals and reads that are taken and not answered yet. */
+  /** Proposals and reads in flight. */
   readonly callsMax: number;
   /** Encoded bytes of one proposal; not more than `PROPOSAL_BYTES_LIMIT`. */
   readonly proposalBytesMax: number;
@@ -75,21 +72,21 @@ export interface NodeConfig {
   readonly inflightBytesMax: number;
   /** Bytes of proposals that are not committed yet. */
   readonly uncommittedBytesMax: number;
-  /** Bytes of committed entries that one turn applies; small ones cost most, and messages and ticks wait meanwhile. */
+  /** Bytes of entries applied in one turn. Messages and ticks wait during that time. */
   readonly applyBytesPerTurnMax: number;
-  /** Writes under way to the disk; past it proposals gather at the door, and batches grow with the load by themselves. */
+  /** Disk writes in flight. At the limit proposals wait in the inbox, so batches grow with the load. */
   readonly writesInFlightMax: number;
-  /** Entries that a member may lag behind and still count as caught up. */
+  /** Entries by which a member may lag and still count as caught up. */
   readonly maxLagEntries: number;
-  /** Free bytes of the disk below which this node takes no proposals, and does not want to lead. */
+  /** With less free disk space, the node refuses proposals and declines leadership. */
   readonly spaceReserveBytes: number;
-  /** Free bytes of the disk below which it acknowledges no more entries: less than `spaceReserveBytes`. */
+  /** With less free disk space, the node also stops acknowledging entries. At most `spaceReserveBytes`. */
   readonly appendReserveBytes: number;
-  /** How long a change of the members waits for a new voter that makes no progress, in milliseconds. */
+  /** How long a membership change waits for a new voter that makes no progress. */
   readonly catchUpStallMs: number;
 }
 
-/** A larger proposal would never leave the leader, nor what comes after it: it fills the largest message that nodes send each other. */
+/** A larger proposal would not fit into a peer message, and would block all later entries. */
 export const PROPOSAL_BYTES_LIMIT = (4 * 1024 - 128) * 1024;
 
 /** Settings that suit a cluster in one data centre. */
@@ -117,19 +114,19 @@ export const defaultNodeConfig: NodeConfig = {
   catchUpStallMs: 30_000,
 };
 
-/** The certificate that a node shows, and what it knows of certificates. */
+/** A node's TLS certificate. */
 export interface NodeCertificate {
   /** Subject alternative names, as in `DNS:n4.example`, `IP Address:10.0.0.4`. */
   readonly names: readonly string[];
-  /** When it ends, milliseconds since 1970-01-01 UTC. */
+  /** Expiry, in milliseconds since the Unix epoch. */
   readonly endsMs: number;
-  /** Why TLS refuses a node with these names that is dialled at this address, HOST:PORT; undefined where it does not. */
+  /** Why TLS would reject a certificate with these names at HOST:PORT; undefined if it would not. */
   mismatch(address: string, names: readonly string[]): string | undefined;
 }
 
 const nothing = () => {};
 
-/** For a node that nobody measures. */
+/** Discards all metrics. */
 export const noMetrics: Metrics = {
   proposalApplied: nothing,
   refused: nothing,
@@ -143,7 +140,7 @@ export const noMetrics: Metrics = {
   snapshotInstalled: nothing,
 };
 
-/** What a node says of itself beside its version. */
+/** The features and certificate names that a node advertises. */
 export function selfAbilities({ certificate }: Pick<NodeOptions, 'certificate'>): NodeAbilities {
   return { features: [...features], certificateNames: [...(certificate?.names ?? [])] };
 }

@@ -1,59 +1,25 @@
 import { messageOf } from '../base/errors.js';
-import type { ConfState } from '../gen/raft/v1/raft.js';
-import type { BootstrapSpec, LogStatus, NodeStatus, SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
-import type {
-  HistoryEvent,
-  ListEventsRequest,
-  ListEventsResponse,
-  WatchEventsRequest,
-} from '../gen/raftctl/v1/history.js';
-import type { TermRun } from '../gen/raftctl/v1/log.js';
-import type {
-  AbortChangeRequest,
-  AbortChangeResponse,
-  AnnounceRequest,
-  AnnounceResponse,
-  ChangeMembersRequest,
-  ChangeMembersResponse,
-  ChangeRecord,
-  GetChangeResponse,
-  PeerMembers,
-  PromoteChangeRequest,
-  PromoteChangeResponse,
-  UpdateMemberRequest,
-  UpdateMemberResponse,
-} from '../gen/raftctl/v1/member.js';
-import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
-import type { Consistency } from '../gen/raftctl/v1/proposal.js';
-import type {
-  CallOptions,
-  DescribedEntry,
-  NodeApi,
-  OutcomeListener,
-  Proposal,
-  ProposalResult,
-  QueryResult,
-} from './api.js';
-import { proposeAudit } from './calls/proposing.js';
-import type { StateHashing } from './calls/state-hashing.js';
-import { type NodeContext, stoppedError } from './context.js';
+import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
+import type { PeerMembers } from '../gen/raftctl/v1/member.js';
+import type { NodeApi } from './api.js';
+import { requireNoActiveChange } from './changes/refusals.js';
+import type { NodeContext } from './context.js';
+import { handOver, transferLeadership } from './leadership/transfer.js';
 import { checkBootstrap } from './members/joining.js';
 import { NodeParts } from './node-parts.js';
 import type { NodeOptions } from './options.js';
-import type { SnapshotSource } from './ports.js';
-import { describeEntries, logStatus, termRuns } from './report.js';
+import { describeEntries, isServing, logStatus, termRuns } from './report.js';
 
 /**
- * One node of a cluster: the core, carried by the driver, over the doors it is given. `start` it, ask it through `NodeApi`, `stop` it.
- * A node that cannot go on (its disk failed, its state machine threw) stops by itself and tells `onFatal`.
+ * One node of a cluster: `start` it, call it through `NodeApi`, and `stop` it. If its disk fails or its state machine
+ * throws, it stops by itself and reports to `onFatal`.
  */
 export class RaftNode implements NodeApi {
   readonly id: number;
   readonly stateMachine: string;
-  readonly stateHashes: StateHashing;
+  readonly stateHashes: NodeApi['stateHashes'];
   private readonly parts: NodeParts;
   private readonly context: NodeContext;
-  readonly isServing = () => this.parts.report.isServing();
 
   constructor(private readonly options: NodeOptions) {
     this.id = options.id;
@@ -63,162 +29,91 @@ export class RaftNode implements NodeApi {
     this.stateHashes = this.parts.stateHashes;
   }
 
-  /** Begins to take messages and ticks. */
+  /** Starts processing messages and ticks. */
   start(): Promise<void> {
     return this.parts.start();
   }
 
-  /** Hands the leadership over where it can, ends what waits, and flushes. The store and the transport stay open for their owner. */
+  /** Transfers the leadership if possible, and fails waiting calls. The caller closes the store and the transport. */
   async stop(): Promise<void> {
-    if (this.context.stopping) return;
-    if (this.context.isLeader && this.context.quorumReachable()) {
-      await this.parts.leadership
-        .handOver()
-        .catch((thrown: unknown) => this.options.logger.info('stopping as leader', { reason: messageOf(thrown) }));
+    const { context, options } = this;
+    if (context.stopping) return;
+    if (context.isLeader && context.quorum.isReachable) {
+      await handOver(context).catch((error) => options.logger.info('stopping as leader', { reason: messageOf(error) }));
     }
-    this.parts.halt();
+    context.halt();
   }
 
-  /** Calls `listener` once when the node cannot go on; it has stopped by then. */
+  /** Calls `listener` once, after a fatal error has stopped the node. */
   onFatal(listener: (reason: unknown) => void): void {
     this.parts.fatalListeners.add(listener);
   }
 
-  status(): NodeStatus {
-    return this.parts.report.status();
+  /** Passes on the member list that a seed node (`--join`) has reported. */
+  hearMembers(members: PeerMembers): void {
+    this.parts.peers.hearAtSeed(members);
   }
 
-  onStatusChange(listener: () => void): () => void {
+  // The rest routes each call to the part that serves it. `NodeApi` documents the calls.
+
+  status: NodeApi['status'] = () => this.parts.status();
+  isServing: NodeApi['isServing'] = () => isServing(this.context);
+  onStatusChange: NodeApi['onStatusChange'] = (listener) => {
     this.parts.statusListeners.add(listener);
     return () => this.parts.statusListeners.delete(listener);
-  }
+  };
 
-  bootstrapSpec(): BootstrapSpec | undefined {
-    return this.options.store.bootstrapSpec;
-  }
+  bootstrapSpec: NodeApi['bootstrapSpec'] = () => this.options.store.bootstrapSpec;
+  prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => void checkBootstrap(spec, id, this.options);
+  bootstrap: NodeApi['bootstrap'] = (spec, id) => this.parts.joining.bootstrap(spec, id);
 
-  prepareBootstrap(spec: BootstrapSpec, nodeId: number): void {
-    checkBootstrap(spec, nodeId, this.id, this.options.store);
-  }
+  propose: NodeApi['propose'] = (proposal, call) =>
+    this.context.calls.run(() => this.parts.proposing.propose(proposal, call));
+  proposeMany: NodeApi['proposeMany'] = (batch, onOutcome) => this.parts.proposing.proposeMany(batch, onOutcome);
+  query: NodeApi['query'] = (query, consistency, call) =>
+    this.context.calls.run(() => this.parts.reading.query(query, consistency, call));
 
-  bootstrap(spec: BootstrapSpec, nodeId: number): Promise<boolean> {
-    return this.parts.joining.bootstrap(spec, nodeId);
-  }
+  listMembers: NodeApi['listMembers'] = () => this.parts.roster.list();
+  announce: NodeApi['announce'] = (request) => this.parts.roster.announce(request);
+  updateMember: NodeApi['updateMember'] = (request, call) => this.parts.updates.update(request, call);
 
-  propose(proposal: Proposal, call?: CallOptions): Promise<ProposalResult> {
-    return this.parts.calls.run(() => this.parts.proposing.propose(proposal, call));
-  }
+  changeMembers: NodeApi['changeMembers'] = (request, call) => this.parts.changes.change(request, call);
+  listChanges: NodeApi['listChanges'] = (limit) => this.parts.changes.records.list(limit);
+  getChange: NodeApi['getChange'] = (id) => this.parts.changes.get(id);
+  watchChange: NodeApi['watchChange'] = (id, call) => this.parts.changes.events.watch(id, call);
+  abortChange: NodeApi['abortChange'] = (request, call) => this.parts.changes.steps.abort(request, call);
+  promoteChange: NodeApi['promoteChange'] = (request, call) => this.parts.changes.steps.promote(request, call);
+  leaveJoint: NodeApi['leaveJoint'] = (id, call) => this.parts.changes.steps.leaveJoint(id, call);
 
-  proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener): void {
-    this.parts.proposing.proposeMany(proposals, onOutcome);
-  }
+  transferLeader: NodeApi['transferLeader'] = async (target, maxLag, call) => {
+    requireNoActiveChange(this.parts.changes.records.running);
+    return transferLeadership(this.context, target, maxLag, call);
+  };
+  stepDown: NodeApi['stepDown'] = async (cooldownMs, call) => {
+    requireNoActiveChange(this.parts.changes.records.running);
+    return this.parts.candidacy.stepDown(cooldownMs, call);
+  };
+  drain: NodeApi['drain'] = (call) => this.parts.candidacy.drain(call);
+  undrain: NodeApi['undrain'] = () => this.parts.candidacy.undrain();
+  setElections: NodeApi['setElections'] = (paused, call) => this.parts.candidacy.setElections(paused, call);
 
-  query(query: Uint8Array, consistency: Consistency, call?: CallOptions): Promise<QueryResult> {
-    return this.parts.calls.run(() => this.parts.reading.query(query, consistency, call));
-  }
+  listEvents: NodeApi['listEvents'] = (request) => this.parts.history.list(request);
+  watchEvents: NodeApi['watchEvents'] = (request, call) => this.parts.history.watch(request, call);
+  recordAudit: NodeApi['recordAudit'] = async (record, call) => {
+    const event = HistoryEvent.create({ ...record, type: EventType.AUDIT, term: this.context.core.raft.term });
+    await this.parts.proposing.proposeControl({ $case: 'recordEvent', value: { event } }, call);
+  };
 
-  listMembers(): ReturnType<NodeApi['listMembers']> {
-    return this.parts.roster.list();
-  }
-
-  announce(announcement: AnnounceRequest): AnnounceResponse {
-    return this.parts.roster.announce(announcement);
-  }
-
-  /** A node at an address that an administrator has given tells who the members are. */
-  hearMembers(told: PeerMembers): void {
-    this.parts.peers.hearAtSeed(told);
-  }
-
-  changeMembers(request: ChangeMembersRequest, call?: CallOptions): AsyncIterable<ChangeMembersResponse> {
-    return this.parts.changes.change(request, call);
-  }
-
-  listChanges(limit: number): ChangeRecord[] {
-    return this.parts.changes.list(limit);
-  }
-
-  getChange(id: string): GetChangeResponse {
-    return this.parts.changes.get(id);
-  }
-
-  watchChange(id: string, call?: CallOptions): AsyncIterable<ChangeMembersResponse> {
-    return this.parts.changes.watchChange(id, call);
-  }
-
-  abortChange(request: AbortChangeRequest, call?: CallOptions): Promise<AbortChangeResponse> {
-    return this.parts.changes.abort(request, call);
-  }
-
-  promoteChange(request: PromoteChangeRequest, call?: CallOptions): Promise<PromoteChangeResponse> {
-    return this.parts.changes.promote(request, call);
-  }
-
-  updateMember(request: UpdateMemberRequest, call?: CallOptions): Promise<UpdateMemberResponse> {
-    return this.parts.updates.update(request, call);
-  }
-
-  drain(call?: CallOptions): Promise<DrainResponse> {
-    return this.parts.draining.drain(call);
-  }
-
-  undrain(): Promise<UndrainResponse> {
-    return this.parts.draining.undrain();
-  }
-
-  setElections(paused: boolean, call?: CallOptions): Promise<SetElectionsResponse> {
-    return this.parts.draining.setElections(paused, call);
-  }
-
-  listEvents(request: ListEventsRequest): ListEventsResponse {
-    return this.parts.history.list(request);
-  }
-
-  watchEvents(request: WatchEventsRequest, call?: CallOptions): AsyncIterable<HistoryEvent> {
-    return this.parts.history.watch(request, call);
-  }
-
-  recordAudit(event: HistoryEvent, call?: CallOptions): Promise<void> {
-    return proposeAudit(this.parts.proposing, this.context.core.raft.term, event, call);
-  }
-
-  leaveJoint(changeId: string, call?: CallOptions): Promise<{ configIndex: number; confState: ConfState }> {
-    return this.parts.changes.leaveJoint(changeId, call);
-  }
-
-  async transferLeader(
-    target: number,
-    maxLag: number | undefined,
-    call?: CallOptions,
-  ): ReturnType<NodeApi['transferLeader']> {
-    this.parts.changes.requireNoneMoving();
-    return this.parts.leadership.transfer(target, maxLag, call);
-  }
-
-  async stepDown(cooldownMs: number, call?: CallOptions): ReturnType<NodeApi['transferLeader']> {
-    this.parts.changes.requireNoneMoving();
-    return this.parts.draining.stepDown(cooldownMs, call);
-  }
-
-  triggerSnapshot(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
-    if (this.context.stopping) throw stoppedError();
+  triggerSnapshot: NodeApi['triggerSnapshot'] = (keepEntries) => {
+    this.context.requireRunning();
     return this.parts.snapshots.take(keepEntries);
-  }
-
-  async saveSnapshot(stale: boolean, reason: string, call?: CallOptions): Promise<SnapshotSource> {
-    if (!stale) await this.parts.reading.untilFresh(call);
+  };
+  saveSnapshot: NodeApi['saveSnapshot'] = async (stale, reason, call) => {
+    if (!stale) await this.parts.reading.untilFlushed(call);
     return this.parts.snapshots.save(reason);
-  }
+  };
+  listSnapshots: NodeApi['listSnapshots'] = () => this.options.store.snapshots.list();
 
-  listSnapshots(): readonly SnapshotInfo[] {
-    return this.options.store.snapshots.list();
-  }
-
-  logInfo(): { log: LogStatus; terms: TermRun[] } {
-    return { log: logStatus(this.context), terms: termRuns(this.options.store) };
-  }
-
-  logEntries(from: number, to: number, limit: number): Iterable<DescribedEntry> {
-    return describeEntries(this.context, this.parts.state, from, to, limit);
-  }
+  logInfo: NodeApi['logInfo'] = () => ({ log: logStatus(this.context), terms: termRuns(this.options.store) });
+  logEntries: NodeApi['logEntries'] = (from, to, limit) => describeEntries(this.context, from, to, limit);
 }

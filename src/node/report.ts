@@ -1,14 +1,8 @@
 import { Entry, EntryType } from '../gen/raft/v1/raft.js';
 import { type LogStatus, type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { TermRun } from '../gen/raftctl/v1/log.js';
-import { decodeConfChange, stringifyConfChange } from '../raft/conf-change.js';
-import type { DescribedEntry } from './api.js';
-import type { MembershipChanges } from './changes/changes.js';
+import { configuredIds, decodeConfChange, stringifyConfChange } from '../raft/conf-change.js';
 import type { NodeContext } from './context.js';
-import type { PeerProgresses, SnapshotTransfers } from './health/peer-progress.js';
-import type { RunningCalls } from './health/workload.js';
-import type { Candidacy } from './leadership/candidacy.js';
-import type { Fencing } from './members/identity.js';
 import type { LogStore } from './ports.js';
 import type { ReplicatedState } from './state/replicated-state.js';
 
@@ -19,105 +13,76 @@ const roles = {
   leader: Role.LEADER,
 } as const;
 
-/** Voters that left which a status names; the list of the members has all. */
+/** Removed voters shown in a status. The member list has all of them. */
 const removedShownMax = 16;
+const pageBytes = 256 * 1024;
 
-/** A node's own view of itself and its cluster; needs neither a leader nor a quorum. */
-export class NodeReport {
-  private readonly startedMs: number;
-
-  constructor(
-    private readonly context: NodeContext,
-    private readonly progresses: PeerProgresses,
-    private readonly transfers: SnapshotTransfers,
-    private readonly changes: MembershipChanges,
-    private readonly candidacy: Candidacy,
-    private readonly calls: RunningCalls,
-    private readonly fencing: Fencing,
-  ) {
-    this.startedMs = context.options.clock();
-  }
-
-  status(): NodeStatus {
-    const { context } = this;
-    const { store, config, transport, clock, id, name, address, version, stateMachine } = context.options;
-    const core = context.core.status();
-    const now = clock();
-    return {
-      id,
-      name: context.memberById(id)?.name || name,
-      address: context.memberById(id)?.address || address,
-      saysAddress: (context.memberById(id)?.address ?? address) === address ? undefined : address,
-      clusterId: store.identity.clusterId,
-      clusterName: store.bootstrapSpec?.name ?? '',
-      incarnation: store.identity.incarnation,
-      version,
-      stateMachine: stateMachine.name,
-      role: this.role(),
-      hardState: { ...core.hs },
-      leader: this.leader(),
-      configIndex: context.applied.configIndex,
-      confState: context.applied.confState,
-      members: [...context.members],
-      log: logStatus(context),
-      progress: this.progresses.describe(core.progress, config.inflightMessagesMax, store.firstIndex(), this.transfers),
-      transferee: context.core.raft.leadTransferee,
-      uptimeMs: Math.round(now - this.startedMs),
-      leaderForMs: context.leaderSinceMs === undefined ? 0 : Math.round(now - context.leaderSinceMs),
-      storage: store.status(),
-      links: transport.links().map((link) => ({
-        ...link,
-        lastSeenMs: link.lastSeenMs === undefined ? undefined : Math.round(link.lastSeenMs),
-      })),
-      snapshots: [...store.snapshots.list()],
-      runningChange: this.changes.running?.id ?? '',
-      change: this.changes.running,
-      electionTimeoutMs: config.electionTicks * config.tickMs,
-      heartbeatIntervalMs: config.heartbeatTicks * config.tickMs,
-      drained: store.settings.drained,
-      electionsPaused: store.settings.electionsPaused,
-      cooldownMs: this.candidacy.cooldownMs,
-      wallClockMs: context.options.wallClock(),
-      callsWaiting: this.calls.count,
-      load: context.workload.report(),
-      space: context.space.report(),
-      certificateEndsMs: context.options.certificate?.endsMs,
-      instance: store.identity.instance,
-      removed: context.removed.slice(0, removedShownMax),
-      supersededBy: context.supersededBy,
-      laterNodes: this.fencing.laterNodes(),
-      lost: context.lost,
-      ...context.options.credentials?.(),
-    };
-  }
-
-  /** Whether it is a member of its cluster and knows a leader; costs next to nothing, unlike the whole status. */
-  isServing(): boolean {
-    return this.leader() !== 0 && this.role() !== Role.NONE;
-  }
-
-  private leader(): number {
-    const { supersededBy, lost, core } = this.context;
-    return supersededBy === undefined && lost === undefined ? core.raft.leaderId : 0;
-  }
-
-  private role(): Role {
-    const { id } = this.context.options;
-    if (this.context.supersededBy !== undefined) return Role.NONE;
-    const { voters, votersOutgoing, learners, learnersNext } = this.context.applied.confState;
-    if (voters.includes(id) || votersOutgoing.includes(id)) return roles[this.context.core.raft.role];
-    return learners.includes(id) || learnersNext.includes(id) ? Role.LEARNER : Role.NONE;
-  }
+/** The fields of a `NodeStatus` that come from the context. Needs neither a leader nor a quorum. */
+export function nodeStatus(context: NodeContext) {
+  const { store, config, transport, clock, id, name, address, version, stateMachine } = context.options;
+  const self = context.memberById(id);
+  return {
+    id,
+    name: self?.name || name,
+    address: self?.address || address,
+    saysAddress: (self?.address ?? address) === address ? undefined : address,
+    clusterId: store.identity.clusterId,
+    clusterName: store.bootstrapSpec?.name ?? '',
+    incarnation: store.identity.incarnation,
+    version,
+    stateMachine: stateMachine.name,
+    role: roleOf(context),
+    hardState: { ...context.core.status().hs },
+    leader: leaderOf(context),
+    configIndex: context.applied.configIndex,
+    confState: context.applied.confState,
+    members: [...context.members],
+    log: logStatus(context),
+    transferee: context.core.raft.leadTransferee,
+    leaderForMs: context.leaderSinceMs === undefined ? 0 : Math.round(clock() - context.leaderSinceMs),
+    storage: store.status(),
+    links: transport.links().map((link) => ({ ...link, lastSeenMs: link.lastSeenMs && Math.round(link.lastSeenMs) })),
+    snapshots: [...store.snapshots.list()],
+    electionTimeoutMs: context.electionTimeoutMs,
+    heartbeatIntervalMs: config.heartbeatTicks * config.tickMs,
+    drained: store.settings.drained,
+    electionsPaused: store.settings.electionsPaused,
+    wallClockMs: context.options.wallClock(),
+    callsWaiting: context.calls.count,
+    load: context.workload.report(),
+    space: context.space.report(),
+    certificateEndsMs: context.options.certificate?.endsMs,
+    instance: store.identity.instance,
+    removed: context.removed.slice(0, removedShownMax),
+    supersededBy: context.supersededBy,
+    lost: context.lost,
+    ...context.options.credentials?.(),
+  } satisfies Partial<NodeStatus>;
 }
 
-/** The log as it stands: what is stored, committed, applied and flushed. */
+/** Whether the node is a member and knows a leader. */
+export function isServing(context: NodeContext): boolean {
+  return leaderOf(context) !== 0 && roleOf(context) !== Role.NONE;
+}
+
+function leaderOf({ supersededBy, lost, core }: NodeContext): number {
+  return supersededBy === undefined && lost === undefined ? core.raft.leaderId : 0;
+}
+
+function roleOf(context: NodeContext): Role {
+  const { id } = context.options;
+  if (context.supersededBy !== undefined) return Role.NONE;
+  if (context.isVoter(id)) return roles[context.core.raft.role];
+  return configuredIds(context.applied.confState).has(id) ? Role.LEARNER : Role.NONE;
+}
+
+/** The stored, committed, applied and flushed positions of the log. */
 export function logStatus(context: NodeContext): LogStatus {
   const { store } = context.options;
   const { raftLog } = context.core.raft;
-  const last = raftLog.lastIndex();
   return {
     first: store.firstIndex(),
-    last,
+    last: raftLog.lastIndex(),
     lastTerm: raftLog.lastTerm(),
     commit: raftLog.committed,
     applied: context.applied.index,
@@ -126,21 +91,13 @@ export function logStatus(context: NodeContext): LogStatus {
   };
 }
 
-const pageBytes = 256 * 1024;
-
-/** Entries of the stored log with what people want to know of them; read in pages, so that a long log costs little memory. */
-export function* describeEntries(
-  context: NodeContext,
-  state: ReplicatedState,
-  from: number,
-  to: number,
-  limit: number,
-): Iterable<DescribedEntry> {
+/** Describes stored entries. Reads them in pages, so that a long log needs little memory. */
+export function* describeEntries(context: NodeContext, from: number, to: number, limit: number) {
   const { store } = context.options;
   let left = limit === 0 ? Number.MAX_SAFE_INTEGER : limit;
-  let next = from === 0 ? store.firstIndex() : Math.max(from, store.firstIndex());
+  let next = from;
   while (left > 0) {
-    // Looked up each time: the log grows, and is compacted, while it is read.
+    // The log may grow or be compacted between pages.
     next = Math.max(next, store.firstIndex());
     const end = Math.min(to === 0 ? store.lastIndex() : to, store.lastIndex());
     if (next > end) return;
@@ -148,7 +105,7 @@ export function* describeEntries(
       yield {
         entry,
         committed: entry.index <= context.core.raft.raftLog.committed,
-        summary: summarize(entry, state),
+        summary: summarize(entry, context.state),
         size: Entry.encode(entry).finish().length,
       };
       next = entry.index + 1;
@@ -164,7 +121,7 @@ export function summarize(entry: Entry, state: ReplicatedState): string {
   return changes.length === 0 ? 'leave joint' : `change members: ${stringifyConfChange(changes)}`;
 }
 
-/** Runs of equal terms in the stored log, ascending; found by bisection, since terms never go down. */
+/** Runs of equal terms in the stored log, ascending. Terms never decrease, so binary search finds them. */
 export function termRuns(store: LogStore): TermRun[] {
   const runs: TermRun[] = [];
   let first = store.firstIndex();

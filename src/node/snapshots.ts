@@ -1,82 +1,48 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
-import type { Logger } from '../base/logger.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
 import type { NodeContext } from './context.js';
-import type { SnapshotTransfer, SnapshotTransfers } from './health/peer-progress.js';
-import type { NodeConfig } from './options.js';
-import type { LogStore, Metrics, MonotonicClock, SnapshotSink, SnapshotSource, Transport } from './ports.js';
+import type { SnapshotSink, SnapshotSource } from './ports.js';
 
-/** A snapshot that failed (the disk is full, say) is not tried again at each turn. */
 const pauseAfterFailureMs = 30_000;
-
-/** How many times as long as it makes a snapshot due the log may get before peers that lag behind keep nothing in it any more: they get a snapshot. */
+/** Slow peers hold back compaction until the log is this many times the size that triggers a snapshot. */
 const keptForPeersMax = 2;
-
-/** Share of `snapshotLogBytes` that stays in the log behind a snapshot, at the most. */
+/** The largest share of `snapshotLogBytes` that a snapshot leaves in the log. */
 const keptShare = 0.25;
-
-/**
- * A snapshot writes the whole state. Where that is more than `smallStateBytes` the log grows by twice as much before, so that snapshots write half
- * of what clients do; but by no more than `enoughLogBytes`, unless that is less than half of the state.
- */
 const smallStateBytes = 32 * 1024 * 1024;
 const enoughLogBytes = 256 * 1024 * 1024;
 
-export interface SnapshotsOptions {
-  readonly config: NodeConfig;
-  readonly store: LogStore;
-  readonly transport: Transport;
-  readonly clock: MonotonicClock;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
-  /** Tells the core how a transfer ended. */
-  readonly onTransferEnded: (to: number, delivered: boolean) => void;
-  /** Told of each transfer that was begun and has ended, and why it failed if it did. */
-  readonly onTransferTold: (to: number, snapshot: SnapshotInfo, failure: string | undefined) => void;
-  /** Throws E_NO_SPACE where so many bytes more would take the reserve of the disk. */
-  readonly requireRoom: (bytes: number) => void;
-  /** Lowest index that a reachable peer of this leader has; undefined on a node that does not lead. */
-  readonly lowestActiveMatch: () => number | undefined;
-  /** Whether the core has taken a snapshot that no turn has installed yet. */
-  readonly isInstalling: () => boolean;
-  /**
-   * Told of a snapshot that a leader offers and whose state is here already: the core answers it with how far this node is. A leader that
-   * does not hear of that offers the same one again and again, and nothing else.
-   */
-  readonly onKnown: (message: Message) => void;
-  /** Term and commit index, to judge what is offered. */
-  readonly position: () => { term: number; commit: number };
+interface SnapshotHooks {
+  /** A leader offered a snapshot that this node does not need. Unless the core answers, the leader repeats it. */
+  onRedundantOffer(message: Message): void;
+  /** A transfer to a peer has ended. */
+  onSent(to: number, snapshot: SnapshotInfo, failure: string | undefined): void;
 }
 
-/**
- * Snapshots of this node: taken by policy and on demand, the log compacted behind them, sent to peers that need what the log no
- * longer has, and received.
- */
-export class Snapshots implements SnapshotTransfers {
-  private readonly transfers = new Map<number, SnapshotTransfer>();
+/** Takes snapshots, compacts the log, and sends snapshots to peers and receives them. */
+export class Snapshots {
   private running = false;
   private notBeforeMs = Number.NEGATIVE_INFINITY;
-  /** Bytes that the log still had behind the last snapshot: they do not make the node take the next one. */
+  /** Log bytes left after the last snapshot. They do not count towards the next one. */
   private keptBytes = 0;
-  /** Bytes by which the log must have grown before it is worth looking again. */
+  /** Log growth at which the size of the state is checked again. */
   private dueBytes = 0;
-  /** A received snapshot waits for the core to take or leave it. */
+  /** A received snapshot is waiting for the core to install or ignore it. */
   private staged = false;
 
-  constructor(private readonly options: SnapshotsOptions) {
-    options.store.snapshots.guard(() => this.requireRoom());
+  constructor(
+    private readonly context: NodeContext,
+    private readonly hooks: SnapshotHooks,
+  ) {
+    const { snapshots } = context.options.store;
+    snapshots.guard(() => context.space.requireForSnapshot(snapshots.stateBytes));
   }
 
-  of(id: number): SnapshotTransfer | undefined {
-    return this.transfers.get(id);
-  }
-
-  /** Takes the next snapshot where the log has grown enough since the last one. Called after each turn that did something, and each tick. */
+  /** Takes a snapshot if the log has grown enough since the last one. Called after each turn. */
   maybeTake(): void {
-    const { store, config, clock, logger } = this.options;
-    if (this.running || store.identity.clusterId === '' || clock() < this.notBeforeMs) return;
-    // The log may begin behind a snapshot that a leader has sent.
+    const { store, config, clock, logger } = this.context.options;
+    if (this.running || !this.context.isBootstrapped || clock() < this.notBeforeMs) return;
+    // A snapshot from the leader moves the start of the log but leaves no file.
     const lastIndex = Math.max(store.snapshots.list()[0]?.index ?? 0, store.firstIndex() - 1);
     const grown = store.flushedApplied - lastIndex;
     if (grown <= 0) return;
@@ -84,7 +50,7 @@ export class Snapshots implements SnapshotTransfers {
     const grownBytes = store.logBytes - this.keptBytes;
     if (grownBytes < this.dueBytes || (grown < config.snapshotEntries && grownBytes < config.snapshotLogBytes)) return;
     const { worthBytes } = this;
-    // Now and then it is looked again: the state may have shrunk.
+    // Check again from time to time: the state may have shrunk.
     this.dueBytes = Math.min(worthBytes, grownBytes + smallStateBytes);
     if (grownBytes < worthBytes) return;
     this.running = true;
@@ -98,137 +64,115 @@ export class Snapshots implements SnapshotTransfers {
       });
   }
 
-  /**
-   * Takes a snapshot and compacts the log up to `keepEntries` before it, but for what reachable peers of this leader still need while that is
-   * not too much.
-   * @returns the snapshot, and the first index of the log afterwards
-   */
+  /** Takes a snapshot and compacts the log. Keeps `keepEntries` and, within a limit, what connected peers need. */
   async take(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
-    const { store, config, clock, metrics, lowestActiveMatch } = this.options;
-    if (store.identity.clusterId === '') throw nothingToTake();
+    const { store, config, clock, metrics } = this.context.options;
     const startedMs = clock();
-    const snapshot = await store.snapshots.create();
+    const snapshot = await this.create();
     metrics.snapshotCreated(clock() - startedMs, snapshot.bytes);
     const logBytesMax = keptForPeersMax * Math.max(config.snapshotLogBytes, this.worthBytes);
-    const needed = store.logBytes < logBytesMax ? lowestActiveMatch() : undefined;
-    const upTo = Math.min(snapshot.index - keepEntries, needed ?? snapshot.index);
+    const peerMatches = store.logBytes < logBytesMax ? activeMatches(this.context) : [];
+    const upTo = Math.min(snapshot.index - keepEntries, ...peerMatches);
     if (upTo >= store.firstIndex()) await store.compact(upTo);
     this.keptBytes = store.logBytes;
     this.dueBytes = 0;
     return { snapshot, logFirst: store.firstIndex() };
   }
 
-  /** Bytes of log that are worth a snapshot of the state as it is now. */
+  private create(): Promise<SnapshotInfo> {
+    if (this.context.isBootstrapped) return this.context.options.store.snapshots.create();
+    throw new RaftctlError('E_NOT_BOOTSTRAPPED', 'this node belongs to no cluster yet: there is nothing to snapshot');
+  }
+
+  /**
+   * The log growth that justifies writing a large state again: twice the state, so that snapshots write half as much as
+   * clients. It is capped at `enoughLogBytes`, but is at least half the state.
+   */
   private get worthBytes(): number {
-    const { stateBytes } = this.options.store.snapshots;
+    const { stateBytes } = this.context.options.store.snapshots;
     return stateBytes > smallStateBytes ? Math.max(stateBytes / 2, Math.min(stateBytes * 2, enoughLogBytes)) : 0;
   }
 
-  /** Entries that stay in the log for peers that lag behind a little: fewer where they are large. */
+  /** Entries kept for slow peers; fewer if entries are large. */
   private get keepEntries(): number {
-    const { store, config } = this.options;
+    const { store, config } = this.context.options;
     const entryBytes = store.logBytes / (store.lastIndex() - store.firstIndex() + 1);
     return Math.min(config.keepEntries, Math.floor((config.snapshotLogBytes * keptShare) / entryBytes));
   }
 
-  /** A snapshot of what is flushed now, to be read by somebody who keeps it. The log stays as it is. */
+  /** Takes a snapshot of the flushed state for download, without compacting the log. */
   async save(reason: string): Promise<SnapshotSource> {
-    const { store, logger } = this.options;
-    if (store.identity.clusterId === '') throw nothingToTake();
-    const { index } = await store.snapshots.create();
+    const { store, logger } = this.context.options;
+    const { index } = await this.create();
     const source = store.snapshots.open(index);
     logger.info('a snapshot is read', { index, reason });
     if (source !== undefined) return source;
     throw new RaftctlError('E_OVERLOADED', 'the snapshot was replaced by another one at once', { retryable: true });
   }
 
-  /** Streams the snapshot that the core wants sent; says how it ended. One at a time to each peer. */
+  /** Streams a snapshot to a peer, one at a time per peer, and reports the outcome to the core. */
   send(message: Message): void {
-    const { store, transport, logger, metrics, onTransferEnded, onTransferTold } = this.options;
-    const to = message.to;
-    const source = store.snapshots.open(message.snapshot?.metadata?.index ?? 0);
-    if (source === undefined || this.transfers.has(to)) {
-      onTransferEnded(to, false);
-      return;
-    }
-    // The file may be newer than what the core asked for: then the newer one is what the message must name.
-    const { index, term, confState } = source.info;
-    const named: Message = { ...message, snapshot: { data: new Uint8Array(0), metadata: { index, term, confState } } };
-    const transfer: SnapshotTransfer = { total: source.info.bytes, sent: 0 };
-    this.transfers.set(to, transfer);
-    logger.info('sending a snapshot', { to, index, bytes: source.info.bytes });
-    transport
-      .sendSnapshot(named, source, (bytes) => {
-        transfer.sent = bytes;
-      })
-      .then(
-        () => {
-          metrics.snapshotSent(source.info.bytes);
-          this.transfers.delete(to);
-          onTransferTold(to, source.info, undefined);
-          onTransferEnded(to, true);
-        },
-        async (thrown: unknown) => {
-          logger.warn('the snapshot did not arrive', { to, index, reason: messageOf(thrown) });
-          const code = thrown instanceof RaftctlError ? thrown.code : undefined;
-          if (code === 'E_CORRUPT') await readThrough(source);
-          if (code === 'E_CORRUPT' || code === 'E_REFUSED') this.renew(index);
-          this.transfers.delete(to);
-          onTransferTold(to, source.info, messageOf(thrown));
-          onTransferEnded(to, false);
-        },
-      );
+    const { context } = this;
+    const report = (status: 'finish' | 'failure') => {
+      context.core.reportSnapshot(message.to, status);
+      context.wake();
+    };
+    const source = context.options.store.snapshots.open(message.snapshot?.metadata?.index ?? 0);
+    if (source === undefined || context.snapshotTransfers.has(message.to)) report('failure');
+    else void this.stream(message, source).then(report);
   }
 
-  /** Who came back after it was removed may know more than the snapshot, and yet not what it needs next: only a newer one helps. */
-  private renew(refusedIndex: number): void {
-    const { store, logger } = this.options;
-    if (store.flushedApplied <= refusedIndex) return;
-    store.snapshots
-      .create()
-      .catch((thrown: unknown) => logger.error('the snapshot failed', { reason: messageOf(thrown) }));
-  }
-
-  /** Room for a snapshot that a peer offers, where it is of use here. */
-  receive(message: Message): Promise<SnapshotSink> {
-    const metadata = message.snapshot?.metadata;
-    const { term, commit } = this.options.position();
-    if (metadata !== undefined && message.term >= term && metadata.index <= commit) this.options.onKnown(message);
-    if (metadata?.confState === undefined || message.term < term || metadata.index <= commit) {
-      return Promise.reject(
-        new RaftctlError(
-          'E_REFUSED',
-          `a snapshot of index ${metadata?.index ?? 0} is of no use here: committed up to ${commit}`,
-        ),
-      );
-    }
+  private async stream(message: Message, source: SnapshotSource): Promise<'finish' | 'failure'> {
+    const { store, transport, logger, metrics } = this.context.options;
+    const { to } = message;
+    // The file may be newer than the core asked for. The message must describe the file.
+    const { index, term, confState, bytes } = source.info;
+    const snapshot = { data: new Uint8Array(0), metadata: { index, term, confState } };
+    const transfer = { total: bytes, sent: 0 };
+    this.context.snapshotTransfers.set(to, transfer);
+    logger.info('sending a snapshot', { to, index, bytes });
+    let failure: string | undefined;
     try {
-      this.requireRoom();
+      await transport.sendSnapshot({ ...message, snapshot }, source, (sent) => {
+        transfer.sent = sent;
+      });
+      metrics.snapshotSent(bytes);
     } catch (thrown) {
-      return Promise.reject(thrown);
+      failure = messageOf(thrown);
+      logger.warn('the snapshot did not arrive', { to, index, reason: failure });
+      const code = thrown instanceof RaftctlError ? thrown.code : undefined;
+      if (code === 'E_CORRUPT') await verify(source).catch(() => {});
+      // A node that was removed and added again may be ahead of the snapshot. Only a newer one helps it.
+      if ((code === 'E_CORRUPT' || code === 'E_REFUSED') && store.flushedApplied > index) {
+        store.snapshots.create().catch((error) => logger.error('the snapshot failed', { reason: messageOf(error) }));
+      }
     }
-    this.options.logger.info('receiving a snapshot', { from: message.from, index: metadata.index });
-    return this.options.store.snapshots.receive(metadata).then((sink) => this.guarded(sink));
+    this.context.snapshotTransfers.delete(to);
+    this.hooks.onSent(to, source.info, failure);
+    return failure === undefined ? 'finish' : 'failure';
   }
 
-  /** A file half written would fill the disk for the log beside it. */
-  private requireRoom(): void {
-    this.options.requireRoom(this.options.store.snapshots.stateBytes);
-  }
-
-  /** The turn is over that took in what was received: what was staged is installed, or was not wanted, or waits for the disk. */
-  onTurnEnded(): void {
-    this.staged &&= this.options.isInstalling();
-  }
-
-  /** Loading another one would pull the staged one from under the core, which may be about to install it. */
-  private guarded(sink: SnapshotSink): SnapshotSink {
+  /** Accepts a peer's snapshot. @throws RaftctlError E_REFUSED if it is outdated, E_NO_SPACE */
+  async receive(message: Message): Promise<SnapshotSink> {
+    const { core, space, options } = this.context;
+    const metadata = message.snapshot?.metadata;
+    const { term } = core.raft;
+    const commit = core.raft.raftLog.committed;
+    if (metadata && message.term >= term && metadata.index <= commit) this.hooks.onRedundantOffer(message);
+    if (metadata?.confState === undefined || message.term < term || metadata.index <= commit) {
+      const text = `a snapshot of index ${metadata?.index ?? 0} is of no use here: committed up to ${commit}`;
+      throw new RaftctlError('E_REFUSED', text);
+    }
+    space.requireForSnapshot(options.store.snapshots.stateBytes);
+    options.logger.info('receiving a snapshot', { from: message.from, index: metadata.index });
+    const sink = await options.store.snapshots.receive(metadata);
     return {
       write: async (chunk) => {
+        // Loading would overwrite the staged snapshot, which the core may be about to install.
         if (this.staged)
           throw new RaftctlError('E_OVERLOADED', 'another snapshot is being installed', { retryable: true });
-        // It is loaded into the database while it comes, and a full disk would end the node.
-        this.options.requireRoom(chunk.length);
+        // Chunks go straight into the database, and a full disk would stop the node.
+        space.requireForSnapshot(chunk.length);
         await sink.write(chunk);
       },
       abort: () => sink.abort(),
@@ -238,54 +182,22 @@ export class Snapshots implements SnapshotTransfers {
       },
     };
   }
-}
 
-/** A peer has found it damaged. Where that did not happen on its way the store finds it as well, puts it aside, and the next one asked for is another. */
-async function readThrough(source: SnapshotSource): Promise<void> {
-  try {
-    for await (const _ of source.chunks());
-  } catch {
-    // The store has told of it.
+  /** After a turn, a snapshot stays staged only if the core has accepted it and is waiting for the disk. */
+  onTurnEnded(): void {
+    this.staged &&= this.context.core.raft.raftLog.unstable.snapshot !== undefined;
   }
 }
 
-function nothingToTake(): RaftctlError {
-  return new RaftctlError(
-    'E_NOT_BOOTSTRAPPED',
-    'this node belongs to no cluster yet: there is nothing to take a snapshot of',
-  );
+/** Reads a snapshot to its end. If the file is damaged, the store logs that and sets it aside. */
+async function verify(source: SnapshotSource): Promise<void> {
+  for await (const _ of source.chunks());
 }
 
-/**
- * The snapshots of a node, with what they need of its core.
- * @param onKnown takes the message of a snapshot that is offered in vain to the core
- * @param onTransferTold told of each transfer that was begun and has ended, and why it failed if it did
- */
-export function nodeSnapshots(
-  context: NodeContext,
-  onKnown: (message: Message) => void,
-  onTransferTold: (to: number, snapshot: SnapshotInfo, failure: string | undefined) => void,
-): Snapshots {
-  const { config, store, transport, clock, logger, metrics } = context.options;
-  return new Snapshots({
-    ...{ config, store, transport, clock, logger, metrics, onKnown, onTransferTold },
-    onTransferEnded: (to, delivered) => {
-      context.core.reportSnapshot(to, delivered ? 'finish' : 'failure');
-      context.wake();
-    },
-    requireRoom: (bytes) => context.space.requireRoomFor(bytes),
-    lowestActiveMatch: () => lowestActiveMatch(context),
-    isInstalling: () => context.core.raft.raftLog.unstable.snapshot !== undefined,
-    position: () => ({ term: context.core.raft.term, commit: context.core.raft.raftLog.committed }),
-  });
-}
-
-/** What reachable peers have at least, so that a compaction does not cut off who is only a moment behind. */
-function lowestActiveMatch(context: NodeContext): number | undefined {
-  if (!context.isLeader) return undefined;
-  const connected = context.connectedIds();
-  const matches = [...context.core.raft.tracker.progress].flatMap(([id, progress]) =>
-    connected.has(id) && progress.state === 'replicate' ? [progress.matched] : [],
-  );
-  return matches.length === 0 ? undefined : Math.min(...matches);
+/** Match indexes of the connected peers that this leader is replicating to. */
+function activeMatches(context: NodeContext): number[] {
+  if (!context.isLeader) return [];
+  return [...context.core.raft.tracker.progress]
+    .filter(([id, { state }]) => context.linkTo(id)?.connected && state === 'replicate')
+    .map(([, { matched }]) => matched);
 }

@@ -1,11 +1,11 @@
 const SHOWN_MAX = 40;
 
-/** Text in quotes, shortened, with nothing in it that a terminal would obey. */
+/** Quotes and shortens a text, and escapes control characters. */
 export function quoted(text: string): string {
   return shortened(text, JSON.stringify);
 }
 
-/** A JSON text as it is, in one line, shortened; it needs no quotes, having its own. */
+/** A JSON text on one line, shortened. */
 export function jsonLine(text: string): string {
   return shortened(text.replace(/\s*[\r\n]\s*/g, ' ').trim(), (shown) => shown);
 }
@@ -19,7 +19,7 @@ function shortened(text: string, show: (shown: string) => string): string {
   return characters.length > SHOWN_MAX ? `${harmless}…` : harmless;
 }
 
-/** Bytes as text where they are text, otherwise as hex digits; shortened. */
+/** Shows bytes as text if they are valid UTF-8, or else in hex; shortened. */
 export function describeBytes(bytes: Uint8Array): string {
   if (bytes.length === 0) return '0 bytes';
   const size = bytes.length === 1 ? '1 byte' : `${bytes.length} bytes`;

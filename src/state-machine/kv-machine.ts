@@ -1,5 +1,6 @@
 import { jsonProblem, keyProblem } from '../base/kv-limits.js';
 import {
+  KvAnswer,
   KvCommand,
   type KvCompareAndSet,
   type KvExpectation,
@@ -8,26 +9,25 @@ import {
   KvResult,
 } from '../gen/raftctl/v1/kv.js';
 import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../node/ports.js';
-import { decode, encode, stateMemory } from '../wire/index.js';
+import { decode, encode, stateMemory, tryDecode } from '../wire/index.js';
 import { describeBytes, jsonLine, quoted } from './describe-bytes.js';
-import { answerKvQuery, keyBytes, readPair, readVersion, withoutValue } from './kv-queries.js';
+import { answerQuery, keyBytes, readPair, withoutValue } from './kv-queries.js';
 import { sameJson } from './same-json.js';
 
 const NO_RESULT = new Uint8Array();
 
 /**
- * The replicated hash table: string keys to JSON texts, which are kept to the byte. The version of a key is the revision of the store that its
- * last write made: no key ever has the same version with another value. Version 0 is a key that does not exist. A condition is judged when the
- * command is applied, never before.
+ * A replicated map from string keys to JSON texts, which are stored byte for byte. A key's version is the store's
+ * revision at its last write, or 0 if it does not exist. Conditions are evaluated when the command is applied.
  *
- * Commands are `KvCommand`, results `KvResult`, queries `KvQuery`, answers `KvAnswer`. Raw bytes are in the log and nothing else.
+ * Commands are `KvCommand`, results `KvResult`, queries `KvQuery`, answers `KvAnswer`. Raw proposals have no effect.
  */
 export class KvMachine implements StateMachine {
   readonly name = 'kv';
 
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array {
     if (command.kind === 'raw') return NO_RESULT;
-    return encode(KvResult, run(txn, decodeCommand(command.payload), command));
+    return encode(KvResult, run(txn, tryDecode(KvCommand, command.payload), command));
   }
 
   shorten(result: Uint8Array): Uint8Array {
@@ -36,12 +36,12 @@ export class KvMachine implements StateMachine {
   }
 
   read(view: StateView, query: Uint8Array): Uint8Array {
-    return answerKvQuery(view, query);
+    return encode(KvAnswer, answerQuery(view, query));
   }
 
   describe(kind: 'machine' | 'raw', payload: Uint8Array): string {
     if (kind === 'raw') return `raw ${describeBytes(payload)}`;
-    const op = decodeCommand(payload)?.op;
+    const op = tryDecode(KvCommand, payload)?.op;
     switch (op?.$case) {
       case 'put':
         return `put ${quoted(op.value.key)} = ${jsonLine(op.value.value)}`;
@@ -75,7 +75,7 @@ function run(txn: StateTxn, command: KvCommand | undefined, applied: AppliedComm
 }
 
 function write(txn: StateTxn, key: string, value: string, { revision: version, index }: AppliedCommand): KvResult {
-  if (jsonProblem(value) !== undefined) return { applied: false, version: readVersion(txn, key) };
+  if (jsonProblem(value) !== undefined) return { applied: false, version: versionOf(readPair(txn, key)) };
   txn.put(keyBytes(key), encode(KvRecord, { value, version, modifiedIndex: index }, stateMemory));
   return { applied: true, version };
 }
@@ -95,7 +95,6 @@ function compareAndSet(txn: StateTxn, { key, expect, value }: KvCompareAndSet, a
   return { prev, ...(isExpected ? write(txn, key, value, applied) : { applied: false, version }) };
 }
 
-/** A key that does not exist has version 0, here as in answers. */
 function versionOf(pair: KvPair | undefined): number {
   return pair?.version ?? 0;
 }
@@ -111,14 +110,6 @@ function matches(expect: KvExpectation | undefined, pair: KvPair | undefined): b
       return pair !== undefined && jsonProblem(condition.value) === undefined && sameJson(pair.value, condition.value);
     case undefined:
       return false;
-  }
-}
-
-function decodeCommand(payload: Uint8Array): KvCommand | undefined {
-  try {
-    return decode(KvCommand, payload);
-  } catch {
-    return undefined;
   }
 }
 

@@ -6,25 +6,25 @@ import {
   RegisterValue,
 } from '../gen/raftctl/v1/register.js';
 import type { AppliedCommand, StateMachine, StateTxn, StateView } from '../node/ports.js';
-import { decode, encode, stateMemory } from '../wire/index.js';
+import { decode, encode, stateMemory, tryDecode } from '../wire/index.js';
 import { describeBytes } from './describe-bytes.js';
 
 const KEY = new TextEncoder().encode('register');
 const neverWritten: RegisterValue = { value: new Uint8Array(), version: 0, modifiedIndex: 0 };
 
 /**
- * One replicated buffer: the smallest state machine that is good for something, and the example for one's own. Its version is the revision of the
- * store that its last write made, 0 before the first one.
+ * One replicated buffer, and the example for custom machines. Its version is the store's revision at its last write,
+ * initially 0.
  *
- * Commands are `RegisterCommand`, results `RegisterResult`; raw bytes are a write of just these bytes. The one query is empty, its
- * answer a `RegisterValue`.
+ * Commands are `RegisterCommand`, results `RegisterResult`. A raw proposal writes its bytes. The only query is empty,
+ * and returns a `RegisterValue`.
  */
 export class RegisterMachine implements StateMachine {
   readonly name = 'register';
 
   apply(txn: StateTxn, { kind, payload, revision, index, resultBytesMax }: AppliedCommand): Uint8Array {
-    const command = kind === 'raw' ? { value: payload } : decodeCommand(payload);
-    const result = run(txn, command, { version: revision, modifiedIndex: index });
+    const command = kind === 'raw' ? { value: payload } : tryDecode(RegisterCommand, payload);
+    const result = run(txn, command, revision, index);
     return encode(RegisterResult, (result.prev?.value.length ?? 0) > resultBytesMax ? withoutValue(result) : result);
   }
 
@@ -40,28 +40,24 @@ export class RegisterMachine implements StateMachine {
   }
 
   describe(kind: 'machine' | 'raw', payload: Uint8Array): string {
-    const command = kind === 'raw' ? { value: payload } : decodeCommand(payload);
+    const command = kind === 'raw' ? { value: payload } : tryDecode(RegisterCommand, payload);
     if (command === undefined) return `unknown register command, ${describeBytes(payload)}`;
     const condition = command.expect === undefined ? '' : ` ${describeExpectation(command.expect)}`;
     return `write${condition} ${describeBytes(command.value)}`;
   }
 }
 
-function run(
-  txn: StateTxn,
-  command: RegisterCommand | undefined,
-  write: Pick<RegisterValue, 'version' | 'modifiedIndex'>,
-): RegisterResult {
+function run(txn: StateTxn, command: RegisterCommand | undefined, version: number, index: number): RegisterResult {
   const before = current(txn);
   const prev = before.version === 0 ? undefined : before;
   if (command === undefined || !matches(command.expect, before)) {
     return { applied: false, prev, version: before.version };
   }
-  txn.put(KEY, encode(RegisterValue, { value: command.value, ...write }, stateMemory));
-  return { applied: true, prev, version: write.version };
+  txn.put(KEY, encode(RegisterValue, { value: command.value, version, modifiedIndex: index }, stateMemory));
+  return { applied: true, prev, version };
 }
 
-/** The result without the bytes that were there before. */
+/** Marks the previous value as omitted. */
 function withoutValue({ prev, ...outcome }: RegisterResult): RegisterResult {
   return { ...outcome, prev: prev && { ...prev, value: new Uint8Array(), valueOmitted: true } };
 }
@@ -73,7 +69,7 @@ function matches(expect: RegisterExpectation | undefined, before: RegisterValue)
     case 'version':
       return expect.condition.value === before.version;
     case 'value':
-      return sameBytes(expect.condition.value, before.value);
+      return Buffer.compare(expect.condition.value, before.value) === 0;
     case undefined:
       return false;
   }
@@ -82,18 +78,6 @@ function matches(expect: RegisterExpectation | undefined, before: RegisterValue)
 function current(view: StateView): RegisterValue {
   const bytes = view.get(KEY);
   return bytes === undefined ? neverWritten : decode(RegisterValue, bytes);
-}
-
-function decodeCommand(payload: Uint8Array): RegisterCommand | undefined {
-  try {
-    return decode(RegisterCommand, payload);
-  } catch {
-    return undefined;
-  }
-}
-
-function sameBytes(left: Uint8Array, right: Uint8Array): boolean {
-  return left.length === right.length && left.every((byte, at) => byte === right[at]);
 }
 
 function describeExpectation({ condition }: RegisterExpectation): string {

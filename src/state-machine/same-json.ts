@@ -1,47 +1,20 @@
-/** Digits of an exponent up to which it is calculated with. */
+import { isDeepStrictEqual } from 'node:util';
+
+/** Longer exponents cannot be computed with exactly. */
 const EXPONENT_DIGITS_MAX = 15;
-/** Most numbers are of this form, and are their own shortest one. */
+/** Fast path: these numbers need no normalization. */
 const SHORT_INTEGER = /^-?[1-9]{1,9}$/;
 
 /**
- * Whether two valid JSON texts mean the same: white space, the order of an object's keys, escapes in strings and the way a number is
- * written do not matter. Numbers are compared by their exact decimal value, since as doubles 9007199254740993 and 9007199254740992
- * would be one. Of a key that an object has twice, the last counts.
- *
- * Recursion goes as deep as the texts are nested, which `jsonProblem` bounds.
+ * Whether two valid JSON texts are equal, ignoring white space, key order, string escapes and number notation. Numbers
+ * are compared exactly, not as doubles. For a duplicate key the last value counts. `jsonProblem` limits the nesting.
  */
 export function sameJson(left: string, right: string): boolean {
-  return left === right || same(parseExactly(left), parseExactly(right));
+  return left === right || isDeepStrictEqual(parseExactly(left), parseExactly(right));
 }
 
-/** What is left once numbers are strings. */
-type Tagged = string | boolean | null | readonly Tagged[] | { readonly [key: string]: Tagged };
-
-function same(left: Tagged, right: Tagged): boolean {
-  if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return left === right;
-  if (isList(left) || isList(right)) {
-    return (
-      isList(left) &&
-      isList(right) &&
-      left.length === right.length &&
-      left.every((item, at) => same(item, right[at] ?? null))
-    );
-  }
-  const keys = Object.keys(left);
-  return keys.length === Object.keys(right).length && keys.every((key) => sameField(left[key], right[key]));
-}
-
-/** A field that one of the two does not have is not the same as one that is null. */
-function sameField(left: Tagged | undefined, right: Tagged | undefined): boolean {
-  return left !== undefined && right !== undefined && same(left, right);
-}
-
-function isList(value: Tagged): value is readonly Tagged[] {
-  return Array.isArray(value);
-}
-
-/** Parses with every string marked by an `s` before it, and every number a string of its value, marked by an `n`. */
-function parseExactly(text: string): Tagged {
+/** Parses numbers into exact strings. The prefixes `n` and `s` tell them from real strings. */
+function parseExactly(text: string): unknown {
   const parts: string[] = [];
   let at = 0;
   while (at < text.length) {
@@ -60,7 +33,7 @@ function parseExactly(text: string): Tagged {
   return JSON.parse(parts.join(''));
 }
 
-/** Where the string that starts at `at` has ended. */
+/** The position after the string that starts at `at`. */
 function endOfString(text: string, at: number): number {
   let end = at + 1;
   while (text[end] !== '"') end += text[end] === '\\' ? 2 : 1;
@@ -75,7 +48,7 @@ function isNumeric(char: string | undefined): boolean {
   return isNumberStart(char) || char === '+' || char === '.' || char === 'e' || char === 'E';
 }
 
-/** A number as sign, digits without zeros at either end, and power of ten: one text for one value. */
+/** The canonical text of a number: sign, digits without leading or trailing zeros, and exponent. */
 function decimalValue(literal: string): string {
   if (SHORT_INTEGER.test(literal)) return `${literal}e0`;
   const negative = literal.startsWith('-');
@@ -85,7 +58,7 @@ function decimalValue(literal: string): string {
   let start = 0;
   while (digits[start] === '0') start += 1;
   if (start === digits.length) return '0';
-  // Arithmetic with a power of this length would no longer be exact: such numbers are the same where they are written the same.
+  // Such numbers are equal only if they are written identically.
   if (exponent.length > EXPONENT_DIGITS_MAX) return literal;
   let end = digits.length;
   while (digits[end - 1] === '0') end -= 1;

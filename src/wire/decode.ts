@@ -13,3 +13,12 @@ export interface MessageDecoder<T> {
 export function decode<T>(codec: MessageDecoder<T>, bytes: Uint8Array): T {
   return codec.decode(new LightReader(bytes));
 }
+
+/** Like `decode`, but returns undefined for invalid bytes. */
+export function tryDecode<T>(codec: MessageDecoder<T>, bytes: Uint8Array): T | undefined {
+  try {
+    return decode(codec, bytes);
+  } catch {
+    return undefined;
+  }
+}

@@ -5,7 +5,7 @@
  * This room must never: know who sends or stores; change an entry.
  */
 export { decodeBatch, encodeBatch } from './batch-codec.js';
-export { decode, type MessageDecoder } from './decode.js';
+export { decode, type MessageDecoder, tryDecode } from './decode.js';
 export { encode, type MessageCodec } from './encode.js';
 export { entryBytes } from './entry-bytes.js';
 export {

@@ -93,10 +93,10 @@ describe('a plan that is carried out on both survivors', () => {
     const store = await openStore({ dataDir: base, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
     const state = new ReplicatedState(new KvMachine(), SESSIONS_MAX);
     const [txn, at] = [store.beginApply(), { ...store.applied, index: store.applied.index + 1, term: 8 }];
-    expect(state.apply(txn, at, put(7, 2).data)).toMatchObject({ index: 7, term: 2, duplicate: true });
-    const next = state.apply(txn, at, put(8, 2).data);
+    expect(state.apply(txn, at, put(7, 2).data).outcomes[0]).toMatchObject({ index: 7, term: 2, duplicate: true });
+    const next = state.apply(txn, at, put(8, 2).data).outcomes[0];
     // Six keys were written before.
-    expect(KvResult.decode('result' in next ? next.result : new Uint8Array())).toMatchObject({
+    expect(KvResult.decode(next && 'result' in next ? next.result : new Uint8Array())).toMatchObject({
       version: 1_000_000_007,
     });
     await store.close();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { AuditRecord, EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
-import { eventsAfter, recordEvent, tellable } from '../../src/node/state/history-records.js';
+import { eventsAfter, recordEvent, visibleEvents } from '../../src/node/state/history-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const record = (node: number, requestId: string, result = 'ok') =>
@@ -11,7 +11,7 @@ const record = (node: number, requestId: string, result = 'ok') =>
     audit: AuditRecord.create({ requestId, result }),
   });
 
-test('a record that comes twice, because its answer was lost, is written down once; that of another node is another one', () => {
+test('a record that is sent twice is stored once; the same record from another node is stored too', () => {
   const state = new MemoryKeyspace();
   recordEvent(state, 5, record(1, 'a'));
   recordEvent(state, 6, record(1, 'b'));
@@ -20,7 +20,7 @@ test('a record that comes twice, because its answer was lost, is written down on
   expect([...eventsAfter(state, 0, [EventType.AUDIT])].map(({ seq }) => seq)).toEqual([5, 6, 8]);
 });
 
-test('audit records are told to those alone who ask for them', () => {
+test('audit records are listed only on request', () => {
   const state = new MemoryKeyspace();
   recordEvent(state, 5, record(1, 'a'));
   recordEvent(state, 6, HistoryEvent.create({ type: EventType.LEADER, node: 1 }));
@@ -28,11 +28,11 @@ test('audit records are told to those alone who ask for them', () => {
   expect([...eventsAfter(state, 0, [EventType.AUDIT, EventType.LEADER])].map(({ seq }) => seq)).toEqual([5, 6]);
 });
 
-test('an outcome that one leader does not know is not told where the next one does, whichever wrote first', () => {
+test('an unknown outcome is hidden if the next leader records the outcome, in either order', () => {
   const state = new MemoryKeyspace();
   const told = () => {
     const events = [...eventsAfter(state, 0, [EventType.AUDIT])];
-    return events.filter(tellable(state)).map(({ seq }) => seq);
+    return events.filter(visibleEvents(state)).map(({ seq }) => seq);
   };
   recordEvent(state, 5, record(1, 'a', 'E_OUTCOME_UNKNOWN'));
   recordEvent(state, 6, record(2, 'b'));
@@ -42,12 +42,12 @@ test('an outcome that one leader does not know is not told where the next one do
   expect(told()).toEqual([6, 7]);
 });
 
-test('an outcome stays unknown where a later attempt was turned away, or somebody else used the same id', () => {
+test('an outcome stays unknown if the retry was refused, or another caller used the same id', () => {
   const state = new MemoryKeyspace();
   const another = { ...record(2, 'a'), by: 'mallory' };
   const attempts = [record(1, 'a', 'E_OUTCOME_UNKNOWN'), record(2, 'a', 'E_OVERLOADED'), another];
   attempts.forEach((attempt, at) => {
     recordEvent(state, 5 + at, attempt);
   });
-  expect(attempts.filter(tellable(state))).toEqual(attempts);
+  expect(attempts.filter(visibleEvents(state))).toEqual(attempts);
 });

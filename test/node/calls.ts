@@ -9,7 +9,7 @@ export function put({ node }: TestNode, key: string, value = '1'): Promise<Propo
   return node.propose({ kind: CommandKind.MACHINE, payload });
 }
 
-/** Value of a key; undefined where there is none. */
+/** The value of a key, or undefined. */
 export async function get(
   { node }: TestNode,
   key: string,

@@ -32,7 +32,7 @@ async function record({ node }: TestNode, count: number): Promise<void> {
   await Promise.all(Array.from({ length: count }, () => node.propose({ kind: CommandKind.CONTROL, payload })));
 }
 
-/** Takes `count` events, and goes away. */
+/** Reads `count` events and closes the stream. */
 async function take(watched: AsyncIterable<HistoryEvent>, count: number): Promise<HistoryEvent[]> {
   const taken: HistoryEvent[] = [];
   for await (const event of watched) {
@@ -43,7 +43,7 @@ async function take(watched: AsyncIterable<HistoryEvent>, count: number): Promis
 }
 
 describe('the history of a cluster', () => {
-  it('begins with the first election, which is one entry behind the one of the new leader', async () => {
+  it('begins with the first election, right after the first entry of the leader', async () => {
     const { leader } = await begun([1, 2, 3]);
     const { hardState, log } = leader.node.status();
     expect(elections(leader)).toMatchObject([
@@ -98,7 +98,7 @@ describe('the history of a cluster', () => {
     expect(leader.node.status()).toMatchObject({ leader: leader.id, log: { last: before.last, bytes: before.bytes } });
   });
 
-  it('says who went out of the leader’s reach, and who came back', async () => {
+  it('records peers that become unreachable and reachable again', async () => {
     const { leader, others } = await begun([1, 2, 3]);
     const [lost = 0] = others;
     await cluster.crash(lost);
@@ -115,7 +115,7 @@ describe('the history of a cluster', () => {
     ]);
   });
 
-  it('does not repeat under a new leader what the last one has said', async () => {
+  it('does not repeat events under a new leader', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4, 5]);
     const leader = await cluster.leader();
     const [lost = 0, heir = 0] = [1, 2, 3, 4, 5].filter((id) => id !== leader.id);
@@ -150,7 +150,7 @@ describe('the history of a cluster', () => {
     });
   });
 
-  it('is listed by type, from an event on, and the newest of them', async () => {
+  it('can be listed by type, from a sequence number, and with a limit', async () => {
     const { leader } = await begun([1]);
     await record(leader, 5);
     await cluster.until(() => events(leader).length === 6 || undefined);
@@ -163,7 +163,7 @@ describe('the history of a cluster', () => {
     expect(leader.node.listEvents(everything).oldest).toBe(all[0]?.seq);
   });
 
-  it('has one record of a request whose end the next leader saw, for who lists it and who watches it', async () => {
+  it('lists and streams one record for a request that completed under the next leader', async () => {
     const { leader } = await begun([1]);
     const record = (node: number, requestId: string, result: string) => {
       const audit = AuditRecord.create({ requestId, result });
@@ -199,7 +199,7 @@ describe('a watcher of the history', () => {
     expect(taken).toEqual(events(leader));
   });
 
-  it('gets only what is new where it names no beginning, and only the types it wants', async () => {
+  it('gets only new events by default, and only the requested types', async () => {
     const { leader, others } = await begun([1, 2, 3]);
     const watched = take(leader.node.watchEvents({ types: [EventType.LEADER] }), 1);
     await record(leader, 3);
@@ -207,7 +207,7 @@ describe('a watcher of the history', () => {
     expect(await watched).toMatchObject([{ node: others[0], cause: 'transferred' }]);
   });
 
-  it('goes on at another node where it was cut off, missing nothing and hearing nothing twice', async () => {
+  it('resumes on another node without gaps or duplicates', async () => {
     const { leader, others } = await begun([1, 2, 3]);
     await record(leader, 6);
     const first = await take(leader.node.watchEvents({ since: 0, types: [] }), 4);
@@ -216,7 +216,7 @@ describe('a watcher of the history', () => {
     expect([...first, ...(await rest)]).toEqual(events(leader).slice(0, 9));
   });
 
-  it('hears of everything once across a snapshot that replaces what its node has', async () => {
+  it('gets each event once across an installed snapshot', async () => {
     const { leader, others } = await begun([1, 2, 3]);
     const [behind = 0] = others;
     const watcher = cluster.at(behind).node.watchEvents({ since: 0, types: [EventType.ALARM] });
@@ -235,7 +235,7 @@ describe('a watcher of the history', () => {
     expect(new Set(seqs).size).toBe(30);
   });
 
-  it('is told where it is too late, or too slow, rather than left with a gap; nothing is kept for it', async () => {
+  it('gets an error instead of a gap if it is too late or too slow', async () => {
     const { leader } = await begun([1]);
     const slow = leader.node.watchEvents({ since: 0, types: [] })[Symbol.asyncIterator]();
     expect(await slow.next()).toMatchObject({ done: false });
@@ -255,7 +255,7 @@ describe('a watcher of the history', () => {
     expect(first?.seq).toBe(leader.node.listEvents(everything).oldest);
   });
 
-  it('ends when its caller goes away, and with the node', async () => {
+  it('ends when the call is cancelled or the node stops', async () => {
     const { leader } = await begun([1]);
     const caller = new AbortController();
     const watch = (signal?: AbortSignal) =>

@@ -27,14 +27,14 @@ const raw = (clientId: string, sequence: number, lowestPending = 1): Proposal =>
 const inARow = (clientId: string, from: number, count: number, lowestPending?: number) =>
   Array.from({ length: count }, (_, at) => raw(clientId, from + at, lowestPending));
 
-/** A log whose entries hold several proposals each, and are applied to a machine that notes them. */
+/** A log of batches, applied to a machine that records each proposal. */
 class Log {
   readonly keyspace = new MemoryKeyspace();
   readonly applied: string[] = [];
   readonly #state: ReplicatedState;
   #index = 0;
 
-  /** @param more of each result */
+  /** @param more padding for each result */
   constructor(sessionsMax = 10, more = new Uint8Array()) {
     const machine: StateMachine = {
       name: 'notes',
@@ -51,8 +51,7 @@ class Log {
 
   apply(data: Uint8Array): readonly SessionOutcome[] {
     const at = { index: ++this.#index, term: 1, configIndex: 1, confState: ConfState.create() };
-    const outcome = this.#state.apply(this.keyspace, at, data);
-    return 'outcomes' in outcome && outcome.outcomes !== undefined ? outcome.outcomes : [outcome];
+    return this.#state.apply(this.keyspace, at, data).outcomes;
   }
 
   describe(proposals: readonly Proposal[]): string {
@@ -61,7 +60,7 @@ class Log {
 }
 
 describe('proposals that share an entry', () => {
-  it('are those of one kind whose sessions count on, as many as fit', () => {
+  it('have one kind and consecutive sequences, up to the size limit', () => {
     const lengthOf = (...proposals: Proposal[]) => batchLength(proposals, 0, 1000);
     const free = { kind: CommandKind.RAW, payload: bytes('x') };
     expect(lengthOf(...inARow('a', 5, 3))).toBe(3);
@@ -83,7 +82,7 @@ describe('proposals that share an entry', () => {
     );
   });
 
-  it('are none that something is wrong with, and none that only a newer version would know together', () => {
+  it('exclude invalid proposals, and kinds that cannot be batched', () => {
     const lengthOf = (...proposals: Proposal[]) => batchLength(proposals, 0, 1000);
     const noOp = { kind: CommandKind.UNSPECIFIED, payload: bytes('') };
     expect(lengthOf(noOp, noOp)).toBe(1);
@@ -133,7 +132,7 @@ describe('proposals that share an entry', () => {
     );
   });
 
-  it('are told from others with the same sequences, one by one', () => {
+  it('are each checked for a reused sequence', () => {
     const log = new Log();
     log.propose(inARow('a', 1, 4));
     const [one, two, three, four] = inARow('a', 1, 4) as [Proposal, Proposal, Proposal, Proposal];
@@ -148,7 +147,7 @@ describe('proposals that share an entry', () => {
     expect(log.applied).toHaveLength(4);
   });
 
-  it('can be asked for again as long as their client may wait for them, and leave nothing behind once it does not', () => {
+  it('can be retried while the client waits for them, and are deleted afterwards', () => {
     const log = new Log();
     for (let from = 1; from <= 3 * SESSION_RESULTS_MAX; from += 100) log.propose(inARow('a', from, 100));
     const last = log.applied.length;
@@ -175,7 +174,7 @@ describe('proposals that share an entry', () => {
     expect(log.keyspace.size).toBe(4);
   });
 
-  it('go with their session when that is evicted', () => {
+  it('are evicted with their session', () => {
     const log = new Log(1);
     log.propose(inARow('a', 1, 5));
     log.propose([raw('b', 1)]);
@@ -186,7 +185,7 @@ describe('proposals that share an entry', () => {
     ]);
   });
 
-  it('have no effect where there are none, and stop a version that does not know their kind', () => {
+  it('have no effect if the batch is empty, and stop a node that does not know their kind', () => {
     const log = new Log();
     const batch = (payload: Uint8Array) => Command.encode({ kind: CommandKind.BATCH, payload }).finish();
     expect(log.apply(batch(Uint8Array.of(0xff)))).toEqual([]);
@@ -222,7 +221,7 @@ describe('a cluster', () => {
       ({ value }) => KvRecord.decode(value).version,
     ).sort((a, b) => a - b);
 
-  it('puts what comes together into one entry, and knows each proposal again', async () => {
+  it('puts a batch into one entry, and recognizes a retry of each proposal', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const first = await proposeAll(leader, [...inARow('a', 1, 3), ...inARow('b', 1, 2)]);
@@ -241,7 +240,7 @@ describe('a cluster', () => {
     ]);
   });
 
-  it('has calls that come at the same time share an entry as well, and each is answered for itself', async () => {
+  it('batches concurrent calls, and answers each separately', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const { node } = await cluster.leader();
     const keys = ['a', 'b', 'a', 'c'];
@@ -254,7 +253,7 @@ describe('a cluster', () => {
     expect(new Set(answers.map(({ index }) => index)).size).toBe(1);
   });
 
-  it('says of what had not come as far as the log when the node stopped that nothing was changed', async () => {
+  it('reports no change for proposals that were still in the inbox when the node stopped', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     const { node } = await cluster.leader();
     const early = node.propose(put(1, 1));
@@ -262,7 +261,7 @@ describe('a cluster', () => {
     await expect(early).rejects.toMatchObject({ code: 'E_STOPPED', changed: 'no' });
   });
 
-  it('refuses those whose session cannot be one, and takes the others', async () => {
+  it('refuses proposals with invalid sessions, and accepts the others', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     const wrong = [raw('a', 2 ** 53), raw('', 1), raw('a', 0, 0), raw('b', 5, 6)];
     const outcomes = await proposeAll(await cluster.leader(), [...wrong, raw('a', 1), raw('a', 2)]);
@@ -273,7 +272,7 @@ describe('a cluster', () => {
     ]);
   });
 
-  it('lets nobody overtake a proposal for which the inbox was full', async () => {
+  it('lets no proposal overtake one that found the inbox full', async () => {
     cluster = await MemoryCluster.bootstrapped([1], { inboxBytesMax: 10 });
     const sizes = [4, 4, 4, 1];
     const proposals = sizes.map((length) => ({ kind: CommandKind.RAW, payload: new Uint8Array(length) }));
@@ -314,7 +313,7 @@ describe('a cluster', () => {
     await cluster.until(() => new Set([...cluster.nodes.values()].map(stateOf)).size === 1 || undefined);
   });
 
-  it('keeps nothing of an entry in the midst of which the state machine threw', async () => {
+  it('stores nothing of an entry during which the state machine threw', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     const { apply } = KvMachine.prototype;
     const broken = vi.spyOn(KvMachine.prototype, 'apply').mockImplementation(function (this: KvMachine, txn, command) {
@@ -335,7 +334,7 @@ describe('a cluster', () => {
     expect(versionsOf(cluster.at(1))).toEqual([1, 2, 3, 4]);
   });
 
-  it('gives each an entry of its own as long as a member would not understand', async () => {
+  it('does not batch while a member lacks the feature', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const follower = [1, 2, 3].find((id) => id !== leader.id) ?? 0;

@@ -3,12 +3,12 @@ import { Conditions } from '../../src/node/loop/conditions.js';
 
 const noAbort = { onAbort: () => new Error('aborted') };
 
-describe('waiting for what becomes true in the course of turns', () => {
-  it('resolves at once with what is true already', async () => {
+describe('waiting for a condition', () => {
+  it('resolves at once if it already holds', async () => {
     await expect(new Conditions().until(() => 'yes', noAbort)).resolves.toBe('yes');
   });
 
-  it('resolves at the turn in which it becomes true, and asks no more', async () => {
+  it('resolves in the turn in which it becomes true, and stops probing', async () => {
     const conditions = new Conditions();
     let asked = 0;
     let value: number | undefined;

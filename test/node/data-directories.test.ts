@@ -31,7 +31,7 @@ const removedIn = ({ node }: TestNode) => node.listMembers().removed.map(({ memb
 const linkTo = ({ node }: TestNode, id: number) => node.status().links.find((link) => link.id === id);
 
 describe('a voter that has lost its disk', () => {
-  it('is refused by all, and counts for nothing', async () => {
+  it('is refused by all peers, and does not count towards a quorum', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.wipe(3);
     const wiped = await cluster.start(3);
@@ -39,12 +39,12 @@ describe('a voter that has lost its disk', () => {
       await cluster.until(() => linkTo(cluster.at(id), 3)?.error.includes('another data directory') || undefined);
     }
     await cluster.onLeader(propose);
-    // Now it would take the wiped one to make a majority.
+    // A majority would now need the wiped node.
     await cluster.crash(2);
     await cluster.until(() => (cluster.at(1).node.status().leader === 0 ? true : undefined));
     await expect(propose(cluster.at(1))).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
     expect(wiped.node.status()).toMatchObject({ clusterId: '', log: { last: 0 }, hardState: { term: 0, vote: 0 } });
-    // The one that was away is a majority again, with all that was acknowledged.
+    // The returning node restores the majority, with all acknowledged writes.
     const before = cluster.at(1).node.status().log?.commit ?? 0;
     await cluster.start(2);
     expect((await cluster.onLeader(propose)).index).toBeGreaterThan(before);
@@ -61,7 +61,7 @@ describe('a voter that has lost its disk', () => {
     expect((await announce(instanceOf(2))).isMember).toBe(true);
   });
 
-  it('cannot be bootstrapped into its cluster anew', async () => {
+  it('cannot be bootstrapped into its cluster again', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const spec = cluster.at(1).node.bootstrapSpec();
     if (spec === undefined) throw new Error('node 1 was bootstrapped');
@@ -90,7 +90,7 @@ describe('the data directory of a member', () => {
     expect(written).not.toContain('control recordInstance');
   });
 
-  it('is written down by the leader once a new member has said which it is, and only then refused another', async () => {
+  it('is recorded by the leader when a new member reports it, and only then is another one refused', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     await cluster.start(2);
     const peers = [MemoryCluster.member(2)];
@@ -101,7 +101,7 @@ describe('the data directory of a member', () => {
     await cluster.wipe(2);
     await cluster.start(2);
     await cluster.until(() => linkTo(cluster.at(1), 2)?.error.includes('another data directory') || undefined);
-    // A learner that never voted leaves nothing behind: its id may be used again.
+    // A learner that never voted leaves no tombstone, so its id can be reused.
     await change({ learners: { ids: [] } });
     expect(removedIn(cluster.at(1))).toEqual([]);
     await change({ learners: { ids: [2] }, peers });
@@ -109,7 +109,7 @@ describe('the data directory of a member', () => {
     expect(cluster.at(1).node.status().members[1]?.hasVoted).toBeUndefined();
   });
 
-  it('is written down for the members of a cluster from before there were any, one after the other', async () => {
+  it('is recorded for each member of a cluster that was bootstrapped without them', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3], {}, { withInstances: false });
     await cluster.until(
       () =>
@@ -142,7 +142,7 @@ describe('a voter that was removed', () => {
     await cluster.onLeader(propose);
   });
 
-  it('comes back, though it was a member for no longer than a moment', async () => {
+  it('can return even if it was a member only briefly', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     const all = [1, 2, 3, 4, 5];
     for (const id of all.slice(1)) await cluster.start(id);
@@ -153,7 +153,7 @@ describe('a voter that was removed', () => {
     await cluster.onLeader(propose);
   });
 
-  it('is refused where it comes back empty, though its id was added again', async () => {
+  it('is refused if it returns empty, although its id was added again', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await leadsNot(3);
     await withoutThree();
@@ -164,7 +164,7 @@ describe('a voter that was removed', () => {
     expect(wiped.node.status().clusterId).toBe('');
   });
 
-  it('does not come back empty where it has announced itself, unless somebody takes the risk', async () => {
+  it('cannot be added after it announces an empty disk, unless the operator accepts the risk', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await leadsNot(3);
     await withoutThree();
@@ -201,8 +201,8 @@ describe('a voter that was removed', () => {
   });
 });
 
-describe('who has taken over a snapshot', () => {
-  it('knows the members and tombstones as the others do', async () => {
+describe('a node that installed a snapshot', () => {
+  it('has the same members and tombstones as the others', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await leadsNot(3);
     await change({ voters: { ids: [1, 2] } });

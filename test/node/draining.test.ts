@@ -19,7 +19,7 @@ async function three(): Promise<{ leader: Leader; others: [number, number] }> {
 }
 
 describe('a node whose elections are paused', () => {
-  it('leaves it to others to take over from a leader that is gone, and votes for them', async () => {
+  it('does not campaign when the leader fails, but votes', async () => {
     const { leader, others } = await three();
     const [paused, heir] = others;
     expect(await cluster.at(paused).node.setElections(true)).toEqual({ unchanged: false, leader: leader.id });
@@ -30,7 +30,7 @@ describe('a node whose elections are paused', () => {
     expect(cluster.at(paused).node.status()).toMatchObject({ electionsPaused: true, drained: false, leader: heir });
   });
 
-  it('stays so over a restart, until they are resumed', async () => {
+  it('stays paused across a restart, until they are resumed', async () => {
     const { leader, others } = await three();
     const [paused] = others;
     await cluster.at(paused).node.setElections(true);
@@ -47,7 +47,7 @@ describe('a node whose elections are paused', () => {
     expect(await leader.node.transferLeader(paused, undefined)).toMatchObject({ to: paused });
   });
 
-  it('has handed over before, if it led', async () => {
+  it('hands over first if it is the leader', async () => {
     const { leader } = await three();
     const { leader: now } = await leader.node.setElections(true);
     expect(now).not.toBe(leader.id);
@@ -55,7 +55,7 @@ describe('a node whose elections are paused', () => {
     expect(leader.node.status()).toMatchObject({ electionsPaused: true, leader: now });
   });
 
-  it('is another thing than one that is drained: each is lifted for itself', async () => {
+  it('can also be drained, and each setting is lifted separately', async () => {
     const { others } = await three();
     const { node } = cluster.at(others[0]);
     await node.drain();
@@ -79,18 +79,18 @@ describe('a drain', () => {
     expect(drained.leader).not.toBe(leader.id);
     expect(leader.node.status()).toMatchObject({ drained: true, leader: drained.leader, callsWaiting: 0 });
     expect(await leader.node.drain()).toMatchObject({ unchanged: true, leader: drained.leader });
-    // Drained is not dead: it replicates and answers.
+    // A drained node still replicates and answers.
     await put(cluster.at(drained.leader), 'b');
     expect(await get(leader, 'b', Consistency.LINEARIZABLE)).toBe('1');
   });
 
-  it('tries the next voter where the first one does not take over', async () => {
+  it('tries the next voter if the first one does not take over', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, others[0]);
     expect(await leader.node.drain()).toMatchObject({ leader: others[1] });
   });
 
-  it('is taken back where nobody takes over, and says whom it asked', async () => {
+  it('is undone if no voter takes over, and lists the attempts', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
     await expect(leader.node.drain()).rejects.toMatchObject({
@@ -107,7 +107,7 @@ describe('a drain', () => {
     expect(cluster.at(leader.id).node.status().drained).toBe(false);
   });
 
-  it('is refused to the only voter, and so is a pause: writes would stop', async () => {
+  it('is refused for the only voter, and so is a pause: writes would stop', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     const { node } = await cluster.leader();
     const refusal = {
@@ -120,7 +120,7 @@ describe('a drain', () => {
     expect(node.status()).toMatchObject({ drained: false, electionsPaused: false, cooldownMs: 0, leader: 1 });
   });
 
-  it('is refused to the last one that wants to lead', async () => {
+  it('is refused for the last voter that is willing to lead', async () => {
     const { leader, others } = await three();
     for (const id of others) await cluster.at(id).node.drain();
     await expect(leader.node.drain()).rejects.toMatchObject({
@@ -131,7 +131,7 @@ describe('a drain', () => {
     expect(leader.node.status()).toMatchObject({ drained: false, leader: leader.id });
   });
 
-  it('waits for the calls that run, not for those that come later', async () => {
+  it('waits for the calls in flight, but not for later ones', async () => {
     const { leader, others } = await three();
     const [drained] = others;
     const running = cluster.at(drained);
@@ -152,7 +152,7 @@ describe('a drain', () => {
     expect(running.node.status().callsWaiting).toBe(0);
   });
 
-  it('goes on where its caller does not wait for the calls, and says so', async () => {
+  it('stays in force if its caller stops waiting, and says so', async () => {
     const { leader, others } = await three();
     const running = cluster.at(others[0]);
     cluster.network.silence(leader.id, others[0]);
@@ -172,7 +172,7 @@ describe('a drain', () => {
     await read;
   });
 
-  it('that is lifted while it waits has not come about', async () => {
+  it('fails if the node is undrained in the meantime', async () => {
     const { leader, others } = await three();
     const running = cluster.at(others[0]);
     cluster.network.silence(leader.id, others[0]);
@@ -187,8 +187,8 @@ describe('a drain', () => {
   });
 });
 
-describe('a node that would rather not lead', () => {
-  /** The next leader dies, and only the node that withdrew has what was written last: nobody else can be elected. */
+describe('a node that declines leadership', () => {
+  /** The next leader dies. Only the node that withdrew has the newest entry, so no other can be elected. */
   async function leftAloneWithTheLog(withdraw: (leader: Leader) => Promise<unknown>) {
     const { leader, others } = await three();
     await withdraw(leader);
@@ -204,7 +204,7 @@ describe('a node that would rather not lead', () => {
   it.each([
     ['has stepped down', ({ node }: Leader) => node.stepDown(3600_000)],
     ['is drained', ({ node }: Leader) => node.drain()],
-  ])('because it %s stands in where nobody else can be elected, until somebody can', async (_, withdraw) => {
+  ])('because it %s leads as a last resort, until another node can', async (_, withdraw) => {
     const { withdrawn, third } = await leftAloneWithTheLog(withdraw);
     expect(await cluster.onLeader((leader) => get(leader, 'last', Consistency.LINEARIZABLE))).toBe('1');
     await cluster.until(() => withdrawn.node.status().leader === third || undefined);
@@ -216,7 +216,7 @@ describe('a node that would rather not lead', () => {
     await cluster.until(() => ofWithdrawn()?.declinesLeadership || undefined);
   });
 
-  it('stays drained where it is drained again while it stands in, and nobody takes over', async () => {
+  it('stays drained if a second drain finds no successor', async () => {
     const { withdrawn, third } = await leftAloneWithTheLog(({ node }) => node.drain());
     cluster.network.lose(MessageType.TIMEOUT_NOW, third);
     await cluster.until(() => withdrawn.node.status().leader === withdrawn.id || undefined);
@@ -224,7 +224,7 @@ describe('a node that would rather not lead', () => {
     expect(withdrawn.node.status()).toMatchObject({ drained: true, leader: withdrawn.id });
   });
 
-  it('because its elections are paused does not lead whatever happens: that is what its operator asked for', async () => {
+  it('because its elections are paused never leads', async () => {
     const { withdrawn } = await leftAloneWithTheLog(({ node }) => node.setElections(true));
     await cluster.turns(withdrawn.id, 100);
     expect(withdrawn.node.status().role).toBe(Role.FOLLOWER);
@@ -246,7 +246,7 @@ describe('a leader that steps down', () => {
     await expect(cluster.at(to).node.transferLeader(leader.id, undefined)).rejects.toMatchObject({
       code: 'E_TARGET_DECLINES',
     });
-    // The third one is elected where it has all that the others have; what the new leader notes at the last moment must not reach the old one alone.
+    // The third node can be elected only with a complete log, so the old leader must not get later entries than it.
     const third = others.find((id) => id !== to) ?? 0;
     cluster.network.lose(MessageType.APPEND, leader.id);
     const lastOf = (id: number) => cluster.at(id).store.lastIndex();
@@ -263,7 +263,7 @@ describe('a leader that steps down', () => {
     expect(await cluster.at(to).node.transferLeader(leader.id, undefined)).toMatchObject({ to: leader.id });
   });
 
-  it('may campaign at once where it leads on because nobody took over', async () => {
+  it('has no cooldown if no node took over', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
     await expect(leader.node.stepDown(3600_000)).rejects.toMatchObject({ code: 'E_REFUSED' });

@@ -7,7 +7,7 @@ import { RawNode } from '../../src/raft/index.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { entry, message, storageWith, testConfig } from '../raft/network.js';
 
-/** Node 2 of three, whose disk flushes when the test says so. Tells in order what it has done. */
+/** Node 2 of three, whose disk flushes when the test says so. Records its actions in order. */
 class Follower {
   readonly done: string[] = [];
   private readonly turns: (() => void)[] = [];
@@ -37,7 +37,7 @@ class Follower {
         onLost: nothing,
         afterTurn: nothing,
       },
-      hasRoomForEntries: () => true,
+      isDiskFull: () => false,
       toEntries: () => [],
       apply,
       onFatal: (reason) => {
@@ -69,7 +69,7 @@ class Follower {
     });
   }
 
-  /** The leader sends one entry, and says up to where the log is committed. */
+  /** The leader sends one entry and its commit index. */
   async receive(index: number, commit: number, entryType = EntryType.NORMAL): Promise<void> {
     const before = { index: index - 1, logTerm: index === 1 ? 0 : 1 };
     const append = { from: 1, to: 2, term: 1, ...before, commit, entries: [{ ...entry(index, 1), entryType }] };
@@ -99,13 +99,13 @@ class Follower {
     this.driver.schedule();
     while (this.turns.length > 0) {
       this.turns.shift()?.();
-      // Who waits for a flush hears of it before the next turn.
+      // Let flush callbacks run before the next turn.
       await new Promise(setImmediate);
     }
   }
 }
 
-it('a follower says first that it has what came, for which the leader waits, and applies what that has committed then', async () => {
+it('a follower acknowledges new entries before it applies committed ones', async () => {
   const follower = new Follower();
   await follower.receive(1, 0);
   await follower.flush();
@@ -115,7 +115,7 @@ it('a follower says first that it has what came, for which the leader waits, and
   expect(follower.done).toEqual(['acknowledged up to 1', 'acknowledged up to 2', 'applied up to 1']);
 });
 
-it('a follower whose disk takes long applies meanwhile: at the next tick, or when it hears of more', async () => {
+it('a follower with a slow disk applies at the next tick, or at the next commit', async () => {
   const ticking = new Follower();
   await ticking.receive(1, 0);
   await ticking.flush();
@@ -131,7 +131,7 @@ it('a follower whose disk takes long applies meanwhile: at the next tick, or whe
   expect(busy.done).toEqual(['acknowledged up to 1', 'applied up to 1']);
 });
 
-it('a follower applies a change of the members at once: it may be asked to lead, and could not campaign before', async () => {
+it('a follower applies a configuration change at once, because it cannot campaign before that', async () => {
   const follower = new Follower();
   await follower.receive(1, 0, EntryType.CONF_CHANGE_V2);
   await follower.flush();
@@ -139,7 +139,7 @@ it('a follower applies a change of the members at once: it may be asked to lead,
   expect(follower.done).toEqual(['acknowledged up to 1', 'applied up to 1']);
 });
 
-it('a follower applies what it had before it takes over a snapshot', async () => {
+it('a follower applies deferred entries before it installs a snapshot', async () => {
   const follower = new Follower();
   await follower.receive(1, 0);
   await follower.flush();

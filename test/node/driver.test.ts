@@ -15,7 +15,7 @@ it('applies no more in one turn than its settings allow, so that messages and ti
     appliedPerTurn.push(applied - before);
     before = applied;
   });
-  // Those of different clients have an entry each.
+  // Proposals of different clients get separate entries.
   const proposals = Array.from({ length: 40 }, (_, client) => ({
     kind: CommandKind.RAW,
     payload: new Uint8Array(10),

@@ -7,7 +7,7 @@ afterEach(() => cluster.close());
 
 const later = 4711;
 
-/** Node `at` meets a node that says that it is member `id` of a later incarnation: at the address of that member, unless another one is given. */
+/** Node `at` meets a node that claims to be member `id` of a later incarnation, by default at that member's address. */
 function meet(at: number, id: number, { address = MemoryCluster.member(id).address, isDialled = true } = {}): void {
   cluster.network.ends.get(at)?.events?.onSuperseded?.(id, later, { address, isDialled });
 }
@@ -16,14 +16,14 @@ const statusOf = (id: number) => cluster.at(id).node.status();
 const write = () =>
   cluster.onLeader(({ node }) => node.propose({ kind: CommandKind.RAW, payload: new Uint8Array([1]) }));
 
-/** Nodes 1 and 2 of three are started again at one moment; node 3 stays away. */
+/** Restarts nodes 1 and 2 together. Node 3 stays down. */
 async function startAgain(): Promise<void> {
   for (const id of [1, 2, 3]) if (cluster.nodes.has(id)) await cluster.crash(id);
   for (const id of [1, 2]) await cluster.start(id);
 }
 
 describe('a node that hears of a later incarnation of its cluster', () => {
-  it('goes on if it has a leader, also after that leader is lost', async () => {
+  it('continues if it has a leader, also after that leader is lost', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     for (const id of [1, 2]) meet(id, 3);
     const { id: leader } = await cluster.leader();
@@ -33,7 +33,7 @@ describe('a node that hears of a later incarnation of its cluster', () => {
     for (const id of cluster.nodes.keys()) expect(statusOf(id).supersededBy).toBeUndefined();
   });
 
-  it('takes it for a copy from then on: the cluster can be started anew beside the copy', async () => {
+  it('treats it as a copy from then on, so the cluster can restart beside the copy', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     for (const id of [1, 2]) {
       await cluster.until(() => statusOf(id).leader || undefined);
@@ -62,7 +62,7 @@ describe('a node that hears of a later incarnation of its cluster', () => {
     });
   });
 
-  it('follows a leader of its own incarnation that is there all the same', async () => {
+  it('still follows a leader of its own incarnation', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const { id: leader } = await cluster.leader();
     const follower = leader === 1 ? 2 : 1;
@@ -74,7 +74,7 @@ describe('a node that hears of a later incarnation of its cluster', () => {
     expect(statusOf(follower).supersededBy).toBeUndefined();
   });
 
-  it('does not mind one that is not at the address of the member, and names it', async () => {
+  it('only reports it if it is not at the address of a member', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await startAgain();
     for (const id of [1, 2]) {

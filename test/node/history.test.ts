@@ -4,13 +4,7 @@ import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { ControlCommand, ControlResult } from '../../src/gen/raftctl/v1/control.js';
 import { AuditRecord, EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { applyControl } from '../../src/node/state/control-commands.js';
-import {
-  allEventsAfter,
-  appendEvent,
-  eventsAfter,
-  HISTORY_EVENTS_MAX,
-  historyBounds,
-} from '../../src/node/state/history-records.js';
+import { appendEvent, eventsAfter, HISTORY_EVENTS_MAX, historyBounds } from '../../src/node/state/history-records.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
 const elected = (node: number) => ({ type: EventType.LEADER, cause: 'elected', node });
@@ -35,7 +29,7 @@ describe('the history of a cluster', () => {
     expect(seqs(new MemoryKeyspace())).toEqual([]);
   });
 
-  it('gives the events of one entry numbers in a row, and who finds its own taken the next free one', () => {
+  it('numbers the events of one entry consecutively, and skips numbers that are taken', () => {
     const keyspace = new MemoryKeyspace();
     appendEvent(keyspace, 7, elected(1));
     appendEvent(keyspace, 7, paused);
@@ -46,7 +40,7 @@ describe('the history of a cluster', () => {
     expect(Array.from(eventsAfter(keyspace, 0, []), ({ node }) => node)).toEqual([1, 3, 3, 2, 3]);
   });
 
-  it('tells what came after an event, of the types that are asked for', () => {
+  it('lists the events of the requested types after a sequence number', () => {
     const keyspace = new MemoryKeyspace();
     for (const index of [5, 6, 7, 8]) appendEvent(keyspace, index, index % 2 === 0 ? paused : elected(1));
     expect(seqs(keyspace, 6)).toEqual([7, 8]);
@@ -56,7 +50,7 @@ describe('the history of a cluster', () => {
     expect(health.map(({ seq }) => seq)).toEqual([6, 8]);
   });
 
-  it(`keeps ${HISTORY_EVENTS_MAX}, and says up to where it has forgotten`, () => {
+  it(`keeps ${HISTORY_EVENTS_MAX} events, and reports the newest deleted one`, () => {
     const keyspace = new MemoryKeyspace();
     const spare = HISTORY_EVENTS_MAX + 100;
     for (let index = 1; index <= spare; index++) appendEvent(keyspace, index, elected(1));
@@ -68,7 +62,7 @@ describe('the history of a cluster', () => {
     expect(keyspace.size).toBe(HISTORY_EVENTS_MAX + 1);
   }, 30_000);
 
-  it('forgets no deed because somebody does another thing often: neither his own nor that of others', () => {
+  it('keeps the records of other commands and callers during a flood of one command', () => {
     const keyspace = new MemoryKeyspace();
     const audit = (who: string, cause: string) => ({
       ...{ type: EventType.AUDIT, cause, by: who },
@@ -80,7 +74,7 @@ describe('the history of a cluster', () => {
     for (let index = 4; index < 3 * HISTORY_EVENTS_MAX; index++) {
       appendEvent(keyspace, index, index % 3 === 0 ? elected(1) : audit('eve', 'leader transfer'));
     }
-    const kept = [...allEventsAfter(keyspace, 0)].slice(0, 3).map(({ by, cause }) => `${by} ${cause}`);
+    const kept = [...eventsAfter(keyspace, 0)].slice(0, 3).map(({ by, cause }) => `${by} ${cause}`);
     expect(kept).toEqual([' unreachable', 'ops member remove', 'eve snapshot save']);
   }, 30_000);
 
@@ -109,7 +103,7 @@ describe('the history of a cluster', () => {
     );
   });
 
-  it('is written by the leader through the log, under the number of that entry, whatever number it had thought of', () => {
+  it('ignores the sequence number that the leader proposed', () => {
     const keyspace = new MemoryKeyspace();
     const command = ControlCommand.create({
       command: { $case: 'recordEvent', value: { event: HistoryEvent.create({ ...elected(4), seq: 99 }) } },
@@ -127,5 +121,5 @@ it('a node that makes up callers cannot push out the audit records of other node
     const audit = AuditRecord.create({ identity: `caller ${index}` });
     appendEvent(keyspace, index, { type: EventType.AUDIT, cause: 'member change', node: index <= 5 ? 1 : 2, audit });
   }
-  expect([...allEventsAfter(keyspace, 0)].filter(({ node }) => node === 1)).toHaveLength(5);
+  expect([...eventsAfter(keyspace, 0)].filter(({ node }) => node === 1)).toHaveLength(5);
 }, 30_000);

@@ -12,8 +12,8 @@ const proposal = (bytes: number) => ({
 });
 const messages = (count: number) => Array.from({ length: count }, () => Message.create({}));
 
-describe('the door of a node', () => {
-  it('gives out everything once', () => {
+describe('the inbox', () => {
+  it('returns each item once', () => {
     const inbox = new Inbox({ inboxItemsMax: 10, inboxBytesMax: 100 });
     inbox.offerMessages(messages(2));
     inbox.tick();
@@ -25,7 +25,7 @@ describe('the door of a node', () => {
     expect([empty.messages.length, empty.ticks, empty.proposals.length]).toEqual([0, 0, 0]);
   });
 
-  it('says no to a proposal when it is full, by number or by bytes, and yes again once it was emptied', () => {
+  it('refuses proposals while it is full, by count or by bytes', () => {
     const byNumber = new Inbox({ inboxItemsMax: 2, inboxBytesMax: 1000 });
     expect([1, 2, 3].map(() => byNumber.offerProposal(proposal(1)))).toEqual([true, true, false]);
     byNumber.drain(true);
@@ -36,7 +36,7 @@ describe('the door of a node', () => {
     expect(byBytes.offerProposal(proposal(60))).toBe(false);
   });
 
-  it('takes one proposal however large when it is empty: the limit of a proposal is judged elsewhere', () => {
+  it('accepts a proposal of any size when it is empty', () => {
     const inbox = new Inbox({ inboxItemsMax: 10, inboxBytesMax: 10 });
     expect(inbox.offerProposal(proposal(1000))).toBe(true);
   });
@@ -48,7 +48,7 @@ describe('the door of a node', () => {
     expect(inbox.drain(true).messages).toHaveLength(3);
   });
 
-  it('drops entries that do not fit by their bytes, and never what is small and needed most: heartbeats and votes', () => {
+  it('applies the byte limit to entries, but not to heartbeats and votes', () => {
     const inbox = new Inbox({ inboxItemsMax: 10, inboxBytesMax: 100 });
     const append = (bytes: number) => Message.fromPartial({ entries: [{ data: new Uint8Array(bytes) }] });
     expect(inbox.offerMessages([append(500)])).toBe(0);
@@ -57,7 +57,7 @@ describe('the door of a node', () => {
     expect(inbox.offerMessages([append(60), append(60)])).toBe(1);
   });
 
-  it('keeps proposals at the door while the disk is busy, and lets messages and ticks through', () => {
+  it('holds proposals back while the disk is busy, and passes messages and ticks', () => {
     const inbox = new Inbox({ inboxItemsMax: 10, inboxBytesMax: 100 });
     inbox.offerProposal(proposal(1));
     inbox.offerMessages(messages(1));
@@ -67,7 +67,7 @@ describe('the door of a node', () => {
     expect(inbox.drain(true).proposals).toHaveLength(1);
   });
 
-  it('makes up for a few ticks only after a long pause: being asleep is no reason to campaign', () => {
+  it('makes up for only a few ticks after a long pause', () => {
     const inbox = new Inbox({ inboxItemsMax: 10, inboxBytesMax: 100 });
     for (let i = 0; i < 100; i++) inbox.tick();
     expect(inbox.drain(true).ticks).toBe(3);

@@ -11,7 +11,7 @@ import { MemStorage } from '../../src/raft/mem-storage.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { RawNode } from '../../src/raft/raw-node.js';
 
-/** What a node knows that has applied the configuration of index 5, with these members. */
+/** The peers known to a node that has applied a configuration with these members at index 5. */
 function knowing(ids: readonly number[], { hasSeeds = false, addedInLog = [] as readonly number[] } = {}): KnownPeers {
   const storage = MemStorage.withConfState({ voters: ids.length > 0 ? [...ids] : [1] });
   storage.append(
@@ -34,13 +34,13 @@ const told = (configIndex: number, ...ids: number[]): PeerMembers => ({
   members: ids.map((id) => ({ id, instance: `told ${id}` })),
 });
 
-describe('a node takes for a member', () => {
-  test('those of its own records and of its log, and no other', () => {
+describe('a node accepts as members', () => {
+  test('the nodes in its records and its log, and no others', () => {
     const peers = knowing([1, 2, 3], { addedInLog: [4] });
     expect([1, 2, 3, 4, 9].map((id) => peers.isKnown(id))).toEqual([true, true, true, true, false]);
   });
 
-  test('whom a member tells of, if its configuration is later than its own', () => {
+  test('the nodes in a later configuration that a member reports', () => {
     const peers = knowing([1, 2, 3]);
     peers.hear(2, told(5, 4));
     expect(peers.isKnown(4)).toBe(false);
@@ -50,13 +50,13 @@ describe('a node takes for a member', () => {
     expect([4, 5].map((id) => peers.isKnown(id))).toEqual([false, true]);
   });
 
-  test('no one of whom a stranger tells', () => {
+  test('no node that only a non-member reports', () => {
     const peers = knowing([1, 2, 3]);
     peers.hear(9, told(2 ** 52, 8, 9));
     expect([8, 9].map((id) => peers.isKnown(id))).toEqual([false, false]);
   });
 
-  test('everyone while it is fresh, or if it was given an address, those that are told there', () => {
+  test('every node while it is fresh, or only those that its seeds report', () => {
     expect(knowing([]).isKnown(9)).toBe(true);
     const peers = knowing([], { hasSeeds: true });
     expect(peers.isKnown(1)).toBe(false);
@@ -64,7 +64,7 @@ describe('a node takes for a member', () => {
     expect([1, 9].map((id) => peers.isKnown(id))).toEqual([true, false]);
   });
 
-  test('and knows its data directory as of the newest configuration', () => {
+  test('and takes their data directories from the newest configuration', () => {
     const peers = knowing([1, 2, 3]);
     peers.hear(2, told(6, 1, 3));
     peers.hearAtSeed({ configIndex: 7, members: [{ id: 2 }] });
@@ -74,7 +74,7 @@ describe('a node takes for a member', () => {
   });
 });
 
-test('made-up announcements do not keep a node from being listed that announces itself now', () => {
+test('forged announcements do not keep a new node off the list', () => {
   const announcements = new Announcements(
     () => 0,
     () => 0,

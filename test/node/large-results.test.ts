@@ -14,7 +14,7 @@ let keyspace: MemoryKeyspace;
 let index = 0;
 
 const put = command({ $case: 'put', value: { key: 'a', value: large, omitPrev: true } });
-/** Changes nothing, and asks for all that is there. */
+/** Changes nothing, and returns the whole old value. */
 const failing = command({
   $case: 'compareAndSet',
   value: { key: 'a', expect: { condition: { $case: 'version', value: 99 } }, value: '1' },
@@ -40,8 +40,7 @@ function propose(payloads: readonly Uint8Array[], first?: number): readonly Sess
     })),
   );
   const at = { index: ++index, term: 1, configIndex: 1, confState: ConfState.create() };
-  const outcome = new ReplicatedState(new KvMachine(), 10).apply(keyspace, at, data);
-  return 'outcomes' in outcome && outcome.outcomes !== undefined ? outcome.outcomes : [outcome];
+  return new ReplicatedState(new KvMachine(), 10).apply(keyspace, at, data).outcomes;
 }
 
 const resultOf = (outcome: SessionOutcome | undefined) =>
@@ -53,7 +52,7 @@ const sessionBytes = () =>
   ).reduce((sum, length) => sum + length, 0);
 
 describe('a small proposal that asks for a large value', () => {
-  it('gets it whole, and without it when it is repeated, as sessions remember the outcome alone', () => {
+  it('gets the value, but its retry gets only the outcome', () => {
     const prev = { key: 'a', value: large, version: 1, modifiedIndex: 1 };
     expect(resultOf(propose([failing], 1)[0])).toEqual({ applied: false, version: 1, prev });
     const [again] = propose([failing], 1);
@@ -65,15 +64,12 @@ describe('a small proposal that asks for a large value', () => {
   it.each([
     ['of one session', 1],
     ['of nobody', undefined],
-  ])(
-    'is answered in short once those before it in its entry, %s, have been given as much as one value may have',
-    (_, first) => {
-      const outcomes = propose(Array(SESSION_RESULTS_MAX).fill(failing), first);
-      const results = outcomes.map(resultOf);
-      expect(results.filter(({ prev }) => prev?.value === large)).toHaveLength(2);
-      expect(results.slice(2).every(({ prev }) => prev?.valueOmitted)).toBe(true);
-      expect(new Set(results.map(({ version, prev }) => version + (prev?.version ?? 0)))).toEqual(new Set([2]));
-      expect(sessionBytes()).toBeLessThan(50 * SESSION_RESULTS_MAX);
-    },
-  );
+  ])('gets a short result once earlier proposals of its entry, %s, have used up the limit', (_, first) => {
+    const outcomes = propose(Array(SESSION_RESULTS_MAX).fill(failing), first);
+    const results = outcomes.map(resultOf);
+    expect(results.filter(({ prev }) => prev?.value === large)).toHaveLength(2);
+    expect(results.slice(2).every(({ prev }) => prev?.valueOmitted)).toBe(true);
+    expect(new Set(results.map(({ version, prev }) => version + (prev?.version ?? 0)))).toEqual(new Set([2]));
+    expect(sessionBytes()).toBeLessThan(50 * SESSION_RESULTS_MAX);
+  });
 });

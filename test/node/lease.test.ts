@@ -12,8 +12,7 @@ afterEach(() => {
 });
 
 /**
- * Milliseconds in which a voter counts an election time-out from the moment at which it heard from the leader, where the turn of the event
- * loop that brought the leader's word came `lateMs` after the tick that was due.
+ * The real length of a voter's election timeout, if the leader's message arrived with a tick that was `lateMs` late.
  */
 function shortestTimeout(electionTicks: number, lateMs: number): number {
   let lag = 0;
@@ -23,7 +22,7 @@ function shortestTimeout(electionTicks: number, lateMs: number): number {
   const clock = () => Date.now() + lag;
   const ticker = new IntervalTicker(tickMs, clock);
   ticker.start(() => {
-    // Within a turn messages are taken in before ticks.
+    // A turn handles messages before ticks.
     heardAt ??= clock();
     counted++;
     if (counted === electionTicks) overAt = clock();
@@ -46,7 +45,7 @@ describe('a lease', () => {
     }
   });
 
-  it('lasts for most of an election time-out with the usual settings, and not at all with very short ones', () => {
+  it('lasts for most of a default election timeout, and is disabled for very short timeouts', () => {
     expect(leaseMs({ electionTicks: 10, tickMs })).toBe(630);
     expect(leaseMs({ electionTicks: 3, tickMs })).toBe(0);
   });

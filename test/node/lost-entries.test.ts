@@ -26,7 +26,7 @@ async function withOlderDisk(): Promise<{ readonly end: number }> {
 }
 
 describe('a voter that comes back with an older copy of its disk', () => {
-  it('says what it has lost, and takes part in nothing any more', async () => {
+  it('reports the lost entries and goes out of service', async () => {
     const { end } = await withOlderDisk();
     const lost = await cluster.until(() => lostBy(3));
     expect(lost).toMatchObject({ byOthers: false });
@@ -41,7 +41,7 @@ describe('a voter that comes back with an older copy of its disk', () => {
     expect((await cluster.onLeader(propose)).index).toBeGreaterThan(end);
   });
 
-  it('remembers it when it starts again, though nobody else is there', async () => {
+  it('remembers the loss after a restart, even without peers', async () => {
     await withOlderDisk();
     const lost = await cluster.until(() => lostBy(3));
     await cluster.until(() => cluster.at(3).store.identity.lost);
@@ -50,7 +50,7 @@ describe('a voter that comes back with an older copy of its disk', () => {
     expect(lostBy(3)).toEqual(lost);
   });
 
-  it('makes no majority with one other, which says why', async () => {
+  it('forms no majority with another voter, which reports why', async () => {
     await withOlderDisk();
     await cluster.until(() => lostBy(3));
     await cluster.crash(2);
@@ -67,7 +67,7 @@ describe('a voter that comes back with an older copy of its disk', () => {
 });
 
 describe('a cluster starts as usual', () => {
-  it('when all disks are put back to one moment', async () => {
+  it('when all disks are restored to the same moment', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const before = (await cluster.onLeader(propose)).index;
     const putBack = [await cluster.copyDisk(1), await cluster.copyDisk(2), await cluster.copyDisk(3)];

@@ -26,7 +26,7 @@ async function startAt(...ports: number[]): Promise<void> {
 }
 
 describe('the address of a member', () => {
-  it('follows a node that is started at another one, by its own word', async () => {
+  it('is updated when the node restarts at a new address', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await startAt(8001, 8002, 7003);
     await untilListed(8001, 8002, 7003);
@@ -37,20 +37,20 @@ describe('the address of a member', () => {
     await cluster.until(() => cluster.at(2).store.settings.address === '127.0.0.1:8002' || undefined);
   });
 
-  it('may go from one node to another: members that swap their addresses', async () => {
+  it('can be swapped with that of another member', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await startAt(7002, 7003, 7001);
     await untilListed(7002, 7003, 7001);
   });
 
-  it('stays as an operator has set it while the node is started as before', async () => {
+  it('stays as an operator set it until the node moves', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const update = UpdateMemberRequest.fromPartial({ id: 3, address: '127.0.0.1:9003' });
     await cluster.onLeader(({ node }) => node.updateMember(update));
     await startAt(7001, 7002, 7003);
     await cluster.onLeader(({ id }) => cluster.turns(id, 40));
     expect(listedBy(1)).toEqual(addresses(7001, 7002, 9003));
-    // Until it moves: then what the node says is newer.
+    // After a move, the node's own address is the newer one.
     await startAt(7001, 7002, 8003);
     await untilListed(7001, 7002, 8003);
   });

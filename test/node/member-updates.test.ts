@@ -21,7 +21,7 @@ describe('a command that gives a member another address, name, zone or priority'
     applySetMember(table, at, { member: Member.fromPartial(member), by: 'ann@desk', reason: 'moved', atMs: 5000 });
   const eventsOf = (table: MemoryKeyspace) => [...eventsAfter(table, 0, [])];
 
-  it('changes that and nothing else, and is remembered', () => {
+  it('changes only those fields, and is recorded in the history', () => {
     const table = keyspace();
     expect(set(table, { id: 2, address: '10.0.0.9:7400', zone: 'b', priority: -1 })).toBeUndefined();
     expect(readMembers(table)).toEqual([
@@ -36,7 +36,7 @@ describe('a command that gives a member another address, name, zone or priority'
     ]);
   });
 
-  it('takes a zone away by an empty one', () => {
+  it('removes the zone if it is empty', () => {
     const table = keyspace();
     set(table, { id: 2, zone: 'b' });
     set(table, { id: 2, zone: '' });
@@ -47,14 +47,14 @@ describe('a command that gives a member another address, name, zone or priority'
     [{ id: 3, name: 'n3' }, 'E_NOT_FOUND', 'node 3 is not a member'],
     [{ id: 2, address: '127.0.0.1:7001' }, 'E_CONFLICT', 'node 1 has the address 127.0.0.1:7001'],
     [{ id: 2, name: 'n1' }, 'E_CONFLICT', 'node 1 has the name n1'],
-  ])('changes nothing where it does not fit: %o', (member, code, message) => {
+  ])('changes nothing if it is refused: %o', (member, code, message) => {
     const table = keyspace();
     const before = table.dump();
     expect(set(table, member)).toEqual({ code, message });
     expect(table.dump()).toBe(before);
   });
 
-  it('is no event where it is so already', () => {
+  it('records no event if nothing differs', () => {
     const table = keyspace();
     expect(set(table, { id: 2, name: 'n2', address: '127.0.0.1:7002' })).toBeUndefined();
     expect(eventsOf(table)).toEqual([]);
@@ -90,7 +90,7 @@ describe('an update of a member', () => {
     expect(node.status().log?.last).toBe(last);
   });
 
-  it('is refused, and by which name', async () => {
+  it('is refused with a specific error code', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const { node, id } = await cluster.leader();
     const codeOf = (update: Partial<UpdateMemberRequest>, of = node) =>
@@ -106,7 +106,7 @@ describe('an update of a member', () => {
     expect(await codeOf({ id: 1, zone: 'a' }, cluster.at(id === 1 ? 2 : 1).node)).toBe('E_NOT_LEADER');
   });
 
-  it('of the priority decides who wins the next election, on a node that started again too', async () => {
+  it('decides the next election by priority, also after a restart', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const first = await cluster.leader();
     const favourite = first.id === 3 ? 2 : 3;
@@ -121,7 +121,7 @@ describe('an update of a member', () => {
     await cluster.start(favourite);
     const lastOf = (id: number) => cluster.at(id).node.status().log?.last;
     await cluster.until(() => lastOf(favourite) === lastOf(first.id) || undefined);
-    // The other one is no further than it, and may ask first: it is not given the vote.
+    // The other node may campaign first, but its log is not longer, so it gets no vote.
     await cluster.crash(first.id);
     expect((await cluster.leader()).id).toBe(favourite);
   });

@@ -86,7 +86,7 @@ describe('the members of a cluster', () => {
     expect(table.ids).toEqual([1]);
   });
 
-  it('keep zone and priority where a change says nothing of them, and their data directory whatever it says', () => {
+  it('keep zone and priority unless a change gives them, and always keep their data directory', () => {
     const table = new Table(1);
     table.change(10, { voters: [1] }, [member(1, { zone: 'a', priority: 3, instance: directory('f') })]);
     table.change(11, { voters: [1] }, [member(1, { address: 'moved:1', instance: directory('f') })]);
@@ -94,8 +94,8 @@ describe('the members of a cluster', () => {
   });
 });
 
-describe('that a member has voted', () => {
-  it('holds for the voters of the bootstrap, and from the change on that makes it a voter', () => {
+describe('the hasVoted flag', () => {
+  it('is set for the first voters, and by the change that promotes a member', () => {
     const table = new Table(1);
     table.change(10, { voters: [1], learners: [2] }, [member(2)]);
     expect(table.members.map(({ hasVoted }) => hasVoted)).toEqual([true, undefined]);
@@ -105,7 +105,7 @@ describe('that a member has voted', () => {
     expect(table.of(2)?.hasVoted).toBe(true);
   });
 
-  it('is known of those from before it was written down, once their configuration changes', () => {
+  it('is added to older records at the next configuration change', () => {
     const table = new Table(1, 2);
     table.keyspace.put(Uint8Array.of(0x03, 0, 0, 0, 0, 0, 0, 0, 2), Member.encode(member(2)).finish());
     expect(table.of(2)?.hasVoted).toBeUndefined();
@@ -125,7 +125,7 @@ describe('a voter that leaves', () => {
     );
   });
 
-  it('left when its joint configuration was entered, as people see it: the change that leaves it has no moment', () => {
+  it('is dated by the entry into the joint configuration, because leaving it carries no time', () => {
     const table = new Table(1, 2, 3);
     table.change(10, { voters: [1, 3], votersOutgoing: [1, 2, 3], autoLeave: true }, [], 5000);
     expect(table.removed).toEqual([]);
@@ -133,7 +133,7 @@ describe('a voter that leaves', () => {
     expect(table.removed).toEqual([[2, 11, 5000]]);
   });
 
-  it('leaves none where the change is rolled back', () => {
+  it('has no tombstone if the change is rolled back', () => {
     const table = new Table(1, 2);
     table.change(9, { voters: [1, 2], learners: [3] }, [member(3)]);
     table.change(10, { voters: [1, 3], votersOutgoing: [1, 2] });
@@ -147,14 +147,14 @@ describe('a voter that leaves', () => {
     table.change(12, { voters: [1], learners: [2] }, [member(2, { instance: directory('2') })]);
     expect(table.removed).toEqual([]);
     expect(table.of(2)).toEqual(member(2, { addedIndex: 12, hasVoted: true, instance: directory('2') }));
-    // Not as a learner that never voted, though it was no voter this time.
+    // It still counts as a former voter, although it was only a learner this time.
     table.change(13, { voters: [1] });
     expect(table.removed).toEqual([[2, 13, 0]]);
   });
 });
 
 describe('the data directory of a member', () => {
-  it('is written down where it is not known, and never another one after it', () => {
+  it('is recorded once and never replaced', () => {
     const table = new Table(1);
     table.change(10, { voters: [1], learners: [4] }, [member(4)]);
     expect(applyInstance(table.keyspace, { id: 4, instance: directory('a') })).toBeUndefined();
@@ -162,7 +162,7 @@ describe('the data directory of a member', () => {
     expect(table.of(4)).toMatchObject({ instance: directory('a'), addedIndex: 10 });
   });
 
-  it('is not written down for a stranger, nor where it is none', () => {
+  it('is not recorded for a non-member, or if it is malformed', () => {
     const table = new Table(1);
     expect(applyInstance(table.keyspace, { id: 9, instance: directory('a') })).toMatchObject({ code: 'E_NOT_FOUND' });
     expect(applyInstance(table.keyspace, { id: 1, instance: 'a' })).toMatchObject({ code: 'E_USAGE' });
@@ -174,7 +174,7 @@ describe('every replica', () => {
   const ids = fc.subarray([1, 2, 3, 4, 5]);
   const change = fc.record({ voters: ids, votersOutgoing: ids, learners: ids, named: ids, atMs: fc.nat(9) });
 
-  it('has the same members and tombstones, those that take over a snapshot on the way too', () => {
+  it('has the same members and tombstones, also after installing a snapshot', () => {
     fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 12 }), fc.nat(11), (changes, cut) => {
         const carry = (table: Table, from: number, to: number) => {
@@ -194,7 +194,7 @@ describe('every replica', () => {
         carry(restored, cut, changes.length);
         const all = ({ keyspace }: Table) => [...keyspace.range({ start: new Uint8Array() })];
         expect(all(restored)).toEqual(all(whole));
-        // Who has a tombstone is no member; who is a member and voted needs none.
+        // No id is both a member and a tombstone.
         const buried = readTombstones(whole.keyspace).map(({ member: left }) => left?.id ?? 0);
         expect(whole.ids.filter((id) => buried.includes(id))).toEqual([]);
         expect(readTombstones(whole.keyspace).every(({ member: left }) => left?.hasVoted)).toBe(true);

@@ -30,7 +30,7 @@ class MemoryNetwork {
   private readonly silenced = new Set<string>();
   private readonly lost = new Set<string>();
 
-  /** What one says to the other is lost on the way, and neither notices. */
+  /** Silently drops the messages from one node to another. */
   silence(from: number, to: number): void {
     this.silenced.add(`${from}-${to}`);
   }
@@ -39,7 +39,7 @@ class MemoryNetwork {
     return this.silenced.has(`${from}-${to}`);
   }
 
-  /** Messages of a type are lost on their way to these nodes. */
+  /** Drops the messages of one type to these nodes. */
   lose(msgType: MessageType, ...to: number[]): void {
     for (const id of to) this.lost.add(`${msgType}-${id}`);
   }
@@ -135,7 +135,7 @@ class MemoryTransport implements Transport {
       });
   }
 
-  /** Links look at what the other side wants as it is now. */
+  /** Links read the peer's current state directly. */
   announceIntent(): void {}
 
   async close(): Promise<void> {
@@ -146,7 +146,7 @@ class MemoryTransport implements Transport {
     return this.obstacle(to) === undefined ? this.network.ends.get(to) : undefined;
   }
 
-  /** Why there is no connection: none can be made, or one of the two refuses the other's hello, as over a real network. */
+  /** Why there is no connection: the link is down, or one side refuses the other's hello. */
   private obstacle(to: number): string | undefined {
     const [self, other] = [this.identity, this.network.ends.get(to)?.identity];
     if (self === undefined || other === undefined || !this.network.linked(this.id, to)) return 'cut';
@@ -171,11 +171,11 @@ export interface TestNode {
   readonly fatal: Promise<unknown>;
 }
 
-/** Nodes in this process over real stores in a temporary folder, a network in memory, and time that the test makes pass. */
+/** Nodes in this process, with real stores in a temporary folder, an in-memory network and a virtual clock. */
 export class MemoryCluster {
   readonly nodes = new Map<number, TestNode>();
   readonly network = new MemoryNetwork();
-  /** Free bytes of a node's disk; as many as it likes where nothing is said. */
+  /** Free bytes of each node's disk; unlimited by default. */
   readonly freeBytes = new Map<number, number>();
   private readonly dir = mkdtempSync(join(tmpdir(), 'raftctl-node-'));
   readonly clock = new ClusterClock();
@@ -189,8 +189,8 @@ export class MemoryCluster {
   }
 
   /**
-   * A cluster whose first voters are these, with a leader.
-   * @param withInstances whether the bootstrap says whose data directories they are, as one of a client does
+   * A cluster with these voters and a leader.
+   * @param withInstances whether the bootstrap records the data directories, as a real client does
    */
   static async bootstrapped(
     voters: readonly number[],
@@ -245,7 +245,7 @@ export class MemoryCluster {
       clock: () => clock.nowMs,
       wallClock: () => this.startedAtMs + clock.nowMs,
       defer: (run) => clock.defer(run),
-      // Another one at each start, as in a process: a node tells its proposals from those of its life before by what it draws.
+      // A new seed for each start, because a node tells its proposals from those of earlier runs by a random number.
       random: seededRandom(id + 1000 * ++this.starts),
       logger: silentLogger,
       metrics: noMetrics,
@@ -257,7 +257,7 @@ export class MemoryCluster {
     return started;
   }
 
-  /** The node is gone from one moment to the next; what it had flushed is there when it starts again. */
+  /** Stops the node abruptly. Flushed data survives. */
   async crash(id: number): Promise<void> {
     const { store } = this.at(id);
     this.nodes.delete(id);
@@ -266,7 +266,7 @@ export class MemoryCluster {
     await store.close();
   }
 
-  /** Ends the node and remembers its disk. @returns what ends the node again and puts that back, as somebody does with an old copy */
+  /** Stops the node and copies its disk. Returns a function that stops it again and restores the copy. */
   async copyDisk(id: number): Promise<() => Promise<void>> {
     await this.crash(id);
     const [dataDir, copy] = [join(this.dir, `n${id}`), join(this.dir, `copy-of-n${id}`)];
@@ -284,7 +284,7 @@ export class MemoryCluster {
     rmSync(join(this.dir, `n${id}`), { recursive: true });
   }
 
-  /** The leader that a majority knows, once there is one. Who asks again and again lets the nodes hear of each other in between. */
+  /** Waits for a leader that a majority knows. Yields, so that nodes can exchange messages between calls. */
   async leader(): Promise<TestNode & { id: number }> {
     await nextTurn();
     return this.until(() => {
@@ -297,7 +297,7 @@ export class MemoryCluster {
     });
   }
 
-  /** Asks the leader; where it has lost its place on the way, as may be on a busy machine, the next one. */
+  /** Calls the leader, and retries on the next one if the leadership changes. */
   async onLeader<T>(ask: (leader: TestNode & { id: number }) => Promise<T>): Promise<T> {
     while (true) {
       try {
@@ -313,7 +313,7 @@ export class MemoryCluster {
     return this.clock.until(probe);
   }
 
-  /** Resolves when the leader knows that this node has all of its log. */
+  /** Resolves when the leader knows that this node has its whole log. */
   async untilCaughtUp({ node }: TestNode, id: number): Promise<void> {
     await this.until(() => {
       const { progress, log } = node.status();
@@ -321,7 +321,7 @@ export class MemoryCluster {
     });
   }
 
-  /** Resolves when this node has had so many turns; an idle one has a few a tick. */
+  /** Resolves after this many turns of the node. An idle node has a few per tick. */
   async turns(id: number, count: number): Promise<void> {
     let left = count;
     await new Promise<void>((resolve) => {

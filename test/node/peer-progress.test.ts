@@ -4,7 +4,7 @@ import { MemoryCluster } from './memory-cluster.js';
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
 
-test('a new leader says nothing of how far a member is that has not answered it, and says it once it has', async () => {
+test('a new leader reports no match index for a member until it responds', async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   const before = await cluster.leader();
   await cluster.crash(before.id);

@@ -12,8 +12,8 @@ function watch(up: (tick: number) => boolean, ticks: number, lost: number[] = []
   ).flat();
 }
 
-describe('who is in reach of a leader', () => {
-  it('is lost after an election time-out without a link, and back at once', () => {
+describe('a peer of the leader', () => {
+  it('is unreachable after an election timeout without a link, and reachable again at once', () => {
     const down = (tick: number) => tick < 5 || tick >= 40;
     expect(watch(down, 100)).toEqual([
       { tick: 15, id: 2, reachable: false, ticks: 10 },
@@ -21,16 +21,16 @@ describe('who is in reach of a leader', () => {
     ]);
   });
 
-  it('is not lost for a link that breaks for less', () => {
+  it('causes no event for a shorter outage', () => {
     expect(watch((tick) => tick % 20 < 11, 1000)).toEqual([]);
   });
 
-  it('was lost before, by the history: only its return is news', () => {
+  it('causes only a return event if the history already has it as unreachable', () => {
     expect(watch((tick) => tick >= 50, 100, [2])).toEqual([{ tick: 50, id: 2, reachable: true, ticks: undefined }]);
     expect(watch(() => false, 100, [2])).toEqual([]);
   });
 
-  it('makes two pieces of news at once, then one a minute, and in the end it is the truth', () => {
+  it('causes two events at once, then one a minute, and the last one is accurate', () => {
     const flapping = (tick: number) => tick >= 5000 || Math.floor(tick / 15) % 2 === 0;
     const told = watch(flapping, 8000);
     expect(told.slice(0, 3).map(({ tick }) => tick)).toEqual([25, 30, expect.any(Number)]);
@@ -38,7 +38,7 @@ describe('who is in reach of a leader', () => {
     expect(told.at(-1)?.reachable).toBe(true);
   });
 
-  it('says the contrary of what it said last, never more often than it may, whatever the link does', () => {
+  it('causes alternating events within the rate limit, whatever the link does', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 80 }), { minLength: 1, maxLength: 200 }), (spans) => {
         const links = spans.flatMap((span, i) => Array.from({ length: span }, () => i % 2 === 0));
@@ -53,7 +53,7 @@ describe('who is in reach of a leader', () => {
     );
   });
 
-  it('forgets who is no peer any more', () => {
+  it('is forgotten when it is removed', () => {
     const reach = new PeerReach(times, new Set());
     const down = [{ id: 2, connected: false }];
     for (let tick = 0; tick < 5; tick++) reach.look(tick, down);
@@ -63,8 +63,8 @@ describe('who is in reach of a leader', () => {
   });
 });
 
-describe('how often something may be written down', () => {
-  it('is twice at once, and then once an interval; what is saved up is two', () => {
+describe('the event rate limit', () => {
+  it('allows a burst of two, then one per interval', () => {
     const rate = new EventRate(600);
     const taken = (tick: number) => rate.take(tick);
     expect([taken(0), taken(1), taken(2), taken(599)]).toEqual([true, true, false, false]);

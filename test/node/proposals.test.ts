@@ -32,7 +32,7 @@ describe('proposals that wait for their entry', () => {
     ]);
   });
 
-  it('have an outcome each where they share an entry, whoever waits for it', () => {
+  it('each get their own outcome if they share an entry', () => {
     const pending = new PendingProposals(1, 7);
     const told: string[] = [];
     const by = (name: string, position: number) =>
@@ -42,7 +42,7 @@ describe('proposals that wait for their entry', () => {
     expect(told).toEqual(['a4 20', 'b0 21', 'a5 22']);
   });
 
-  it('do not take the answer of another node, or of an earlier life of this one', () => {
+  it('ignore entries of other nodes, and of earlier runs of this node', () => {
     const mine = new PendingProposals(1, 7);
     const context = mine.add([queued()]);
     for (const other of [new PendingProposals(2, 7), new PendingProposals(1, 8)]) {

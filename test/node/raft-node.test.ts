@@ -57,7 +57,7 @@ describe('a cluster of three nodes', () => {
     }
   });
 
-  it('applies a proposal that a client sends twice once, and gives the first answer again', async () => {
+  it('applies a retried proposal once, and returns the first result again', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const first = await put(leader, 'counter', '1', 'the same client');
@@ -66,7 +66,7 @@ describe('a cluster of three nodes', () => {
     expect(KvResult.decode(again.result).version).toBe(1);
   });
 
-  it('takes proposals at the leader alone, and says who that is', async () => {
+  it('accepts proposals only on the leader, and names the leader', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const follower = [...cluster.nodes].find(([id]) => id !== leader.id)?.[1] as TestNode;
@@ -95,7 +95,7 @@ describe('a cluster of three nodes', () => {
     expect(await get(follower, 'a')).toBe('1');
   });
 
-  it('ends a read whose caller gives up, and answers the others that asked with it once the leader is confirmed', async () => {
+  it('ends a cancelled read, and answers the other reads of its round', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     await put(leader, 'a', '1');
@@ -110,7 +110,7 @@ describe('a cluster of three nodes', () => {
     expect(await patient).toBe('1');
   });
 
-  it('looks into the state when a read is permitted: sees what was written meanwhile, and nothing once it has stopped', async () => {
+  it('reads the state when the permit arrives, and fails if the node has stopped by then', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     await put(leader, 'a', '1');
@@ -138,7 +138,7 @@ describe('a cluster of three nodes', () => {
     await expect(late.answer).rejects.toMatchObject({ code: 'E_STOPPED', retryable: true });
   });
 
-  it('goes on without one node, and that one catches up when it starts again from its disk', async () => {
+  it('continues without one node, which catches up after a restart', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const first = await cluster.leader();
     await put(first, 'before', '1');
@@ -151,7 +151,7 @@ describe('a cluster of three nodes', () => {
     expect(await get(back, 'after', Consistency.LOCAL)).toBe('2');
   });
 
-  it('refuses writes and reads where only a minority is left, names who is missing, and changes nothing', async () => {
+  it('refuses writes and reads without a quorum, names the missing voters, and changes nothing', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     for (const id of [1, 2, 3].filter((other) => other !== leader.id)) await cluster.crash(id);
@@ -163,7 +163,7 @@ describe('a cluster of three nodes', () => {
     expect(await get(leader, 'a', Consistency.LOCAL)).toBeUndefined();
   });
 
-  it('moves the leadership where it is told to', async () => {
+  it('transfers the leadership to the requested node', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const target = leader.id === 3 ? 1 : 3;
@@ -213,7 +213,7 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('that are to vote come in as learners, and vote once they have caught up', async () => {
+  it('join as learners, and are promoted once they have caught up', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     const leader = await cluster.leader();
     await put(leader, 'a', '1');
@@ -229,7 +229,7 @@ describe('members of a cluster', () => {
     expect(events.at(-1)).toMatchObject({ phase: ChangePhase.DONE, confState: { voters: [1, 2, 3], learners: [] } });
   });
 
-  it('that never answer are held as learners: the change gives up on them, and the next one may begin', async () => {
+  it('stay learners if they never respond: the change fails, and the next one may begin', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3], { catchUpStallMs: 100 });
     const leader = await cluster.leader();
     const grown = change(leader, { voters: sets([1, 2, 3, 4]), peers: [MemoryCluster.member(4)] });
@@ -239,7 +239,7 @@ describe('members of a cluster', () => {
     await put(leader, 'a', '1');
   });
 
-  it('stay as they are in a dry run, and when the request asks for what is already so', async () => {
+  it('stay the same in a dry run, and if the request changes nothing', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const before = leader.node.listMembers().configIndex;
@@ -250,7 +250,7 @@ describe('members of a cluster', () => {
     expect(leader.node.listMembers().configIndex).toBe(before);
   });
 
-  it('change once for each request: the same one is answered from what was done, another one is never taken for it', async () => {
+  it('change once per request id, and a different request cannot reuse the id', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     const leader = await cluster.leader();
     const [two, three] = [MemoryCluster.member(2), MemoryCluster.member(3)];
@@ -262,13 +262,13 @@ describe('members of a cluster', () => {
     const other = { learners: sets([2, 3]), peers: [three] };
     await expect(change(leader, { requestId: 'mine', ...other })).rejects.toMatchObject({ code: 'E_CONFLICT' });
     expect(await change(leader, { requestId: 'mine', dryRun: true, ...other })).toHaveLength(1);
-    // Without an id, each request is one of its own.
+    // Without an id, each request is a new one.
     await change(leader, { requestId: '', learners: sets([]) });
     await change(leader, { requestId: '', ...other, peers: [two, three] });
     expect(leader.node.listMembers().confState.learners).toEqual([2, 3]);
   });
 
-  it('cannot change while the log takes nothing more, which is said and may be tried again', async () => {
+  it('cannot change while the log accepts no entries, and the error is retryable', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3], { uncommittedBytesMax: 1, messageBytesMax: 1 });
     const leader = await cluster.leader();
     await put(leader, 'first', '1');
@@ -281,7 +281,7 @@ describe('members of a cluster', () => {
     });
   });
 
-  it('hold an explicit joint configuration until somebody leaves it', async () => {
+  it('stay in an explicit joint configuration until an operator leaves it', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     let leader = await cluster.leader();
     if (leader.id === 2) {
@@ -298,7 +298,7 @@ describe('members of a cluster', () => {
 });
 
 describe('the log of a node', () => {
-  it('gets shorter behind a snapshot, and can be read and described', async () => {
+  it('is compacted after a snapshot, and can be read and described', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     for (let i = 0; i < 10; i++) await put(leader, `key-${i}`, String(i));

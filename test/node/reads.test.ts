@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { PendingReads } from '../../src/node/calls/reading.js';
 
-/** A core that writes down which rounds it was asked for. */
+/** A core that records the requested rounds. */
 function recordingCore() {
   const contexts: Uint8Array[] = [];
   return { contexts, readIndex: (context: Uint8Array) => contexts.push(context) };
@@ -18,7 +18,7 @@ describe('linearizable reads', () => {
     expect(both).toEqual([{ index: 42 }, { index: 42 }]);
   });
 
-  it('that arrive later wait for a round of their own: an older one may be confirmed by what was true before them', () => {
+  it('that arrive later get their own round, because an older one could be stale', () => {
     const reads = new PendingReads();
     const core = recordingCore();
     const first = reads.join();
@@ -30,7 +30,7 @@ describe('linearizable reads', () => {
     expect([first.index, second.index]).toEqual([42, undefined]);
   });
 
-  it('are asked for again, under a new context, when a round has had no answer for an election time-out', () => {
+  it('are retried with a new context after an election timeout', () => {
     const reads = new PendingReads();
     const core = recordingCore();
     const read = reads.join();
@@ -45,7 +45,7 @@ describe('linearizable reads', () => {
     expect(read.index).toBe(2);
   });
 
-  it('ask for nothing when nobody reads', () => {
+  it('start no round if there are none', () => {
     const reads = new PendingReads();
     const core = recordingCore();
     reads.begin(core, 0, 0);

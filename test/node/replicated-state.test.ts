@@ -33,7 +33,7 @@ function command(kind: CommandKind, payload: string, session?: Session): Uint8Ar
   return Command.encode({ kind, payload: bytes(payload), session }).finish();
 }
 
-/** A command of the cluster's own in a field that this version has none of. */
+/** A control command in a field that this version does not know. */
 const fromTheFuture = new BinaryWriter()
   .uint32((99 << 3) | 2)
   .bytes(new Uint8Array())
@@ -49,9 +49,11 @@ describe('replicated state', () => {
 
   it('gives a command to the state machine, in its own keyspace', () => {
     const keyspace = new MemoryKeyspace(memberRecords([Member.create({ id: 1, address: 'a:1' })], [1]));
-    const outcome = state.apply(keyspace, at(7, 2), command(CommandKind.MACHINE, 'x'));
+    const outcome = state.apply(keyspace, at(7, 2), command(CommandKind.MACHINE, 'x')).outcomes[0];
     expect(outcome).toEqual({ index: 7, term: 2, result: bytes('machine 7'), duplicate: false });
-    expect(state.apply(keyspace, at(8, 2), command(CommandKind.RAW, 'y'))).toMatchObject({ result: bytes('raw 8') });
+    expect(state.apply(keyspace, at(8, 2), command(CommandKind.RAW, 'y')).outcomes[0]).toMatchObject({
+      result: bytes('raw 8'),
+    });
     expect(keyspace.get(Uint8Array.of(KeyspacePrefix.machine, ...bytes('last')))).toEqual(bytes('y'));
     expect(text(state.read(keyspace, new Uint8Array()))).toBe('last=y');
     expect(readMembers(keyspace)).toHaveLength(1);
@@ -61,21 +63,21 @@ describe('replicated state', () => {
     const keyspace = new MemoryKeyspace();
     const session = { clientId: 'c', sequence: 1, lowestPending: 1 };
     const data = command(CommandKind.MACHINE, 'x', session);
-    const first = state.apply(keyspace, at(7, 2), data);
+    const first = state.apply(keyspace, at(7, 2), data).outcomes[0];
     state.apply(keyspace, at(8, 2), command(CommandKind.MACHINE, 'y'));
-    expect(state.apply(keyspace, at(9, 3), data)).toEqual({ ...first, duplicate: true });
+    expect(state.apply(keyspace, at(9, 3), data).outcomes[0]).toEqual({ ...first, duplicate: true });
     expect(text(state.read(keyspace, new Uint8Array()))).toBe('last=y');
     const late = command(CommandKind.MACHINE, 'z', { clientId: 'gone', sequence: 5, lowestPending: 5 });
-    expect(state.apply(keyspace, at(10, 3), late)).toHaveProperty('expired');
+    expect(state.apply(keyspace, at(10, 3), late).outcomes[0]).toHaveProperty('expired');
   });
 
   it.each([
     ['the entry of a new leader', new Uint8Array()],
     ['a no-op', command(CommandKind.UNSPECIFIED, 'x')],
     ['bytes that are no command', Uint8Array.of(0x0a, 0xff)],
-  ])('goes past %s without effect', (_, data) => {
+  ])('skips %s without effect', (_, data) => {
     const keyspace = new MemoryKeyspace();
-    const outcome = state.apply(keyspace, at(7, 2), data);
+    const outcome = state.apply(keyspace, at(7, 2), data).outcomes[0];
     expect(outcome).toEqual({ index: 7, term: 2, result: new Uint8Array(), duplicate: false });
     expect(keyspace.size).toBe(0);
   });
@@ -100,12 +102,12 @@ describe('replicated state', () => {
     expect(state.describe(data)).not.toBe('');
   });
 
-  it('never throws for bytes but for those of a newer version, and describes all of them', () => {
+  it('throws only for entries of a newer version, and describes any bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (data) => {
         try {
-          const outcome = state.apply(new MemoryKeyspace(), at(5, 1), data);
-          expect(!('result' in outcome) || outcome.index === 5).toBe(true);
+          const outcome = state.apply(new MemoryKeyspace(), at(5, 1), data).outcomes[0];
+          expect(!(outcome && 'result' in outcome) || outcome.index === 5).toBe(true);
         } catch (thrown) {
           expect(thrown).toMatchObject({ code: 'E_VERSION_SKEW' });
         }
@@ -115,7 +117,7 @@ describe('replicated state', () => {
     );
   });
 
-  it('says in words what an entry is', () => {
+  it('describes entries', () => {
     expect(state.describe(new Uint8Array())).toBe('no-op');
     expect(state.describe(command(CommandKind.RAW, 'x'))).toBe('raw x');
     const session = { clientId: 'cli', sequence: 4, lowestPending: 4 };

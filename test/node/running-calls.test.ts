@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RunningCalls } from '../../src/node/health/workload.js';
 
-test('as many calls run as may, one more is refused and not begun, and the next one runs when one has ended', async () => {
+test('a call beyond the limit is refused, and the next one runs after another has ended', async () => {
   let refused = 0;
   const calls = new RunningCalls(2, () => refused++);
   const first = deferred<string>();
@@ -26,7 +26,7 @@ test('as many calls run as may, one more is refused and not begun, and the next 
   expect(calls.count).toBe(0);
 });
 
-test('whoever waits for the end of the calls waits for those that run, and for none that come later', async () => {
+test('ended() waits for the calls in flight, but not for later ones', async () => {
   const calls = new RunningCalls(10, () => {});
   const [endOne, endLater] = [calls.begin(2), calls.begin(1)];
   const ended: string[] = [];

@@ -10,7 +10,7 @@ import {
 } from '../../src/node/state/sessions.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 
-/** Results are remembered as they are. */
+/** Results are not shortened. */
 const rules = (sessionsMax: number) => ({ sessionsMax, shorten: (result: Uint8Array) => result });
 
 /** A log whose entries append to a list, each through its session. */
@@ -25,7 +25,7 @@ class Log {
     return this.proposeIn({ clientId, sequence, lowestPending }, digest);
   }
 
-  /** Entries of others. */
+  /** Entries of other clients. */
   skip(entries: number) {
     this.#index += entries;
   }
@@ -50,7 +50,7 @@ describe('a session', () => {
     expect(log.applied).toEqual(['a#1', 'a#2']);
   });
 
-  it('refuses another proposal in the place of one that it knows, and changes nothing', () => {
+  it('refuses a different proposal with a used sequence, and changes nothing', () => {
     const log = new Log();
     log.propose('a', 1);
     log.propose('a', 2);
@@ -68,7 +68,7 @@ describe('a session', () => {
     expect(log.applied).toEqual(['a#3', 'a#1', 'a#2']);
   });
 
-  it('keeps clients with equal sequences apart, and a client id that begins like another', () => {
+  it('keeps clients apart, even with equal sequences or a common prefix', () => {
     const log = new Log();
     for (const client of ['a', 'aa', 'a\u0000', 'b']) log.propose(client, 1);
     log.propose('a', 2, 2);
@@ -76,7 +76,7 @@ describe('a session', () => {
     expect(log.applied).toHaveLength(5);
   });
 
-  it('forgets what its client has the answer of, and refuses it from then on', () => {
+  it('deletes results that its client has received, and refuses their sequences from then on', () => {
     const log = new Log();
     for (const sequence of [1, 2, 3]) log.propose('a', sequence);
     const records = log.keyspace.size;
@@ -86,7 +86,7 @@ describe('a session', () => {
     expect(log.propose('a', 3, 1)).toMatchObject({ duplicate: true, index: 3 });
   });
 
-  it('never takes back what it was told to forget', () => {
+  it('never lowers its lowest pending sequence', () => {
     const log = new Log();
     log.propose('a', 1);
     log.propose('a', 5, 5);
@@ -108,7 +108,7 @@ describe('a session', () => {
     [{ clientId: 'a', sequence: 1, lowestPending: 2 }, 'no answer below 2'],
     [{ clientId: 'a', sequence: 1, lowestPending: -1 }, 'no answer below -1'],
     [{ clientId: 'a', sequence: 1, lowestPending: Number.NaN }, 'no answer below NaN'],
-  ])('that cannot be one (%o) changes nothing', (session, why) => {
+  ])('that is invalid (%o) changes nothing', (session, why) => {
     const log = new Log();
     expect(log.proposeIn(session)).toHaveProperty('expired', expect.stringContaining(why));
     expect(log.keyspace.size).toBe(0);
@@ -129,7 +129,7 @@ describe('the table of sessions', () => {
     expect(log.propose('b', 2, 2)).toHaveProperty('expired', 'the session of client b is not kept any more');
   });
 
-  it('counts uses that follow close upon each other as one: which of two sessions goes is then a matter of who came first', () => {
+  it('counts uses in close succession as one, and then evicts the older session', () => {
     const log = new Log(2);
     log.propose('a', 1);
     log.propose('b', 1);
@@ -172,14 +172,14 @@ describe('the table of sessions', () => {
   });
 });
 
-describe('whatever way clients retry', () => {
+describe('however clients retry', () => {
   const attempt = fc.record({
     client: fc.constantFrom('a', 'b', 'c'),
     sequence: fc.integer({ min: 1, max: 12 }),
     lowestPending: fc.integer({ min: 0, max: 12 }),
   });
 
-  it('each sequence of each client is applied at most once, and every answer is that of the one time', () => {
+  it('each sequence is applied at most once, and always returns the same result', () => {
     fc.assert(
       fc.property(fc.array(attempt, { maxLength: 120 }), (attempts) => {
         const log = new Log();

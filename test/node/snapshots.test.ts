@@ -4,34 +4,52 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
-import { defaultNodeConfig, noMetrics } from '../../src/node/options.js';
+import type { NodeContext } from '../../src/node/context.js';
+import { defaultNodeConfig, type NodeConfig, noMetrics } from '../../src/node/options.js';
 import type { LogStore, Transport } from '../../src/node/ports.js';
-import { Snapshots, type SnapshotsOptions } from '../../src/node/snapshots.js';
+import { Snapshots } from '../../src/node/snapshots.js';
 import { put } from './calls.js';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
 
-const noTransport: Transport = {
-  start: () => {},
-  setPeers: () => {},
-  send: () => {},
-  sendSnapshot: () => Promise.resolve(),
-  links: () => [],
-  announceIntent: () => {},
-  close: () => Promise.resolve(),
-};
+/** The parts of a node that a test replaces. */
+interface Fakes {
+  config?: NodeConfig;
+  commit?: number;
+  /** Makes the node a leader with one peer at this match index. */
+  peerMatch?: number;
+  sendSnapshot?: Transport['sendSnapshot'];
+  isInstalling?(): boolean;
+  requireSpace?(bytes: number): void;
+  onTransferEnded?(to: number, delivered: boolean): void;
+  onRedundantOffer?(message: Message): void;
+}
 
-/** The snapshots of a node that leads nobody and sends nothing, but for what a story needs. */
-function snapshotsOf(store: LogStore, needed: Partial<SnapshotsOptions>): Snapshots {
-  return new Snapshots({
-    ...{ config: defaultNodeConfig, store, transport: noTransport, clock: () => 0, logger: silentLogger },
-    ...{ metrics: noMetrics, onTransferEnded: () => {}, onTransferTold: () => {}, onKnown: () => {} },
-    ...{ lowestActiveMatch: () => undefined, requireRoom: () => {}, isInstalling: () => false },
-    position: () => ({ term: 1, commit: 1 }),
-    ...needed,
+/** Snapshots over a real store and a fake core. */
+function snapshotsOf(store: LogStore, fakes: Fakes): Snapshots {
+  const { config = defaultNodeConfig, sendSnapshot, onRedundantOffer = () => {} } = fakes;
+  const unstable = {
+    get snapshot() {
+      return fakes.isInstalling?.() ? {} : undefined;
+    },
+  };
+  const progress = new Map([[2, { state: 'replicate', matched: fakes.peerMatch }]]);
+  const context: NodeContext = Object.create({
+    options: { config, store, transport: { sendSnapshot }, clock: () => 0, logger: silentLogger, metrics: noMetrics },
+    core: {
+      raft: { term: 1, raftLog: { committed: fakes.commit ?? 1, unstable }, tracker: { progress } },
+      reportSnapshot: (to: number, status: string) => fakes.onTransferEnded?.(to, status === 'finish'),
+    },
+    space: { requireForSnapshot: (bytes: number) => fakes.requireSpace?.(bytes) },
+    snapshotTransfers: new Map(),
+    isBootstrapped: true,
+    isLeader: fakes.peerMatch !== undefined,
+    linkTo: () => ({ connected: true }),
+    wake: () => {},
   });
+  return new Snapshots(context, { onRedundantOffer, onSent: () => {} });
 }
 
 function offer(index: number): Message {
@@ -66,14 +84,14 @@ it('stages no second snapshot as long as the first one waits to be installed, ho
   expect(finished).toEqual([5, 8]);
 });
 
-it('takes no more of a snapshot that comes in once the disk is nearly full', async () => {
+it('stops receiving a snapshot when the disk is nearly full', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store } = await cluster.leader();
   let free = 1_000_000;
-  const requireRoom = (bytes: number) => {
+  const requireSpace = (bytes: number) => {
     if (free < bytes) throw new RaftctlError('E_NO_SPACE', 'nearly full');
   };
-  const sink = await snapshotsOf(store, { requireRoom }).receive(offer(5));
+  const sink = await snapshotsOf(store, { requireSpace }).receive(offer(5));
   const beginning = Buffer.alloc(500);
   beginning.writeUInt32BE(10_000);
   await sink.write(beginning);
@@ -82,7 +100,7 @@ it('takes no more of a snapshot that comes in once the disk is nearly full', asy
   await sink.abort();
 });
 
-it('takes one snapshot for each share of log, though a slow peer needs what is before it, and cuts that peer off in the end', async () => {
+it('takes snapshots at the usual interval while a slow peer holds the log back, and compacts in the end', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store } = await cluster.leader();
   let [applied, logBytes, firstIndex] = [100, 1000, 2];
@@ -102,7 +120,7 @@ it('takes one snapshot for each share of log, though a slow peer needs what is b
   });
   const snapshots = snapshotsOf(store, {
     config: { ...defaultNodeConfig, snapshotLogBytes: 1000, keepEntries: 0 },
-    lowestActiveMatch: () => 1,
+    peerMatch: 1,
   });
   const turns = async (count: number) => {
     for (let turn = 0; turn < count; turn++) {
@@ -121,32 +139,29 @@ it('takes one snapshot for each share of log, though a slow peer needs what is b
 it.each([
   { state: 800_000_000, log: 400_000_000, why: 'half as much' },
   { state: 40_000_000, log: 80_000_000, why: 'twice as much, where that is little' },
-])(
-  'takes one of a large state only where the log has grown by $why: else it would write that state for every few writes',
-  async ({ state, log }) => {
-    cluster = await MemoryCluster.bootstrapped([1]);
-    const { store } = await cluster.leader();
-    const create = vi.spyOn(store.snapshots, 'create').mockRejectedValue(new Error('none is wanted'));
-    vi.spyOn(store, 'flushedApplied', 'get').mockReturnValue(defaultNodeConfig.snapshotEntries * 2);
-    const stateBytes = vi.spyOn(store.snapshots, 'stateBytes', 'get').mockReturnValue(state);
-    const logBytes = vi.spyOn(store, 'logBytes', 'get').mockReturnValue(30_000_000);
-    const snapshots = snapshotsOf(store, {});
-    for (const bytes of [30_000_000, 31_000_000, 60_000_000]) {
-      logBytes.mockReturnValue(bytes);
-      snapshots.maybeTake();
-    }
-    // How large the state is is not asked at each turn.
-    expect(stateBytes).toHaveBeenCalledOnce();
-    logBytes.mockReturnValue(log - 1_000_000);
+])('snapshots a large state only after the log has grown by $why', async ({ state, log }) => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const { store } = await cluster.leader();
+  const create = vi.spyOn(store.snapshots, 'create').mockRejectedValue(new Error('none is wanted'));
+  vi.spyOn(store, 'flushedApplied', 'get').mockReturnValue(defaultNodeConfig.snapshotEntries * 2);
+  const stateBytes = vi.spyOn(store.snapshots, 'stateBytes', 'get').mockReturnValue(state);
+  const logBytes = vi.spyOn(store, 'logBytes', 'get').mockReturnValue(30_000_000);
+  const snapshots = snapshotsOf(store, {});
+  for (const bytes of [30_000_000, 31_000_000, 60_000_000]) {
+    logBytes.mockReturnValue(bytes);
     snapshots.maybeTake();
-    expect(create).not.toHaveBeenCalled();
-    logBytes.mockReturnValue(log + 1_000_000);
-    snapshots.maybeTake();
-    expect(create).toHaveBeenCalledOnce();
-  },
-);
+  }
+  // The size of the state is not read on every turn.
+  expect(stateBytes).toHaveBeenCalledOnce();
+  logBytes.mockReturnValue(log - 1_000_000);
+  snapshots.maybeTake();
+  expect(create).not.toHaveBeenCalled();
+  logBytes.mockReturnValue(log + 1_000_000);
+  snapshots.maybeTake();
+  expect(create).toHaveBeenCalledOnce();
+});
 
-it('takes none for what a leader has just sent as a snapshot, though its own newest file is much older', async () => {
+it('takes no snapshot right after installing one, although its own newest file is much older', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store } = await cluster.leader();
   const old = await store.snapshots.create();
@@ -162,7 +177,7 @@ it('takes none for what a leader has just sent as a snapshot, though its own new
   expect(create).toHaveBeenCalledOnce();
 });
 
-it('saves all that was acknowledged before, though apply is written later than it is answered', async () => {
+it('saves all acknowledged writes, including those whose apply is not flushed yet', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const leader = await cluster.leader();
   for (let count = 0; count < 5; count++) {
@@ -172,7 +187,7 @@ it('saves all that was acknowledged before, though apply is written later than i
   }
 });
 
-it('has a snapshot that a peer found damaged read through, before it is sent again: the store puts it aside where the peer is right', async () => {
+it('verifies a snapshot that a peer found damaged before sending it again', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store } = await cluster.leader();
   const info = await store.snapshots.create();
@@ -198,13 +213,13 @@ it('has a snapshot that a peer found damaged read through, before it is sent aga
       if (refusals.length === 0) resolve();
       else snapshots.send(Message.fromPartial({ to }));
     };
-    const snapshots = snapshotsOf(store, { transport: { ...noTransport, sendSnapshot }, onTransferEnded });
+    const snapshots = snapshotsOf(store, { sendSnapshot, onTransferEnded });
     snapshots.send(Message.fromPartial({ to: 2 }));
   });
   expect(log).toEqual(['to 2: false', 'read', 'taken anew', 'to 2: false']);
 });
 
-it('ends the node where a snapshot, whoever wanted it, finds the state damaged: a leader without one would leave who lags behind for ever', async () => {
+it('stops the node if a snapshot finds the state damaged', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store, fatal } = await cluster.leader();
   const path = join(store.status().dataDir, 'data.mdb');
@@ -215,21 +230,21 @@ it('ends the node where a snapshot, whoever wanted it, finds the state damaged: 
   expect(await fatal).toMatchObject({ code: 'E_CORRUPT' });
 });
 
-it('has the core answer the offer of a snapshot whose state is here: the leader had not heard that it arrived, and would offer it for ever', async () => {
+it('passes a redundant offer to the core, so that the leader stops repeating it', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store } = await cluster.leader();
   const known: number[] = [];
   const snapshots = snapshotsOf(store, {
-    onKnown: ({ snapshot }) => known.push(snapshot?.metadata?.index ?? 0),
-    position: () => ({ term: 1, commit: 7 }),
+    onRedundantOffer: ({ snapshot }) => known.push(snapshot?.metadata?.index ?? 0),
+    commit: 7,
   });
   await expect(snapshots.receive(offer(7))).rejects.toMatchObject({ code: 'E_REFUSED' });
-  // Of a leader that is none any more.
+  // An offer from a former leader.
   await expect(snapshots.receive({ ...offer(6), term: 0 })).rejects.toMatchObject({ code: 'E_REFUSED' });
   expect(known).toEqual([7]);
 });
 
-it('goes on writing where a snapshot arrived and its sender did not hear of it, though nobody else makes a quorum', async () => {
+it('resumes writes if the quorum depends on a snapshot whose confirmation was lost', async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   const { id } = await cluster.leader();
   const [behind = 0, other = 0] = [1, 2, 3].filter((one) => one !== id);
@@ -242,7 +257,7 @@ it('goes on writing where a snapshot arrived and its sender did not hear of it, 
   const send = end.sendSnapshot.bind(end);
   const sending = vi.spyOn(end, 'sendSnapshot');
   sending.mockImplementationOnce(async (...told) => {
-    // What it says of itself once the snapshot is installed is lost, and so is the end of the transfer.
+    // Both the response to the snapshot and the end of the transfer are lost.
     cluster.network.lose(MessageType.APPEND_RESPONSE, ahead.id);
     await send(...told);
     const { index = 0 } = told[0].snapshot?.metadata ?? {};

@@ -23,7 +23,7 @@ describe('the level of a disk', () => {
     expect(spaceLevel(free, before, reserves)).toBe(after);
   });
 
-  it('is ample whatever is free where nothing is to be kept', () => {
+  it('is always ample without reserves', () => {
     expect(spaceLevel(0, AMPLE, { spaceReserveBytes: 0, appendReserveBytes: 0 })).toBe(AMPLE);
   });
 });

@@ -16,14 +16,14 @@ afterEach(() => cluster.close());
 
 const levelOf = ({ node }: TestNode) => node.status().space?.level;
 
-/** Resolves when the node has seen that its disk has so much room. */
+/** Resolves when the node has seen this amount of free space. */
 async function setFree(id: number, bytes: number, level: SpaceLevel): Promise<void> {
   cluster.freeBytes.set(id, bytes);
   await cluster.until(() => levelOf(cluster.at(id)) === level || undefined);
 }
 
-describe('a node alone', () => {
-  it('takes no writes below its reserve, reads on, and goes on by itself once there is room', async () => {
+describe('a single node', () => {
+  it('refuses writes below its reserve, serves reads, and resumes when space is freed', async () => {
     cluster = await MemoryCluster.bootstrapped([1], reserves);
     const alone = await cluster.leader();
     await put(alone, 'a', '"before"');
@@ -33,11 +33,11 @@ describe('a node alone', () => {
       changed: 'no',
       retryable: true,
       message: expect.stringContaining('less than its reserve of 8000'),
-      hint: expect.stringContaining('make room'),
+      hint: expect.stringContaining('free some disk space'),
     });
     expect(await get(alone, 'a', Consistency.LINEARIZABLE)).toBe('"before"');
     expect(alone.node.status().space).toMatchObject({ level: LOW, reserveBytes: 8000, appendReserveBytes: 800 });
-    // What is queued for the disk counts as gone.
+    // Queued writes count as used space.
     expect(alone.node.status().space?.freeBytes).toBeLessThanOrEqual(low);
     expect(alone.node.status().space?.sinceMs).toBeGreaterThan(0);
     await setFree(1, ample, AMPLE);
@@ -45,7 +45,7 @@ describe('a node alone', () => {
     expect(await get(alone, 'a', Consistency.LINEARIZABLE)).toBe('"after"');
   });
 
-  it('takes no snapshot that would fill what is kept for the log', async () => {
+  it('takes no snapshot that would use the reserve for the log', async () => {
     cluster = await MemoryCluster.bootstrapped([1], reserves);
     const { node } = await cluster.leader();
     await setFree(1, full, FULL);
@@ -54,12 +54,12 @@ describe('a node alone', () => {
     expect((await node.triggerSnapshot(0)).snapshot.index).toBeGreaterThan(0);
   });
 
-  it('takes no snapshot where there is no room for one, be it a peer that lags behind who needs it', async () => {
+  it('takes no snapshot without space, even for a lagging peer', async () => {
     cluster = await MemoryCluster.bootstrapped([1], reserves);
     const { node, store } = await cluster.leader();
     await setFree(1, full, FULL);
     await expect(node.triggerSnapshot(0)).rejects.toMatchObject({ code: 'E_NO_SPACE' });
-    // What the core asks for when a peer needs what the log has no more.
+    // The core calls this when a peer needs compacted entries.
     const needed = () => store.snapshot(1, 1);
     expect(needed).toThrow(SnapshotTemporarilyUnavailableError);
     await expect(store.snapshots.create()).rejects.toMatchObject({ code: 'E_NO_SPACE' });
@@ -69,7 +69,7 @@ describe('a node alone', () => {
     await cluster.until(() => store.snapshots.list()[0] || undefined);
   });
 
-  it('knows at its start that there is no room', async () => {
+  it('detects a full disk at its start', async () => {
     cluster = await MemoryCluster.bootstrapped([1], reserves);
     await cluster.crash(1);
     cluster.freeBytes.set(1, full);
@@ -87,10 +87,10 @@ async function three() {
   return { leader, others: others as [number, number] };
 }
 
-/** Index up to which the log of a node goes. */
+/** The last log index of a node. */
 const lastOf = (id: number) => cluster.at(id).node.status().log?.last ?? 0;
 
-/** Words of the alarms that the cluster remembers of a node. */
+/** The recorded alarms of a node. */
 async function alarmsOf(id: number): Promise<string[]> {
   const { node } = await cluster.leader();
   return node
@@ -99,7 +99,7 @@ async function alarmsOf(id: number): Promise<string[]> {
 }
 
 describe('a cluster', () => {
-  it('goes on under another leader when the disk of its leader fills up, and remembers it', async () => {
+  it('changes its leader when the disk of the leader fills up, and records that', async () => {
     const { leader } = await three();
     await setFree(leader.id, low, LOW);
     const next = await cluster.until(() => {
@@ -108,14 +108,14 @@ describe('a cluster', () => {
     });
     await cluster.onLeader((now) => put(now, 'a', '"second"'));
     expect(levelOf(cluster.at(next))).toBe(AMPLE);
-    // It is behind its reserve, not full: it follows.
+    // Its disk is low but not full, so it still follows.
     await cluster.until(() => lastOf(leader.id) >= lastOf(next) || undefined);
     await setFree(leader.id, ample, AMPLE);
     await untilAlarms(leader.id, 'space-ample');
     expect((await alarmsOf(leader.id)).at(0)).toBe('space-low');
   });
 
-  it('has a follower acknowledge nothing while its disk is full, and catch up once there is room', async () => {
+  it('has a follower that acknowledges nothing while its disk is full, and catches up afterwards', async () => {
     const { leader, others } = await three();
     const [filled, roomy] = others;
     await cluster.until(() => lastOf(filled) >= lastOf(leader.id) || undefined);
@@ -125,7 +125,7 @@ describe('a cluster', () => {
     await untilAlarms(filled, 'space-full');
     expect(lastOf(filled)).toBe(before);
     expect(leader.node.status().progress.find(({ id }) => id === filled)?.match).toBe(before);
-    // It votes: with one of the others gone, the rest elect.
+    // It still votes, so an election succeeds without one of the others.
     await cluster.crash(leader.id);
     const { id: next } = await cluster.leader();
     expect(next).toBe(roomy);
@@ -135,7 +135,7 @@ describe('a cluster', () => {
     await cluster.until(() => lastOf(filled) >= lastOf(roomy) || undefined);
   });
 
-  it('refuses writes that no majority has room for, instead of letting them wait', async () => {
+  it('refuses writes at once if no majority has space for them', async () => {
     const { leader, others } = await three();
     for (const id of others) await setFree(id, full, FULL);
     await expect(put(leader, 'a', '"lost"')).rejects.toMatchObject({
@@ -147,7 +147,7 @@ describe('a cluster', () => {
     await cluster.onLeader((now) => put(now, 'a', '"second"'));
   });
 
-  it('keeps its leader when all disks are full: it reads', async () => {
+  it('keeps its leader and serves reads when all disks are full', async () => {
     const { leader, others } = await three();
     for (const id of [...others, leader.id]) await setFree(id, full, FULL);
     await expect(put(leader, 'a')).rejects.toMatchObject({ code: 'E_NO_SPACE' });
@@ -157,12 +157,12 @@ describe('a cluster', () => {
     expect(await cluster.onLeader((now) => get(now, 'a', Consistency.LINEARIZABLE))).toBe('"second"');
   });
 
-  it('takes no snapshot in where there is no room for it', async () => {
+  it('installs no snapshot on a node without space for it', async () => {
     const { leader, others } = await three();
     const [filled] = others;
     await setFree(filled, full, FULL);
     for (const value of ['"x"', '"y"']) await put(leader, 'a', value);
-    // As long as the leader takes it for one that follows, the log keeps what it needs.
+    // The log keeps the peer's entries for as long as the leader replicates to it.
     const progressOfFilled = () => leader.node.status().progress.find(({ id }) => id === filled);
     await cluster.until(() => progressOfFilled()?.state === ProgressState.PROBE || undefined);
     await leader.node.triggerSnapshot(0);
@@ -176,7 +176,7 @@ describe('a cluster', () => {
   });
 });
 
-/** Resolves when the cluster remembers this of a node's disk. */
+/** Resolves when the history has this alarm for a node. */
 async function untilAlarms(id: number, cause: string): Promise<void> {
   while (!(await alarmsOf(id)).includes(cause)) await cluster.turns(id, 1);
 }

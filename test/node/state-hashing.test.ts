@@ -12,7 +12,7 @@ afterEach(async () => {
 });
 
 const now = { at: 0, bytesPerSecond: 0 };
-/** At the lowest rate that is taken, the second slice of a state is due after seconds. */
+/** At the lowest allowed rate, the second slice is due only after seconds. */
 const slowly = { at: 0, bytesPerSecond: 64 * 1024 };
 
 function put(key: string, value: string) {
@@ -20,7 +20,7 @@ function put(key: string, value: string) {
   return cluster.onLeader(({ node }) => node.propose({ kind: CommandKind.MACHINE, payload }));
 }
 
-/** What a node says of its hash once there is no more to wait for. */
+/** Waits for a node's final result. */
 function hashOf(id: number, index: number) {
   return cluster.until(() => {
     const answer = cluster.at(id).node.stateHashes.result(index);
@@ -33,7 +33,7 @@ async function hashesOf(ids: readonly number[], index: number): Promise<string[]
   return (await Promise.all(ids.map((id) => hashOf(id, index)))).map(({ hash, reason }) => hash || reason);
 }
 
-it('comes to the same on all nodes while writes go on, whatever each has flushed and however it batches', async () => {
+it('is the same on all nodes during writes, however they flush and batch', async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   let isOver = false;
   const writing = (async () => {
@@ -53,7 +53,7 @@ it('comes to the same on all nodes while writes go on, whatever each has flushed
   expect(new Set(found).size).toBe(5);
 });
 
-it('is that of a node that came by its state through a snapshot, too', async () => {
+it('is the same on a node that installed a snapshot', async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   const { id: leader } = await cluster.leader();
   const away = leader === 3 ? 2 : 3;
@@ -66,13 +66,13 @@ it('is that of a node that came by its state through a snapshot, too', async () 
   expect(new Set(hashes).size).toBe(1);
 });
 
-it('is another one where a single value is', async () => {
+it('differs if a single value differs', async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   await put('colour', '"green"');
   const { id: leader } = await cluster.leader();
   const bad = leader === 3 ? 2 : 3;
   const { store } = cluster.at(bad);
-  // A state machine that looked at a clock would do as much.
+  // A state machine that reads a clock would have the same effect.
   store.beginApply().put(Buffer.from('\x01shape'), Buffer.from('round'));
   await store.write({ entries: [], applied: store.applied });
   const { index } = await cluster.onLeader(({ node }) => node.stateHashes.begin(now));
@@ -82,7 +82,7 @@ it('is another one where a single value is', async () => {
   expect(other).not.toBe(same);
 });
 
-it('is made behind a later entry where that is asked for, and not of one that is past', async () => {
+it('can be scheduled for a later index, but not for a past one', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { node, store } = await cluster.leader();
   const at = store.lastIndex() + 3;
@@ -99,7 +99,7 @@ it('is missed by a node that was restarted since, which says so', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { index } = await cluster.onLeader(({ node }) => node.stateHashes.begin(now));
   await hashOf(1, index);
-  // What it had not flushed by then it applies again, and hashes.
+  // The node applies and hashes unflushed entries again.
   await cluster.until(() => cluster.at(1).store.flushedApplied >= index || undefined);
   await cluster.crash(1);
   await cluster.start(1);
@@ -109,7 +109,7 @@ it('is missed by a node that was restarted since, which says so', async () => {
   });
 });
 
-it('is made one at a time, no faster than is asked for, and given up when the node stops', async () => {
+it('runs one at a time, at the requested rate, and is cancelled when the node stops', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   for (let at = 0; at < 4; at++) await put(`key ${at}`, `"${'x'.repeat(200_000)}"`);
   const { node } = await cluster.leader();
@@ -122,7 +122,7 @@ it('is made one at a time, no faster than is asked for, and given up when the no
   expect(await hashOf(1, index)).toMatchObject({ phase: StateHashPhase.MISSED });
 });
 
-it('is given up, and its view of the database released, once the caller asks no more', async () => {
+it('is cancelled and releases its view when the caller stops polling', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   for (let at = 0; at < 4; at++) await put(`key ${at}`, `"${'x'.repeat(200_000)}"`);
   const { node, store } = await cluster.leader();
@@ -139,7 +139,7 @@ it('is given up, and its view of the database released, once the caller asks no 
   expect(await node.stateHashes.begin(now)).toMatchObject({ index: expect.any(Number) });
 });
 
-it('makes way for another one once the caller asks no more', async () => {
+it('can be replaced when the caller stops polling', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   for (let at = 0; at < 4; at++) await put(`key ${at}`, `"${'x'.repeat(200_000)}"`);
   const { node } = await cluster.leader();
@@ -151,7 +151,7 @@ it('makes way for another one once the caller asks no more', async () => {
   expect((await hashOf(1, first.index)).phase).toBe(StateHashPhase.MISSED);
 });
 
-it('covers where apply stands and the configuration, in whatever order its sets are kept', () => {
+it('covers the applied mark and the configuration, in any order of its sets', () => {
   const mark = {
     index: 5,
     term: 2,

@@ -8,7 +8,7 @@ const member = (id: number) => Member.create({ id, name: `n${id}`, address: `h${
 const idsOf = (keyspace: MemoryKeyspace) => readTombstones(keyspace).map((tombstone) => tombstone.member?.id);
 
 describe('tombstones', () => {
-  it('are read with who left last first, and taken once', () => {
+  it('are listed most recent first, and can be taken once', () => {
     const keyspace = new MemoryKeyspace();
     addTombstone(keyspace, member(7), 20, 1000);
     addTombstone(keyspace, member(300), 30, 2000);
@@ -19,16 +19,16 @@ describe('tombstones', () => {
     expect(idsOf(keyspace)).toEqual([300, 7]);
   });
 
-  it('are one for an id that left again', () => {
+  it('are replaced if the same id leaves again', () => {
     const keyspace = new MemoryKeyspace();
     addTombstone(keyspace, member(7), 20, 0);
     addTombstone(keyspace, member(7), 40, 0);
     expect(readTombstones(keyspace).map(({ removedIndex }) => removedIndex)).toEqual([40]);
   });
 
-  it('are kept up to a limit: who left first is forgotten first', () => {
+  it('are kept up to a limit, and the oldest is dropped first', () => {
     const ids = Array.from({ length: TOMBSTONES_MAX }, (_, at) => at + 1);
-    // Written as they are kept, so that the limit itself is not paid for at each of them.
+    // Written directly, to avoid checking the limit for each one.
     const keyspace = new MemoryKeyspace(
       ids.map((id) => ({
         key: concatBytes(Uint8Array.of(KeyspacePrefix.tombstones, 1), u64Bytes(id)),

@@ -20,7 +20,7 @@ async function three(): Promise<{ leader: Leader; others: [number, number] }> {
   return { leader, others: [one, other] };
 }
 
-/** Begins a change of the members, and takes its events until it has ended, however it does. */
+/** Begins a membership change and reads its events until it succeeds or fails. */
 async function begin({ node }: TestNode, request: Partial<ChangeMembersRequest>): Promise<void> {
   try {
     for await (const event of node.changeMembers(ChangeMembersRequest.fromPartial(request))) void event;
@@ -30,7 +30,7 @@ async function begin({ node }: TestNode, request: Partial<ChangeMembersRequest>)
 }
 
 describe('a transfer of the leadership is refused', () => {
-  it('to an id that is no member', async () => {
+  it('to an id that is not a member', async () => {
     const { leader } = await three();
     await expect(leader.node.transferLeader(9, undefined)).rejects.toMatchObject({
       code: 'E_NOT_FOUND',
@@ -66,7 +66,7 @@ describe('a transfer of the leadership is refused', () => {
     });
   });
 
-  it('to a voter that lags, unless the caller takes it as it is', async () => {
+  it('to a voter that lags, unless the caller allows the lag', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.APPEND, others[0]);
     await put(leader, 'a');
@@ -76,7 +76,7 @@ describe('a transfer of the leadership is refused', () => {
     expect(await leader.node.transferLeader(others[0], 100)).toMatchObject({ to: others[0] });
   });
 
-  it('to one that declines, until it does not any more; and nobody chooses it meanwhile', async () => {
+  it('to a voter while it declines, and that voter is not chosen automatically', async () => {
     const { leader, others } = await three();
     await cluster.at(others[0]).node.setElections(true);
     await expect(leader.node.transferLeader(others[0], undefined)).rejects.toMatchObject({
@@ -92,7 +92,7 @@ describe('a transfer of the leadership is refused', () => {
     expect(await cluster.at(others[1]).node.transferLeader(others[0], undefined)).toMatchObject({ to: others[0] });
   });
 
-  it('while another one runs; and that one says in the end who leads', async () => {
+  it('while another one runs, which names the leader when it ends', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
     const { term } = leader.node.status().hardState!;
@@ -150,12 +150,12 @@ describe('a transfer of the leadership is refused', () => {
 });
 
 describe('a transfer of the leadership', () => {
-  it('to the leader itself is done already', async () => {
+  it('to the leader itself changes nothing', async () => {
     const { leader } = await three();
     expect(await leader.node.transferLeader(leader.id, undefined)).toMatchObject({ to: leader.id, unchanged: true });
   });
 
-  it('whose caller goes away says what is known by then', async () => {
+  it('reports the known state if it is cancelled', async () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
     const caller = new AbortController();
@@ -199,16 +199,16 @@ describe('a leader that has a lease', () => {
     return { leader, others: [1, 2, 3].filter((id) => id !== leader.id) };
   }
 
-  it('answers by it without asking anybody', async () => {
+  it('serves reads without contacting its peers', async () => {
     const { leader, others } = await leased();
     for (const id of others) cluster.network.silence(id, leader.id);
     expect(await get(leader, 'a', Consistency.LEASE)).toBe('1');
   });
 
-  it.each(['a peer', 'an operator'])('has none any more once %s had somebody asked to take over', async (who) => {
+  it.each(['a peer', 'an operator'])('loses it once %s has told a peer to take over', async (who) => {
     const { leader, others } = await leased();
     const [target = 0] = others;
-    // Who lacks something of the log gets that first, and is asked only then.
+    // A lagging target first gets the missing entries.
     await cluster.untilCaughtUp(leader, target);
     cluster.network.lose(MessageType.TIMEOUT_NOW, ...others);
     const { term } = leader.node.status().hardState!;

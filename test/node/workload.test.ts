@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { Workload } from '../../src/node/health/workload.js';
 
-describe('how hard a node has it', () => {
+describe('the workload of a node', () => {
   it('is unknown before anything was measured', () => {
     expect(new Workload(() => 0).report()).toEqual({});
   });
 
-  it('is told by what all but one of a hundred take at most', () => {
+  it('has the 99th percentile of the latencies', () => {
     const load = new Workload(() => 0);
     for (let ms = 100; ms >= 1; ms--) load.flushed(ms);
     load.applied(0.3);
     expect(load.report()).toEqual({ flushP99Ms: 99, applyP99Ms: 0.3 });
   });
 
-  it('is that of the last minute, and of so many samples', () => {
+  it('covers the last minute, and a limited number of samples', () => {
     let now = 0;
     const load = new Workload(() => now);
     load.flushed(5000);
@@ -28,7 +28,7 @@ describe('how hard a node has it', () => {
     expect(load.report().flushP99Ms).toBeUndefined();
   });
 
-  it('is a share of a processor, over a second at least, however often it is asked for', () => {
+  it('has the CPU share over at least a second, however often it is read', () => {
     let now = 1000;
     let used = 70;
     const load = new Workload(

@@ -9,11 +9,11 @@ import {
 import { KvMachine } from '../../src/state-machine/index.js';
 import { MemoryKeyspace } from './memory-keyspace.js';
 
-/** A hash table of one replica, spoken to by method calls that go through the machine's own bytes. */
+/** One replica of the kv machine, called through its encoded commands. */
 export class Kv {
   readonly machine = new KvMachine();
   readonly keyspace = new MemoryKeyspace();
-  /** Of the results of the next commands. */
+  /** The result limit for the next commands. */
   resultBytesMax = 1024 * 1024;
   #index = 0;
   #revision = 0;

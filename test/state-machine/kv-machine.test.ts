@@ -5,7 +5,7 @@ import { KvQuery, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Kv } from './kv-client.js';
 
 describe('a key', () => {
-  it('has the revision of its last write as its version, which no other write of the store has, also not after a delete', () => {
+  it('has the revision of its last write as its version, which is never reused, even after a delete', () => {
     const kv = new Kv();
     expect(kv.put('a', '1')).toEqual({ applied: true, prev: undefined, version: 1 });
     expect(kv.put('a', '2')).toEqual({
@@ -24,7 +24,7 @@ describe('a key', () => {
     expect(kv.get('a')).toEqual({ key: 'a', value: '3', version: 5, modifiedIndex: 5 });
   });
 
-  it('is written in the same way where nobody wants to know what it held before', () => {
+  it('is written the same if the previous value is not requested', () => {
     const [asked, omitted] = [new Kv(), new Kv()];
     for (const value of ['1', '2', 'no JSON', '3']) {
       const { prev: _, ...result } = asked.put('a', value);
@@ -33,7 +33,7 @@ describe('a key', () => {
     }
   });
 
-  it('is written in the same way where its old value has no room in the result, which says that there was one', () => {
+  it('is written the same if the previous value is too large for the result', () => {
     const large = JSON.stringify('x'.repeat(2000));
     const steps: ((kv: Kv) => KvResult)[] = [
       (kv) => kv.put('a', large),
@@ -73,14 +73,14 @@ describe('a key', () => {
 });
 
 describe('compare-and-set', () => {
-  it('makes a key only where it is absent', () => {
+  it('creates a key only if it is absent', () => {
     const kv = new Kv();
     expect(kv.compareAndSet('a', { $case: 'absent', value: true }, '1')).toMatchObject({ applied: true, version: 1 });
     expect(kv.compareAndSet('a', { $case: 'absent', value: true }, '2')).toMatchObject({ applied: false, version: 1 });
     expect(kv.get('a')?.value).toBe('1');
   });
 
-  it('writes only over the version that is meant; 0 is a key that does not exist', () => {
+  it('writes only over the expected version; 0 means that the key does not exist', () => {
     const kv = new Kv();
     expect(kv.compareAndSet('a', { $case: 'version', value: 1 }, '1')).toMatchObject({ applied: false, version: 0 });
     expect(kv.compareAndSet('a', { $case: 'version', value: 0 }, '1')).toMatchObject({ applied: true, version: 1 });
@@ -101,7 +101,7 @@ describe('compare-and-set', () => {
     expect(kv.compareAndSet('b', { $case: 'value', value: 'null' }, '0')).toMatchObject({ applied: false, version: 0 });
   });
 
-  it('without a condition, or with one that is no JSON, never writes', () => {
+  it('never writes without a condition, or with invalid JSON in it', () => {
     const kv = new Kv();
     kv.put('a', '1');
     expect(kv.compareAndSet('a', undefined, '2')).toMatchObject({ applied: false, version: 1 });
@@ -117,7 +117,7 @@ describe('a listing', () => {
     expect(['😀', '\uffee'].toSorted()).toEqual(['😀', '\uffee']);
   });
 
-  it('goes on after a key, whether that is there or not', () => {
+  it('continues after a key, whether or not that key exists', () => {
     const kv = new Kv();
     for (const key of ['p/1', 'p/1\0', 'p/2', 'q']) kv.put(key, '0');
     expect(kv.list('p/', { limit: 1 })).toMatchObject({ pairs: [{ key: 'p/1' }], more: true });
@@ -127,7 +127,7 @@ describe('a listing', () => {
     expect(kv.list('p/', { after: 'z' })).toEqual({ pairs: [], more: false });
   });
 
-  it('has a limit of its own, in pairs and in bytes', () => {
+  it('is limited in pairs and in bytes', () => {
     const kv = new Kv();
     for (let key = 0; key <= KV_LIST_LIMIT_MAX; key += 1) kv.put(`k${key}`, '0');
     expect(kv.list('', { limit: 2 ** 31 })).toMatchObject({ more: true, pairs: { length: KV_LIST_LIMIT_MAX } });
@@ -139,7 +139,7 @@ describe('a listing', () => {
 });
 
 describe('whatever is in the log', () => {
-  it('a command that makes no sense is a result, and changes nothing', () => {
+  it('an invalid command returns a result, and changes nothing', () => {
     const kv = new Kv();
     kv.put('a', '1');
     const before = kv.keyspace.dump();
@@ -162,7 +162,7 @@ describe('whatever is in the log', () => {
     expect(kv.keyspace.size).toBe(0);
   });
 
-  it('has a description that no terminal obeys', () => {
+  it('its description has no control characters', () => {
     const kv = new Kv();
     const describe = (key: string) => kv.machine.describe('machine', kv.putCommand(key, '1'));
     expect(describe('a')).toBe('put "a" = 1');
@@ -177,7 +177,7 @@ describe('whatever is in the log', () => {
   });
 });
 
-describe('a query that makes no sense', () => {
+describe('an invalid query', () => {
   it.each([
     ['bytes that are none', Uint8Array.of(0x0a, 0xff)],
     ['nothing', new Uint8Array()],

@@ -8,7 +8,7 @@ interface Held {
   readonly version: number;
 }
 
-/** The hash table as a map: what it must do, in as few words as there are. */
+/** A minimal model of the kv machine. */
 class Model {
   readonly held = new Map<string, Held>();
   /** Writes so far, of all keys. */
@@ -56,7 +56,7 @@ const operation = fc.oneof(
   }),
 );
 
-it('does what a map does whose writes are numbered', () => {
+it('behaves like a map with numbered writes', () => {
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
       const kv = new Kv();

@@ -1,6 +1,6 @@
 import type { StateRange, StateRecord, StateTxn } from '../../src/node/ports.js';
 
-/** A keyspace in memory, ordered by bytes. Keys and values are copied in and out, so that nobody can lean on a shared buffer. */
+/** An in-memory keyspace in byte order. It copies keys and values, so that code cannot rely on shared buffers. */
 export class MemoryKeyspace implements StateTxn {
   readonly #records = new Map<string, Uint8Array>();
 

@@ -8,7 +8,7 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 class Register {
   readonly machine = new RegisterMachine();
   readonly keyspace = new MemoryKeyspace();
-  /** Of the results of the next commands. */
+  /** The result limit for the next commands. */
   resultBytesMax = 1024 * 1024;
   #index = 0;
   #revision = 0;
@@ -61,7 +61,7 @@ describe('the register', () => {
     expect(register.read().value).toEqual(bytes('b'));
   });
 
-  it('says that there was something before where the result has no room for it', () => {
+  it('marks the previous value as omitted if it is too large for the result', () => {
     const register = new Register();
     register.write({ value: new Uint8Array(2000) });
     const omitted = { value: new Uint8Array(), version: 1, modifiedIndex: 1, valueOmitted: true };
@@ -73,7 +73,7 @@ describe('the register', () => {
     expect(register.write({ value: bytes('b') })).toMatchObject({ prev: { value: bytes('a') } });
   });
 
-  it('goes past a command that does not decode, and refuses a query that it does not know', () => {
+  it('skips an undecodable command, and refuses an unknown query', () => {
     const register = new Register();
     expect(register.apply('machine', Uint8Array.of(0x0a, 0xff))).toEqual({
       applied: false,

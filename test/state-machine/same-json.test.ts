@@ -36,7 +36,7 @@ describe('two JSON texts are the same', () => {
     expect(sameJson(right, left)).toBe(false);
   });
 
-  it('where a power is too long to calculate with only if it is written the same', () => {
+  it('with a very long exponent only if they are written identically', () => {
     const long = '9'.repeat(16);
     expect(sameJson(`[1e${long}]`, `[ 1e${long} ]`)).toBe(true);
     expect(sameJson(`1e${long}`, `1.0e${long}`)).toBe(false);
@@ -57,7 +57,7 @@ describe('two JSON texts are the same', () => {
     );
   });
 
-  it('as a comparison of the values says, where no number is too long for one', () => {
+  it('exactly if their parsed values are equal, for numbers that fit a double', () => {
     const small = fc.jsonValue({ maxDepth: 2 });
     fc.assert(
       fc.property(small, small, (left, right) => {

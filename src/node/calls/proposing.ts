@@ -1,34 +1,31 @@
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
-import { ControlCommand, ControlResult } from '../../gen/raftctl/v1/control.js';
-import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
-import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
+import { ControlResult } from '../../gen/raftctl/v1/control.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposedEntry } from '../../raft/raw-node.js';
 import type { CallOptions, OutcomeListener, Proposal, ProposalResult } from '../api.js';
 import type { NodeContext } from '../context.js';
-import type { RunningCalls } from '../health/workload.js';
 import type { Inbox, QueuedProposal } from '../loop/inbox.js';
-import { batchLength, encodeCommands, PendingProposals, tell } from '../loop/proposals.js';
-import type { NodeConfig } from '../options.js';
+import { batchLength, encodeCommands, notify, PendingProposals } from '../loop/proposals.js';
+import { controlProposal } from '../state/control-commands.js';
+import type { Control } from '../state/keyspace.js';
 import { sessionProblem } from '../state/sessions.js';
 
-/** Takes proposals at the door of the leader and sees them to their answer. */
+/** Admits proposals on the leader, turns them into entries, and returns their outcomes. */
 export class Proposing {
   readonly pending: PendingProposals;
 
   constructor(
     private readonly context: NodeContext,
-    private readonly calls: RunningCalls,
-    private readonly inbox: () => Inbox,
+    private readonly inbox: Inbox,
   ) {
     const { id, random } = context.options;
     this.pending = new PendingProposals(id, Math.floor(random() * 2 ** 32));
   }
 
   /**
-   * @throws RaftctlError E_NOT_LEADER, E_NO_LEADER, E_NO_QUORUM, E_TOO_LARGE, E_OVERLOADED, E_NO_SPACE, E_USAGE before anything is appended;
-   * E_OUTCOME_UNKNOWN, E_SESSION_EXPIRED, E_SESSION_REUSED after
+   * @throws RaftctlError before the append: E_TOO_LARGE, E_OVERLOADED, E_NO_SPACE, E_USAGE and as `requireLeader`.
+   * After it: E_OUTCOME_UNKNOWN, E_SESSION_EXPIRED, E_SESSION_REUSED
    */
   async propose(proposal: Proposal, { signal }: CallOptions = {}): Promise<ProposalResult> {
     this.requireOpen(proposal.kind);
@@ -45,12 +42,20 @@ export class Proposing {
     });
   }
 
-  /** As `propose` for each, and counted as running calls; what a proposal would throw is its outcome. */
+  /** Proposes a control command and returns its index. Throws as `propose`, or with the code of its refusal. */
+  async proposeControl(command: Control, call?: CallOptions): Promise<number> {
+    const { index, result } = await this.propose(controlProposal(command), call);
+    const { errorCode, message } = ControlResult.decode(result);
+    if (errorCode !== '') throw new RaftctlError(errorCode as ErrorCode, message);
+    return index;
+  }
+
+  /** Like `propose` for each proposal, with errors passed as outcomes. Each counts as a running call. */
   proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener): void {
     let end: () => void;
     try {
       this.requireOpen(CommandKind.MACHINE);
-      end = this.calls.begin(proposals.length);
+      end = this.context.calls.begin(proposals.length);
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
       for (let position = 0; position < proposals.length; position++) onOutcome(thrown, position);
@@ -60,7 +65,7 @@ export class Proposing {
       end();
       onOutcome(outcome, position);
     };
-    // Nobody overtakes one that found the inbox full.
+    // Once the inbox is full, refuse the rest too, so that no proposal overtakes another.
     let full: RaftctlError | undefined;
     for (const [position, proposal] of proposals.entries()) {
       if (full === undefined) full = this.offer(proposal, settle, position);
@@ -69,7 +74,7 @@ export class Proposing {
     this.context.wake();
   }
 
-  /** Entries for what has gathered at the door: proposals that came together share one where they can, and so cost disks and peers little more than one. */
+  /** Packs proposals into as few entries as possible. */
   toEntries(proposals: readonly QueuedProposal[]): ProposedEntry[] {
     const mayShare = proposals.length > 1 && this.context.quorum.allUnderstand('command-batches');
     const { proposalBytesMax } = this.context.options.config;
@@ -83,24 +88,21 @@ export class Proposing {
     return entries;
   }
 
-  /** The core did not take these: they are not in the log. */
+  /** Fails the proposals of entries that the core did not append. */
   onDropped(entries: readonly ProposedEntry[], reason: string): void {
-    const { core, isLeader } = this.context;
-    const error = !isLeader
-      ? this.context.notLeaderError()
-      : core.raft.leadTransferee !== 0
-        ? new RaftctlError(
-            'E_TRANSFER_IN_PROGRESS',
-            `the leadership is being handed to node ${core.raft.leadTransferee}`,
-            {
-              retryable: true,
-            },
-          )
-        : this.overloaded(reason);
+    const error = this.dropError(reason);
     for (const { context } of entries) this.pending.resolve(context, error);
   }
 
-  /** This node leads no more: entries that are on their way may or may not be committed by another leader. */
+  private dropError(reason: string): RaftctlError {
+    if (!this.context.isLeader) return this.context.notLeaderError();
+    const { leadTransferee } = this.context.core.raft;
+    if (leadTransferee === 0) return this.overloaded(reason);
+    const message = `the leadership is being handed to node ${leadTransferee}`;
+    return new RaftctlError('E_TRANSFER_IN_PROGRESS', message, { retryable: true });
+  }
+
+  /** The next leader may or may not commit the entries in flight. */
   onLeadershipLost(): void {
     this.pending.failAll(outcomeUnknown('the leader changed while the proposal was on its way'));
     this.refuseWaiting(this.context.notLeaderError());
@@ -111,17 +113,14 @@ export class Proposing {
     this.refuseWaiting(this.context.stoppedError());
   }
 
-  /** What is at the door has not come as far as the log. */
+  /** Proposals in the inbox never reached the log, so their outcome is known. */
   private refuseWaiting(reason: RaftctlError): void {
-    tell(this.inbox().takeProposals(), () => reason);
+    notify(this.inbox.takeProposals(), () => reason);
   }
 
-  /** Lets it wait at the door for the next turn that takes proposals. @returns the refusal where the door is full */
-  private offer(
-    { kind, payload, session }: Proposal,
-    onOutcome: OutcomeListener,
-    position = 0,
-  ): RaftctlError | undefined {
+  /** Queues a proposal for the next turn. If the inbox is full, the refusal is also returned. */
+  private offer(proposal: Proposal, onOutcome: OutcomeListener, position = 0): RaftctlError | undefined {
+    const { kind, payload, session } = proposal;
     const startedMs = this.context.options.clock();
     const queued = { kind, payload, session, onOutcome, position, startedMs };
     const refusal = this.refusalOf(queued);
@@ -129,47 +128,26 @@ export class Proposing {
       onOutcome(refusal, position);
       return undefined;
     }
-    if (this.inbox().offerProposal(queued)) return undefined;
-    const full = this.overloaded(inboxFull(this.context.options.config));
+    if (this.inbox.offerProposal(queued)) return undefined;
+    const { inboxItemsMax: items, inboxBytesMax: bytes } = this.context.options.config;
+    const full = this.overloaded(`its inbox is full (--inbox-max ${items}, --inbox-size-max ${bytes} bytes)`);
     onOutcome(full, position);
     return full;
   }
 
   private requireOpen(kind: CommandKind): void {
     this.context.requireLeader();
-    this.requireRoom(kind);
+    this.context.space.requireForProposal(kind, this.context.quorum.blockingFullDisks);
   }
 
-  /** The cluster's own commands are small, and may be what helps: they are taken as long as anything may be written at all. */
-  private requireRoom(kind: CommandKind): void {
-    const { space, options, quorum } = this.context;
-    const isOpen = kind === CommandKind.CONTROL ? space.hasRoomForEntries : space.level === SpaceLevel.AMPLE;
-    if (isOpen && quorum.lackingRoom.length === 0) return;
-    options.metrics.refused('E_NO_SPACE');
-    if (!isOpen) throw space.error();
-    throw new RaftctlError(
-      'E_NO_SPACE',
-      `no majority has room for writes: the disks of nodes ${quorum.lackingRoom.join(', ')} are full`,
-      {
-        retryable: true,
-        hint: 'make room on these disks: the nodes go on by themselves; meanwhile: raftctl status',
-      },
-    );
-  }
-
-  /** Why it cannot be one, whoever leads. */
   private refusalOf({ payload, session }: Proposal): RaftctlError | undefined {
     const problem = session === undefined ? undefined : sessionProblem(session);
     if (problem !== undefined) return new RaftctlError('E_USAGE', problem);
     const { proposalBytesMax } = this.context.options.config;
     if (payload.length <= proposalBytesMax) return undefined;
-    return new RaftctlError(
-      'E_TOO_LARGE',
-      `the proposal has ${payload.length} bytes, the limit is ${proposalBytesMax}`,
-      {
-        hint: 'propose less at once, or start the nodes with a larger --proposal-size-max',
-      },
-    );
+    const message = `the proposal has ${payload.length} bytes, the limit is ${proposalBytesMax}`;
+    const hint = 'propose less at once, or start the nodes with a larger --proposal-size-max';
+    return new RaftctlError('E_TOO_LARGE', message, { hint });
   }
 
   private overloaded(reason: string): RaftctlError {
@@ -180,44 +158,9 @@ export class Proposing {
   }
 }
 
-function inboxFull({ inboxItemsMax, inboxBytesMax }: NodeConfig): string {
-  return `its inbox is full (--inbox-max ${inboxItemsMax}, --inbox-size-max ${inboxBytesMax} bytes)`;
-}
-
 function outcomeUnknown(why: string): RaftctlError {
   return new RaftctlError('E_OUTCOME_UNKNOWN', `${why}: it may or may not be applied`, {
     changed: 'unknown',
     retryable: true,
   });
-}
-
-/**
- * Writes a command into the log and waits until it is applied here, on the leader.
- * @throws RaftctlError as `Proposing.propose`; the code of the result where the command did not fit any more
- */
-export async function proposeControl(
-  proposing: Proposing,
-  command: ControlCommand,
-  call: CallOptions = {},
-): Promise<{ index: number }> {
-  const payload = ControlCommand.encode(command).finish();
-  const { index, result } = await proposing.propose({ kind: CommandKind.CONTROL, payload }, call);
-  const { errorCode, message } = ControlResult.decode(result);
-  if (errorCode !== '') throw new RaftctlError(errorCode as ErrorCode, message);
-  return { index };
-}
-
-/** Has the leader write an audit record down; resolves when it is applied. @throws RaftctlError as `Proposing.propose` */
-export async function proposeAudit(
-  proposing: Proposing,
-  term: number,
-  event: HistoryEvent,
-  call?: CallOptions,
-): Promise<void> {
-  const record = HistoryEvent.create({ ...event, type: EventType.AUDIT, term });
-  await proposeControl(
-    proposing,
-    ControlCommand.create({ command: { $case: 'recordEvent', value: { event: record } } }),
-    call,
-  );
 }

@@ -1,74 +1,65 @@
 import { RaftctlError } from '../../base/errors.js';
 import { RenewedMap } from '../../base/renewed-map.js';
 import { Consistency } from '../../gen/raftctl/v1/proposal.js';
+import type { RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
 import { type CallOptions, type QueryResult, turnOf } from '../api.js';
 import type { NodeContext } from '../context.js';
-import { noQuorumError } from '../health/quorum.js';
 import type { NodeConfig } from '../options.js';
 import { readU64, u64Bytes } from '../state/keyspace.js';
-import type { ReplicatedState } from '../state/replicated-state.js';
 
-/**
- * Ticks of an election time-out that a voter may count too early: the first one may follow at once on the leader's word, and after a late
- * one two may come before their time (`Ticker`).
- */
+/** Ticks that a voter may count early: one right after the leader's message, and two after a late tick. */
 const earlyTicksMax = 3;
-/** Election timeouts that a read waits for a leader: a majority is in reach, and another node may be about to take over. */
+/** Election timeouts for which a read waits for a leader while a quorum is reachable. */
 const patienceElections = 2;
-/** Share of the rest that a lease is trusted for, as clocks run at different rates. */
+/** Safety margin for clock drift. */
 const leaseShare = 0.9;
 
-/** Milliseconds from the begin of a round for which whoever answers it elects nobody else; 0 where that cannot be relied on at all. */
+/** How long after the start of a ReadIndex round its voters will not elect another leader. May be 0. */
 export function leaseMs({ electionTicks, tickMs }: Pick<NodeConfig, 'electionTicks' | 'tickMs'>): number {
   return Math.max(0, electionTicks - earlyTicksMax) * tickMs * leaseShare;
 }
 
 /**
- * Answers queries, as fresh as they ask for. A lease is the other side of check-quorum: whoever answered a ReadIndex round that was
- * begun at T votes for nobody else before T plus an election time-out (Raft thesis §6.4.1), less what its ticks may come early. It is
- * counted on the monotonic clock, which goes on while a process is paused, and it is given up for the rest of the term once anybody is asked
- * to take over, whoever wished that: the transferee campaigns without respect for it.
+ * Serves linearizable, lease and local reads.
+ *
+ * Leases rely on check-quorum: a voter that confirmed a ReadIndex round grants no vote for an election timeout (Thesis
+ * §6.4.1). A lease runs on the monotonic clock, which continues while the process is paused.
  */
 export class Reading {
   private readonly pending = new PendingReads();
   private leaseUntilMs = Number.NEGATIVE_INFINITY;
   private noLeaseInTerm = 0;
 
-  constructor(
-    private readonly context: NodeContext,
-    private readonly state: ReplicatedState,
-  ) {}
+  constructor(private readonly context: NodeContext) {}
 
   async query(query: Uint8Array, consistency: Consistency, call: CallOptions = {}): Promise<QueryResult> {
-    const { store } = this.context.options;
-    if (this.context.stopping) throw this.context.stoppedError();
+    this.context.requireRunning();
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
     if (consistency !== Consistency.LOCAL) await this.waitUntilFresh(consistency, call);
     const turn = turnOf(call);
     if (turn !== undefined) {
       await turn;
-      if (this.context.stopping) throw this.context.stoppedError();
+      this.context.requireRunning();
     }
-    const result = this.state.read(store.view(), query);
+    const result = this.context.state.read(this.context.options.store.view(), query);
     call.permits?.found(result.length);
     return { result, index: this.context.applied.index };
   }
 
-  /** Resolves when all that was acknowledged anywhere before the call is flushed state here. @throws RaftctlError E_NO_LEADER, E_NO_QUORUM */
-  async untilFresh(call: CallOptions = {}): Promise<void> {
-    if (this.context.stopping) throw this.context.stoppedError();
+  /** Waits until the flushed state has every write acknowledged before the call. Throws E_NO_LEADER, E_NO_QUORUM. */
+  async untilFlushed(call: CallOptions = {}): Promise<void> {
+    this.context.requireRunning();
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
     await this.waitUntilFresh(Consistency.LINEARIZABLE, call);
     const { applied, conditions, options } = this.context;
-    // What is applied may wait for the next tick to be written.
-    await conditions.until(() => options.store.flushedApplied >= applied.index || undefined, {
+    await conditions.until(() => options.store.flushedApplied >= applied.index, {
       signal: call.signal,
       onAbort: () => new RaftctlError('E_CONN_TIMEOUT', 'the state was not flushed in time', { retryable: true }),
     });
   }
 
-  /** Begins the round of the reads that arrived; called in each turn before the core is asked for its Ready. */
+  /** Starts one round for all reads that arrived since the last turn. */
   beginRound(): void {
     this.pending.begin(this.context.core, this.context.options.clock(), this.context.ticks);
   }
@@ -87,7 +78,7 @@ export class Reading {
     }
   }
 
-  /** No lease for the rest of this term. */
+  /** Disables leases for the rest of the term: the target of a leadership transfer campaigns regardless of them. */
   giveUpLease(): void {
     this.noLeaseInTerm = this.context.core.raft.term;
     this.leaseUntilMs = Number.NEGATIVE_INFINITY;
@@ -98,34 +89,30 @@ export class Reading {
   }
 
   private async waitUntilFresh(consistency: Consistency, call: CallOptions): Promise<void> {
-    // The signal is asked for only where there is something to wait for: it is made then.
-    const waitUntil = async (isSo: () => true | undefined) => {
-      if (isSo()) return;
-      await this.context.conditions.until(isSo, { signal: call.signal, onAbort: () => this.lateError() });
+    const { context } = this;
+    // Reading `call.signal` may create it, which is costly. So it is read only if there is a wait.
+    const waitUntil = async (isMet: () => boolean) => {
+      if (!isMet()) await context.conditions.until(isMet, { signal: call.signal, onAbort: () => this.lateError() });
     };
     if (consistency === Consistency.LEASE && this.hasLease()) {
-      const commit = this.context.core.raft.raftLog.committed;
-      await waitUntil(() => this.context.applied.index >= commit || undefined);
+      const commit = context.core.raft.raftLog.committed;
+      await waitUntil(() => context.applied.index >= commit);
       return;
     }
-    if (!this.context.quorumReachable()) throw noQuorumError(this.context.quorumView());
-    if (!this.isLed) {
-      const lastTick = this.context.ticks + this.context.options.config.electionTicks * patienceElections;
-      await waitUntil(() => this.isLed || this.context.ticks >= lastTick || undefined);
-      if (!this.isLed) throw this.context.notLeaderError();
+    if (!context.quorum.isReachable) throw context.quorum.error();
+    if (context.core.raft.leaderId === 0) {
+      const isExpired = context.electionTimer(patienceElections);
+      await waitUntil(() => context.core.raft.leaderId !== 0 || isExpired());
+      if (context.core.raft.leaderId === 0) throw context.notLeaderError();
     }
     const round = this.pending.join();
-    this.context.wake();
-    const isFresh = () => (round.index !== undefined && this.context.applied.index >= round.index) || undefined;
-    // Nearly all rounds are confirmed and applied within a tick or two: so long their reads wait as one, which costs each next to nothing.
-    const lastTick = this.context.ticks + 2;
-    round.soon ??= this.context.conditions.until(() => isFresh() || this.context.ticks >= lastTick || undefined);
-    await round.soon;
+    context.wake();
+    const isFresh = () => round.index !== undefined && context.applied.index >= round.index;
+    // Nearly all rounds complete within two ticks. Until then their reads share one wait.
+    const lastTick = context.ticks + 2;
+    round.sharedWait ??= context.conditions.until(() => isFresh() || context.ticks >= lastTick);
+    await round.sharedWait;
     await waitUntil(isFresh);
-  }
-
-  private get isLed(): boolean {
-    return this.context.core.raft.leaderId !== 0;
   }
 
   private hasLease(): boolean {
@@ -134,39 +121,24 @@ export class Reading {
   }
 
   private lateError(): RaftctlError {
-    if (!this.context.quorumReachable()) return noQuorumError(this.context.quorumView());
+    if (!this.context.quorum.isReachable) return this.context.quorum.error();
     return new RaftctlError('E_NO_LEADER', 'no quorum confirmed the read in time', { retryable: true });
   }
 }
 
-/** Reads that ask together whether the leader still leads. */
-export interface ReadRound {
-  /** The state must have reached this index to answer them; undefined until a quorum has confirmed the round. */
-  readonly index: number | undefined;
-  /** The first wait for that, which its reads share. */
-  soon?: Promise<unknown>;
+/** Reads that share one ReadIndex request. */
+interface ReadRound {
+  /** The index that must be applied before the reads run; undefined until a quorum confirms the round. */
+  index: number | undefined;
+  sharedWait?: Promise<unknown>;
 }
 
-/** A round that was begun. */
-interface BegunRound {
-  readonly round: ReadRound & { index: number | undefined };
-  /** When it was begun: the lease that it confirms counts from here. */
-  readonly startedMs: number;
-  readonly startedTick: number;
-}
+type ReadIndexCore = Pick<RawNode, 'readIndex'>;
 
-/** What the reads need of the core. */
-export interface ReadIndexDoor {
-  readIndex(context: Uint8Array): void;
-}
-
-/**
- * Linearizable reads. All that arrive in one turn share one ReadIndex round; a round that was lost on the way is begun again after an
- * election time-out (Raft thesis §6.4). The callers wait for the index and then for apply to get there.
- */
+/** The ReadIndex rounds in flight (Thesis §6.4). All reads that arrive in one turn share a round. */
 export class PendingReads {
-  private arriving: BegunRound['round'] | undefined;
-  private readonly rounds = new RenewedMap<number, BegunRound>();
+  private arriving: ReadRound | undefined;
+  private readonly rounds = new RenewedMap<number, { round: ReadRound; startedMs: number; startedTick: number }>();
   private counter = 0;
 
   /** The round of a read that arrives now. */
@@ -175,24 +147,21 @@ export class PendingReads {
     return this.arriving;
   }
 
-  /** Begins the round of what has arrived since the last turn. */
-  begin(core: ReadIndexDoor, nowMs: number, tick: number): void {
-    if (this.arriving === undefined) return;
-    const round = this.arriving;
+  begin(core: ReadIndexCore, nowMs: number, tick: number): void {
+    if (this.arriving !== undefined) this.start(core, this.arriving, nowMs, tick);
     this.arriving = undefined;
-    this.start(core, { round, startedMs: nowMs, startedTick: tick });
   }
 
-  /** Begins again what has had no answer for `afterTicks`. */
-  retry(core: ReadIndexDoor, nowMs: number, tick: number, afterTicks: number): void {
+  /** Restarts the rounds that have had no answer for `afterTicks`. */
+  retry(core: ReadIndexCore, nowMs: number, tick: number, afterTicks: number): void {
     for (const [id, { round, startedTick }] of [...this.rounds]) {
       if (tick - startedTick < afterTicks) continue;
       this.rounds.delete(id);
-      this.start(core, { round, startedMs: nowMs, startedTick: tick });
+      this.start(core, round, nowMs, tick);
     }
   }
 
-  /** The core has confirmed a round. Returns when it was begun; undefined for a context that is no longer waited for. */
+  /** Confirms a round and returns its start time, from which the lease counts. Undefined for an unknown round. */
   confirm(context: Uint8Array, index: number): number | undefined {
     if (context.length !== 8) return undefined;
     const id = readU64(context, 0);
@@ -203,9 +172,9 @@ export class PendingReads {
     return begun.startedMs;
   }
 
-  private start(core: ReadIndexDoor, begun: BegunRound): void {
+  private start(core: ReadIndexCore, round: ReadRound, startedMs: number, startedTick: number): void {
     const id = ++this.counter;
-    this.rounds.set(id, begun);
+    this.rounds.set(id, { round, startedMs, startedTick });
     core.readIndex(u64Bytes(id));
   }
 }

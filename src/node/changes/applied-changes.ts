@@ -1,36 +1,26 @@
-import type { ConfState } from '../../gen/raft/v1/raft.js';
+import { RaftctlError } from '../../base/errors.js';
 import type { ChangeRecord } from '../../gen/raftctl/v1/member.js';
 import type { NodeOptions } from '../options.js';
 import type { StateView } from '../ports.js';
-import { isRunning, newestChange, readChanges } from '../state/change-records.js';
+import { isRunning, isUnchanged, newestChange, readChanges } from '../state/change-records.js';
 
-/** A configuration, and the index of the entry that made it. */
-export interface AppliedConfState {
-  readonly configIndex: number;
-  readonly confState: ConfState;
-}
-
-/**
- * The records of the changes as this node has applied them, flushed or not. Only the newest record ever becomes another one, so that
- * is all that is looked at again when an entry was applied that may have touched it.
- */
+/** A cache of the change records that this node has applied. Only the newest record can still change. */
 export class AppliedChanges {
   /** Newest first. */
   private records: readonly ChangeRecord[] = [];
   private movedAtMs = 0;
 
   constructor(
-    private readonly options: Pick<NodeOptions, 'clock' | 'wallClock'>,
-    /** Told of each record that is new or another one. */
+    private readonly options: NodeOptions,
+    /** Called for each new or updated record. */
     private readonly onRecord: (record: ChangeRecord) => void,
   ) {}
 
-  /** Newest first. */
-  get list(): readonly ChangeRecord[] {
-    return this.records;
+  /** Newest first, without requests that changed nothing. A limit of 0 means all. */
+  list(limit: number): ChangeRecord[] {
+    return this.records.filter((record) => !isUnchanged(record)).slice(0, limit || undefined);
   }
 
-  /** The one that has not ended. */
   get running(): ChangeRecord | undefined {
     const [newest] = this.records;
     return newest !== undefined && isRunning(newest) ? newest : undefined;
@@ -40,33 +30,37 @@ export class AppliedChanges {
     return this.records.find((record) => record.id === id);
   }
 
-  /** Time since the newest record became what it is, in milliseconds. */
+  /** An empty id means the running change. @throws RaftctlError E_NOT_FOUND */
+  require(id: string): ChangeRecord {
+    const record = id === '' ? this.running : this.find(id);
+    if (record !== undefined) return record;
+    const message = id === '' ? 'no change of the members is running' : `there is no change ${id} of the members`;
+    throw new RaftctlError('E_NOT_FOUND', message, { hint: 'raftctl member change list' });
+  }
+
+  hasEnded(id: string): boolean {
+    const record = this.find(id);
+    return record !== undefined && !isRunning(record);
+  }
+
+  /** Time since the newest record last changed. */
   get stillMs(): number {
     return Math.max(0, this.options.clock() - this.movedAtMs);
   }
 
-  /** Looks again: the node starts, or has applied what may have begun, moved or ended a change. @param view a node's whole keyspace */
+  /** Reloads the records: at the start, and after an entry that may have touched them. */
   refresh(view: StateView): void {
     const newest = newestChange(view);
     const [known] = this.records;
-    if (newest === undefined || (known !== undefined && isSame(known, newest))) return;
+    if (newest === undefined || progressFields.every((field) => known?.[field] === newest[field])) return;
     if (newest.beginIndex === known?.beginIndex) this.records = [newest, ...this.records.slice(1)];
     else this.records = readChanges(view);
-    // What happened before this node started, another one's clock says: good enough for people.
+    // For a record from before this node's start, the leader's wall clock is accurate enough.
     const ageMs = known === undefined ? Math.max(0, this.options.wallClock() - newest.updatedMs) : 0;
     this.movedAtMs = this.options.clock() - ageMs;
     this.onRecord(newest);
   }
 }
 
-/** Whatever happens to a change is told in one of these. */
-function isSame(left: ChangeRecord, right: ChangeRecord): boolean {
-  return (
-    left.beginIndex === right.beginIndex &&
-    left.phase === right.phase &&
-    left.text === right.text &&
-    left.configIndex === right.configIndex &&
-    left.abortRequested === right.abortRequested &&
-    left.result === right.result
-  );
-}
+/** Every step of a change alters at least one of these fields. */
+const progressFields = ['beginIndex', 'phase', 'text', 'configIndex', 'abortRequested', 'result'] as const;

@@ -1,214 +1,139 @@
 import { majority } from '../../base/majority.js';
-import { type CatchUp, type ChangeRecord, PromoteWhen } from '../../gen/raftctl/v1/member.js';
-import { watchedVoters } from '../../membership/index.js';
+import type { CatchUp, ChangeRecord } from '../../gen/raftctl/v1/member.js';
+import { sparesOf, wayOf } from '../../membership/index.js';
 import type { NodeContext } from '../context.js';
-import type { SnapshotTransfers } from '../health/peer-progress.js';
+import type { LinkStatus } from '../ports.js';
 
-/** Whom a change waits for before it makes its last configuration. */
-export interface CatchUpGoal {
-  /** All of these must have caught up. */
-  readonly required: readonly number[];
-  /** And of these a majority; empty: nobody. */
-  readonly voters: readonly number[];
-  /** These are reported as well. */
-  readonly others: readonly number[];
-  /** Entries that a node may lag behind. */
-  readonly maxLag: number;
-  /** How long a node that is waited for may stand still. */
-  readonly stallMs: number;
-  /** Rounds after which a node is not waited for any more whose last one took too long; undefined: as many as it takes. */
-  readonly maxRounds: number | undefined;
-}
+/** Interval between two samples of a node's rate. */
+const SAMPLE_MS = 500;
 
-/** How far everybody is. */
-export interface CatchUpView {
-  readonly all: CatchUp[];
-  /** Who is waited for. */
-  readonly behind: readonly number[];
-  /** Of those, who has stood still for too long. */
-  readonly stalled: readonly number[];
-  /** And who has had all its rounds, and fell behind by too much in the last one as well. */
-  readonly outrun: readonly number[];
-}
-
-/** What is remembered of a node between two looks. */
-interface Runner {
-  /** The end of the log when this round began; the round ends when the node has that (Thesis §4.2.1). */
+/** What the watch remembers about one node. */
+interface Tracked {
+  /** The last log index when the current round began. The round ends when the node reaches it. */
   roundEnd: number;
   roundBeganAtMs: number;
-  /** How long the last whole round took; undefined before. */
-  lastRoundMs: number | undefined;
-  /** Whole rounds so far. */
+  lastRoundMs?: number;
   rounds: number;
-  /** Entries and bytes of a snapshot that have arrived, and since when. */
-  reached: number;
+  /** Match index plus snapshot bytes sent. Any change counts as progress. */
+  reached?: number;
   movedAtMs: number;
-  /** Where the rate is measured from. */
   sample: { readonly lag: number; readonly atMs: number };
   rate: number;
 }
 
-/** Time between two measurements of a rate, in milliseconds. */
-const SAMPLE_MS = 500;
-
 /**
- * New voters on their way to the end of the log. A node has caught up when it is connected, replicates, is few entries behind, and took less
- * than an election timeout to get what there was a round ago: so long, at most, would writes stand still for it. However long it takes
- * until then is fine while something moves: entries acknowledged, or bytes of a snapshot sent.
+ * Decides when learners are ready for promotion (Thesis §4.2.1). Replication is measured in rounds, each covering what
+ * was written during the previous one. A node is ready if it is connected, replicating, within the lag limit, and its
+ * last round took less than an election timeout.
  */
 export class CatchUpWatch {
-  private readonly runners = new Map<number, Runner>();
-  private readonly ids: readonly number[];
+  private readonly tracked = new Map<number, Tracked>();
+  /** All of these must be ready. */
+  private readonly required: readonly number[];
+  /** A majority of these must be ready, unless the list is empty. */
+  private readonly voters: readonly number[] = [];
+  /** New members. They are reported even if the change does not wait for them. */
+  private readonly added: readonly number[] = [];
 
   constructor(
     private readonly context: NodeContext,
-    private readonly transfers: SnapshotTransfers,
-    private readonly goal: CatchUpGoal,
+    private readonly record: ChangeRecord,
+    /** True once the target configuration is in force, and the change waits only for the spares that it keeps. */
+    readonly isForSpares: boolean,
   ) {
-    const { required, voters, others } = goal;
-    const ids = new Set([...required, ...others, ...voters]);
-    this.ids = [...ids].filter((id) => id !== context.options.id).sort((left, right) => left - right);
+    if (isForSpares) {
+      this.required = sparesOf(record);
+      return;
+    }
+    const { catchUp, learnersFirst } = wayOf(record);
+    const accepted = record.request?.acceptRisks ?? [];
+    const exempt = accepted.includes('learner-ready') ? (record.from?.learners ?? []) : [];
+    this.required = catchUp.filter((id) => !exempt.includes(id));
+    this.voters = accepted.includes('incoming-quorum-live') ? [] : (record.to?.voters ?? []);
+    this.added = learnersFirst.flatMap(({ changes }) => changes.map(({ nodeId }) => nodeId));
   }
 
-  /** How far all are by now. To be asked often: a round is as short as the time between two looks at best. */
-  look(): CatchUpView {
-    const now = this.context.options.clock();
-    const connected = this.context.connectedIds();
-    const ready = new Set([this.context.options.id]);
-    const all = this.ids.map((id) => {
-      const { report, isReady } = this.lookAt(id, connected.has(id), now);
-      if (isReady) ready.add(id);
-      return report;
-    });
-    const { required, voters, others, stallMs } = this.goal;
-    const isShort = voters.length > 0 && voters.filter((id) => ready.has(id)).length < majority(voters.length);
-    const behind = this.ids.filter(
-      (id) => !ready.has(id) && (required.includes(id) || (isShort && voters.includes(id))),
-    );
-    const stalled = behind.filter((id) => now - (this.runners.get(id)?.movedAtMs ?? now) > stallMs);
-    const outrun = behind.filter((id) => this.isOutrun(id));
-    const told = all.filter(({ id }) => required.includes(id) || others.includes(id) || behind.includes(id));
-    return {
-      all: told.map((node) => ({ ...node, required: required.includes(node.id) || behind.includes(node.id) })),
-      behind,
-      stalled,
-      outrun,
+  /** Measures all nodes; `behind` are those that the change waits for. Call it often: rounds end only here. */
+  poll(): { all: CatchUp[]; behind: CatchUp[] } {
+    const { required, voters, added } = this;
+    const ids = [...new Set([...required, ...added, ...voters])].filter((id) => id !== this.context.options.id);
+    const nodes = ids.sort((a, b) => a - b).map((id) => this.measure(id));
+    const lateVoters = nodes.filter(({ id, ready }) => !ready && voters.includes(id));
+    const lacksMajority = voters.length - lateVoters.length < majority(voters.length);
+    for (const node of nodes)
+      node.required = required.includes(node.id) || (lacksMajority && lateVoters.includes(node));
+    const all = nodes.filter((node) => node.required || added.includes(node.id));
+    return { all, behind: all.filter((node) => node.required && !node.ready) };
+  }
+
+  /** Why the change should fail: a node has stalled, or is slower than the writes. Undefined to keep waiting. */
+  failure(): string | undefined {
+    const { options, applied, electionTimeoutMs } = this.context;
+    const { stallMs = options.config.catchUpStallMs, maxRounds = Number.POSITIVE_INFINITY } = this.record.request ?? {};
+    const { behind } = this.poll();
+    const now = options.clock();
+    const stalled = behind.filter(({ id }) => now - (this.tracked.get(id)?.movedAtMs ?? now) > stallMs);
+    const slow = behind.filter(({ rounds = 0, roundMs = 0 }) => rounds >= maxRounds && roundMs >= electionTimeoutMs);
+    const ids = (stalled.length > 0 ? stalled : slow).map(({ id }) => id);
+    if (ids.length === 0) return undefined;
+    const causes = stalled.map((node) => `n${node.id}: ${stallCause(node, this.context.linkTo(node.id))}`);
+    const why =
+      stalled.length > 0
+        ? `has made no progress for ${Math.round(stallMs / 1000)}s (${causes.join('; ')})`
+        : `is not ready after ${slow[0]?.rounds} rounds of catching up, the last one of ${slow[0]?.roundMs} ms: more is written than it takes in`;
+    const consequence = ids.every((id) => applied.confState.learners.includes(id))
+      ? `${ids.length === 1 ? 'it stays a learner and does' : 'they stay learners and do'} not vote`
+      : 'the voters stay as they are';
+    return `node ${ids.join(', ')} ${why}; ${consequence}`;
+  }
+
+  private measure(id: number): CatchUp {
+    const { core, options, snapshotTransfers, electionTimeoutMs } = this.context;
+    const now = options.clock();
+    const { matched: match = 0, state = 'unknown' } = core.raft.tracker.get(id) ?? {};
+    const lag = Math.max(0, core.raft.raftLog.committed - match);
+    const transfer = snapshotTransfers.get(id);
+    const round = { roundEnd: core.raft.raftLog.lastIndex(), roundBeganAtMs: now };
+    let node: Tracked = this.tracked.get(id) ?? {
+      ...round,
+      rounds: 0,
+      movedAtMs: now,
+      sample: { lag, atMs: now },
+      rate: 0,
     };
-  }
-
-  /**
-   * The leader gives a new node so many rounds, each of what was written during the one before. They become shorter, unless more is written
-   * than the node can take; then it would keep writes from being committed (Thesis §4.2.1).
-   */
-  private isOutrun(id: number): boolean {
-    const { rounds = 0, lastRoundMs = 0 } = this.runners.get(id) ?? {};
-    return this.goal.maxRounds !== undefined && rounds >= this.goal.maxRounds && lastRoundMs >= this.roundMsMax;
-  }
-
-  /** A round that takes longer makes a node that is not ready. */
-  private get roundMsMax(): number {
-    const { electionTicks, tickMs } = this.context.options.config;
-    return electionTicks * tickMs;
-  }
-
-  private lookAt(id: number, isConnected: boolean, now: number): { report: CatchUp; isReady: boolean } {
-    const { raftLog, tracker } = this.context.core.raft;
-    const progress = tracker.get(id);
-    const match = progress?.matched ?? 0;
-    const lag = Math.max(0, raftLog.committed - match);
-    const transfer = this.transfers.of(id);
-    const runner = this.runners.get(id) ?? newRunner(now, lag, raftLog.lastIndex());
-    this.runners.set(id, runner);
-    if (match >= runner.roundEnd) {
-      runner.lastRoundMs = now - runner.roundBeganAtMs;
-      runner.rounds++;
-      runner.roundEnd = raftLog.lastIndex();
-      runner.roundBeganAtMs = now;
+    if (match >= node.roundEnd) {
+      node = { ...node, ...round, rounds: node.rounds + 1, lastRoundMs: now - node.roundBeganAtMs };
     }
     const reached = match + (transfer?.sent ?? 0);
-    if (reached !== runner.reached) {
-      runner.reached = reached;
-      runner.movedAtMs = now;
+    if (reached !== node.reached) node = { ...node, reached, movedAtMs: now };
+    if (now - node.sample.atMs >= SAMPLE_MS) {
+      node.rate = Math.max(0, ((node.sample.lag - lag) * 1000) / (now - node.sample.atMs));
+      node.sample = { lag, atMs: now };
     }
-    measure(runner, lag, now);
-    const limitMs = this.roundMsMax;
-    const isQuick =
-      runner.lastRoundMs !== undefined && Math.max(runner.lastRoundMs, now - runner.roundBeganAtMs) < limitMs;
-    const isReady = isConnected && progress?.state === 'replicate' && lag <= this.goal.maxLag && isQuick;
-    const etaMs = lag === 0 ? 0 : runner.rate > 0 ? Math.round((lag / runner.rate) * 1000) : undefined;
-    const report: CatchUp = {
+    this.tracked.set(id, node);
+    const { rate, rounds, lastRoundMs } = node;
+    const isQuick = lastRoundMs !== undefined && Math.max(lastRoundMs, now - node.roundBeganAtMs) < electionTimeoutMs;
+    const maxLag = this.record.request?.maxLag || options.config.maxLagEntries;
+    return {
       id,
       match,
       lag,
-      state: progress?.state ?? 'unknown',
-      rate: runner.rate,
-      etaMs,
+      state,
+      rate,
+      etaMs: lag === 0 ? 0 : rate > 0 ? Math.round((lag / rate) * 1000) : undefined,
       snapshotBytesSent: transfer?.sent,
       snapshotBytesTotal: transfer?.total,
-      rounds: runner.rounds,
-      roundMs: runner.lastRoundMs === undefined ? undefined : Math.round(runner.lastRoundMs),
-      ready: isReady,
+      rounds,
+      roundMs: lastRoundMs && Math.round(lastRoundMs),
+      ready: this.context.linkTo(id)?.connected === true && state === 'replicate' && lag <= maxLag && isQuick,
     };
-    return { report, isReady };
   }
 }
 
-function newRunner(now: number, lag: number, roundEnd: number): Runner {
-  return {
-    roundEnd,
-    roundBeganAtMs: now,
-    lastRoundMs: undefined,
-    rounds: 0,
-    reached: -1,
-    movedAtMs: now,
-    sample: { lag, atMs: now },
-    rate: 0,
-  };
-}
-
-function measure(runner: Runner, lag: number, now: number): void {
-  const { sample } = runner;
-  if (now - sample.atMs < SAMPLE_MS) return;
-  runner.rate = Math.max(0, ((sample.lag - lag) * 1000) / (now - sample.atMs));
-  runner.sample = { lag, atMs: now };
-}
-
-/** Why a node that is waited for stands still, in a sentence's half. */
-export function bottleneckOf(context: NodeContext, node: CatchUp): string {
-  const link = context.options.transport.links().find(({ id }) => id === node.id);
-  if (link === undefined || !link.connected) return link?.error || 'not connected';
-  if (node.state === 'snapshot') {
-    const { snapshotBytesSent: sent, snapshotBytesTotal: total } = node;
-    return total === undefined
-      ? 'it has not acknowledged the snapshot'
-      : `its snapshot stands still at ${sent} of ${total} bytes`;
-  }
-  if (node.state === 'probe') return 'it does not answer to entries';
-  return `it acknowledges nothing more, ${node.lag} entries behind`;
-}
-
-/**
- * How long the voters have been down that a change watches: without a link to this leader. Another leader begins to count anew, since it
- * knows nothing of the links of the one before; so a voter is promoted for late rather than for nothing.
- */
-export class DownVoters {
-  /** Since when, on the monotonic clock, each voter that is down has been. */
-  private readonly since = new Map<number, number>();
-
-  constructor(private readonly context: NodeContext) {}
-
-  /** What promotes the new voters of the change by now, in words; undefined where nothing does. To be asked often. */
-  reasonFor({ request, from, to }: ChangeRecord): string | undefined {
-    if (request?.promotion?.when !== PromoteWhen.VOTER_DOWN) return undefined;
-    const { clock, id: self } = this.context.options;
-    const connected = this.context.connectedIds().add(self);
-    const now = clock();
-    for (const id of watchedVoters(from, to)) {
-      if (connected.has(id)) this.since.delete(id);
-      else if (!this.since.has(id)) this.since.set(id, now);
-    }
-    const [down] = [...this.since].filter(([, since]) => now - since >= (request.promotion?.voterDownMs ?? 0));
-    if (down === undefined) return undefined;
-    return `voter ${down[0]} has been down for ${Math.floor((now - down[1]) / 1000)}s: the new voters are promoted`;
-  }
+function stallCause(node: CatchUp, link: LinkStatus | undefined): string {
+  if (!link?.connected) return link?.error || 'not connected';
+  if (node.state === 'probe') return 'it does not respond to appends';
+  if (node.state !== 'snapshot') return `it stopped acknowledging, ${node.lag} entries behind`;
+  if (node.snapshotBytesTotal === undefined) return 'it has not acknowledged the snapshot';
+  return `its snapshot is stalled at ${node.snapshotBytesSent} of ${node.snapshotBytesTotal} bytes`;
 }

@@ -1,138 +1,123 @@
 import { type ErrorCode, errorCodes } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import {
-  type ChangeMembersResponse,
+  type ChangeMembersRequest,
+  ChangeMembersResponse,
   ChangePhase,
-  ChangePlan,
+  type ChangePlan,
   type ChangeRecord,
   ChangeResult,
 } from '../../gen/raftctl/v1/member.js';
 import type { CallOptions } from '../api.js';
 import type { NodeContext } from '../context.js';
-import { isRunning } from '../state/change-records.js';
-import type { AppliedChanges, AppliedConfState } from './applied-changes.js';
-import { planHash } from './planning.js';
-import { leadershipLost } from './refusals.js';
+import { isRunning, isUnchanged } from '../state/change-records.js';
+import type { AppliedChanges } from './applied-changes.js';
+import { planOf, sameChange } from './planning.js';
+import { isPaused, leadershipLost, waitLimits } from './refusals.js';
 
-/** What an event may say beside its phase. */
-export type EventDetails = Partial<Pick<ChangeMembersResponse, 'plan' | 'catchUp' | 'unchanged' | 'quorums'>>;
+/** The events of one change, as a caller receives them. */
+export type ChangeStream = AsyncIterable<ChangeMembersResponse>;
 
-/** Something that happened to a change, or is happening to it. */
-export function changeEvent(
-  changeId: string,
-  phase: ChangePhase,
-  text: string,
-  { configIndex, confState }: AppliedConfState,
-  details: EventDetails = {},
-): ChangeMembersResponse {
-  return {
-    changeId,
-    phase,
-    text,
-    plan: undefined,
-    catchUp: [],
-    unchanged: false,
-    quorums: [],
-    ...details,
-    configIndex,
-    confState,
-  };
-}
-
-/** Where a change stands, as an event. */
-export function eventOf(record: ChangeRecord, configuration: AppliedConfState): ChangeMembersResponse {
-  return changeEvent(record.id, record.phase, record.text, configuration);
-}
-
-/** The plan of a change that has begun. What was checked and how safe it was is not remembered. */
-export function planOf({ id, fromIndex, from, to, steps, members }: ChangeRecord): ChangePlan {
-  const plan = ChangePlan.fromPartial({ configIndex: fromIndex, from, to, steps, members });
-  return { ...plan, hash: planHash(plan), changeId: id };
-}
-
-/** What a call ends with that watched a change that failed; undefined where it did not fail. */
-function failureOf({ id, result, errorCode, text, addedLearners }: ChangeRecord): RaftctlError | undefined {
-  if (result !== ChangeResult.FAILED) return undefined;
-  const code = Object.hasOwn(errorCodes, errorCode) ? (errorCode as ErrorCode) : 'E_INTERNAL';
-  const [learner] = addedLearners;
-  const hint =
-    learner === undefined
-      ? `raftctl member change status ${id}`
-      : `put it right and give the same command again, or take it out: raftctl member remove ${learner}`;
-  return new RaftctlError(code, text, { changed: 'yes', hint });
-}
-
-/** A stream that begins with what is planned shows a change that goes on as planned first. */
-export function plannedEvent(record: ChangeRecord, configuration: AppliedConfState): ChangeMembersResponse {
-  return changeEvent(record.id, ChangePhase.PLANNED, 'planned', configuration, { plan: planOf(record) });
-}
-
-/** One follower of a change, with the events that it has not read. */
+/** A subscription to one change, with its unread events. */
 interface Watcher {
   readonly id: string;
   readonly events: ChangeMembersResponse[];
 }
 
-/** Followers of changes on this node. */
-export class ChangeWatchers {
-  readonly #watchers = new Set<Watcher>();
+type Stage = Pick<ChangeRecord, 'id' | 'phase' | 'text'>;
+
+/** Streams the events of membership changes to the callers that follow them. */
+export class ChangeEvents {
+  private readonly watchers = new Set<Watcher>();
 
   constructor(
     private readonly context: NodeContext,
-    private readonly records: Pick<AppliedChanges, 'find'>,
+    private readonly records: AppliedChanges,
   ) {}
 
-  /** Keeps the events of a change from now on, until `delete`. */
-  add(id: string): Watcher {
-    const watcher: Watcher = { id, events: [] };
-    this.#watchers.add(watcher);
+  /** Streams the state of a change, then its events until it ends. Throws E_NOT_LEADER, E_NOT_FOUND, as `follow`. */
+  async *watch(id: string, call: CallOptions = {}): ChangeStream {
+    await this.context.untilLeaderReady(waitLimits(call));
+    const record = this.records.require(id);
+    yield* this.follow(this.subscribe(record.id, this.event(record, { plan: planOf(record) })), call);
+  }
+
+  /** Answers a request whose id is already recorded. @throws RaftctlError E_CONFLICT if the request differs */
+  async *answerRetry(record: ChangeRecord, request: ChangeMembersRequest, call: CallOptions): ChangeStream {
+    if (!sameChange(record.request, request)) {
+      const message = `request ${record.id} was another change of the members: this one needs its own id`;
+      throw new RaftctlError('E_CONFLICT', message);
+    }
+    if (isUnchanged(record)) yield this.planned(planOf(record), true);
+    else yield* this.resume(record, call);
+  }
+
+  /** Streams the plan and state of a change that has begun, then its events until it ends or pauses. */
+  async *resume(record: ChangeRecord, call: CallOptions): ChangeStream {
+    yield* this.follow(this.subscribe(record.id, this.planned(planOf(record)), this.event(record)), call, isPaused);
+  }
+
+  /** Queues `events`, and from now on each event of the change. */
+  subscribe(id: string, ...events: ChangeMembersResponse[]): Watcher {
+    const watcher = { id, events };
+    this.watchers.add(watcher);
     return watcher;
   }
 
-  delete(watcher: Watcher): void {
-    this.#watchers.delete(watcher);
-  }
-
-  publish(event: ChangeMembersResponse): void {
-    for (const watcher of this.#watchers) if (watcher.id === event.changeId) watcher.events.push(event);
-  }
-
-  /** Progress goes to followers that have read everything: unread events must not pile up. */
-  publishProgress(event: ChangeMembersResponse): void {
-    for (const { id, events } of this.#watchers) if (id === event.changeId && events.length === 0) events.push(event);
+  unsubscribe(watcher: Watcher): void {
+    this.watchers.delete(watcher);
   }
 
   /**
-   * Tells the events of a change until it has ended.
-   * @param isEnough ends the stream where nothing more happens by itself
-   * @throws RaftctlError the error that the change ended with; E_OUTCOME_UNKNOWN where this node leads no more
+   * Streams a watcher's events until the change ends or `isEnough` holds, and then unsubscribes.
+   * @throws RaftctlError the error of a failed change; E_OUTCOME_UNKNOWN if this node loses the leadership
    */
-  async *follow(
-    watcher: Watcher,
-    { signal }: CallOptions,
-    isEnough: (record: ChangeRecord) => boolean = () => false,
-  ): AsyncIterable<ChangeMembersResponse> {
+  async *follow(watcher: Watcher, { signal }: CallOptions, isEnough?: (record: ChangeRecord) => boolean): ChangeStream {
     const { context } = this;
-    const gone = new Error('the watcher has gone');
-    while (true) {
-      // More may come while one is being read.
-      for (let event = watcher.events.shift(); event !== undefined; event = watcher.events.shift()) yield event;
-      if (signal?.aborted) return;
-      const record = this.records.find(watcher.id);
-      if (record === undefined || !isRunning(record)) {
-        const failure = record === undefined ? undefined : failureOf(record);
-        if (failure !== undefined) throw failure;
-        return;
-      }
-      if (isEnough(record)) return;
-      if (!context.isLeader) throw leadershipLost();
-      const isNews = () => watcher.events.length > 0 || !context.isLeader || undefined;
-      try {
-        await context.conditions.until(isNews, { signal, onAbort: () => gone });
-      } catch (thrown) {
-        if (thrown === gone) return;
-        throw thrown;
-      }
+    try {
+      do {
+        for (let event = watcher.events.shift(); event !== undefined; event = watcher.events.shift()) yield event;
+        const record = this.records.find(watcher.id);
+        if (signal?.aborted || record === undefined) return;
+        if (record.result === ChangeResult.FAILED) throw failureOf(record);
+        if (!isRunning(record) || isEnough?.(record)) return;
+        if (!context.isLeader) throw leadershipLost();
+        await context.conditions.untilOrAborted(() => watcher.events.length > 0 || !context.isLeader, signal);
+      } while (!signal?.aborted);
+    } finally {
+      this.unsubscribe(watcher);
     }
   }
+
+  onRecord(record: ChangeRecord): void {
+    const { id, phase, text } = record;
+    this.context.options.logger.info('change of the members', { change: id, phase: ChangePhase[phase], text });
+    // Streams already begin with a `planned` event.
+    if (phase === ChangePhase.PLANNED) return;
+    for (const watcher of this.watchers) if (watcher.id === id) watcher.events.push(this.event(record));
+  }
+
+  /** Progress goes only to watchers that have read everything, so that unread events do not pile up. */
+  publishProgress(stage: Stage, details: Partial<ChangeMembersResponse>): void {
+    const event = this.event(stage, details);
+    for (const { id, events } of this.watchers) if (id === stage.id && events.length === 0) events.push(event);
+  }
+
+  planned(plan: ChangePlan, unchanged = false): ChangeMembersResponse {
+    return this.event({ id: plan.changeId, phase: ChangePhase.PLANNED, text: 'planned' }, { plan, unchanged });
+  }
+
+  private event({ id, phase, text }: Stage, details?: Partial<ChangeMembersResponse>): ChangeMembersResponse {
+    const { configIndex, confState } = this.context.applied;
+    return { ...ChangeMembersResponse.create({ changeId: id, phase, text, configIndex, confState }), ...details };
+  }
+}
+
+function failureOf({ id, errorCode, text, addedLearners: [learner] }: ChangeRecord): RaftctlError {
+  const code = Object.hasOwn(errorCodes, errorCode) ? (errorCode as ErrorCode) : 'E_INTERNAL';
+  const hint =
+    learner === undefined
+      ? `raftctl member change status ${id}`
+      : `put it right and give the same command again, or take it out: raftctl member remove ${learner}`;
+  return new RaftctlError(code, text, { changed: 'yes', hint });
 }

@@ -1,98 +1,151 @@
 import { RaftctlError } from '../../base/errors.js';
-import { type ConfChangeTransition, ConfChangeV2, ConfState } from '../../gen/raft/v1/raft.js';
+import { ConfChangeTransition, ConfChangeV2 } from '../../gen/raft/v1/raft.js';
 import {
+  type AbortChangeRequest,
+  type AbortChangeResponse,
   ChangePhase,
   ChangeRecord,
   ChangeResult,
   MembershipContext,
   type PromoteChangeRequest,
+  type PromoteChangeResponse,
 } from '../../gen/raftctl/v1/member.js';
 import { settledSets, waitsForPromotion } from '../../membership/index.js';
-import { ProposalDroppedError } from '../../raft/errors.js';
-import type { CallOptions } from '../api.js';
-import { type Proposing, proposeControl } from '../calls/proposing.js';
+import { EMPTY } from '../../raft/messages.js';
+import type { CallOptions, Configuration } from '../api.js';
+import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
+import { dropReason } from '../loop/core.js';
 import { isRunning } from '../state/change-records.js';
+import type { AppliedChanges } from './applied-changes.js';
+import type { ChangeExecutor } from './executor.js';
+import { leadershipLost, notWaiting, requireNoChange, staysJoint, tooLate, waitLimits } from './refusals.js';
+import { situationOf } from './situation.js';
 
 /**
- * A joint configuration that no change of the cluster's own carries on: a program that embeds a node has made it. Nothing would ever leave
- * it, and no other change can begin, so whoever asks to leave it, or to go back, is enough.
+ * What an operator can ask of a running change: abort, promote, or leave the joint configuration. Each call records the
+ * request, and the executor acts on it. An empty id means the running change.
  */
-export function isLeftBehind({ applied: { confState } }: NodeContext, running: ChangeRecord | undefined): boolean {
-  return running === undefined && confState.votersOutgoing.length > 0 && !confState.autoLeave;
-}
+export class OperatorSteps {
+  constructor(
+    private readonly context: NodeContext,
+    private readonly proposing: Proposing,
+    private readonly records: AppliedChanges,
+    private readonly executor: ChangeExecutor,
+  ) {}
 
-/** It, as if it were a change: with no id, and nobody who asked for it. When it began is not known. */
-export function leftBehindRecord({ applied, options }: NodeContext): ChangeRecord {
-  const { confState, configIndex } = applied;
-  const to = settledSets(confState);
-  return ChangeRecord.fromPartial({
-    from: ConfState.fromPartial({ voters: confState.votersOutgoing, learners: confState.learners }),
-    to: ConfState.fromPartial({ voters: [...to.voters], learners: [...to.learners] }),
-    phase: ChangePhase.JOINT,
-    result: ChangeResult.RUNNING,
-    configIndex,
-    startedMs: options.wallClock(),
-    text: 'the configuration is joint, and no change carries it on: it waits to be left',
-  });
-}
-
-/** The record once it is rolled back. */
-export function rolledBack(record: ChangeRecord, { applied, options }: NodeContext): ChangeRecord {
-  const { confState, configIndex } = applied;
-  const text = `rolled back: the voters are {${confState.voters.join(',')}} again`;
-  const ended = { phase: ChangePhase.ABORTED, result: ChangeResult.ABORTED, endedMs: options.wallClock() };
-  return { ...record, ...ended, text, configIndex };
-}
-
-/**
- * Proposes to leave it.
- * @param transition `ROLLBACK` to its outgoing voters, `AUTO` to its incoming ones
- * @throws RaftctlError E_CONFLICT where this is not the moment
- */
-export function proposeWayOut({ core, options, wake }: NodeContext, transition: ConfChangeTransition): void {
-  const context = MembershipContext.encode(MembershipContext.fromPartial({ atMs: options.wallClock() })).finish();
-  const change = ConfChangeV2.fromPartial({ transition, context });
-  const refusal = core.confChangeRefusal(change);
-  try {
-    if (refusal === undefined) core.proposeConfChange(new Uint8Array(), change);
-  } catch (thrown) {
-    if (!(thrown instanceof ProposalDroppedError)) throw thrown;
-    throw notNow(thrown.reason);
+  /**
+   * Without a leader, this node only notes the abort, and proposes it if it becomes the next leader.
+   * @throws RaftctlError E_NOT_FOUND, E_CONFLICT if it is too late, and as `Proposing.propose`
+   */
+  async abort(request: AbortChangeRequest, call: CallOptions = {}): Promise<AbortChangeResponse> {
+    const { context, records } = this;
+    const { raft } = context.core;
+    if (!context.isLeader && raft.leaderId !== 0) throw context.notLeaderError();
+    const canPropose = context.isLeader && context.quorum.isReachable;
+    // The change itself may be transferring the leadership, which blocks proposals for a moment.
+    if (canPropose) await context.untilLeaderReady(waitLimits(call), () => raft.leadTransferee === 0);
+    const unmanaged = canPropose && request.id === '' && this.unmanagedJoint();
+    if (unmanaged) return { change: await this.rollBack(unmanaged, call), notedOnly: false };
+    const record = records.require(request.id);
+    if (!isRunning(record)) throw tooLate(record);
+    const value = { ...request, id: record.id, atMs: context.options.wallClock() };
+    if (!canPropose) {
+      if (!record.abortRequested) this.executor.notedAbort = value;
+      const { change = record, abortObstacle } = situationOf(context, record, records.stillMs);
+      const text = `node ${context.options.id} takes it back once it leads: ${abortObstacle}`;
+      return { change: { ...change, text }, notedOnly: true };
+    }
+    if (!record.abortRequested) {
+      await this.proposing.proposeControl({ $case: 'requestAbort', value }, call).catch((thrown) => {
+        const isLate = thrown instanceof RaftctlError && thrown.code === 'E_CONFLICT';
+        throw isLate ? tooLate(records.find(record.id) ?? record) : thrown;
+      });
+    }
+    return { change: records.find(record.id), notedOnly: false };
   }
-  if (refusal !== undefined) throw notNow(refusal);
-  wake();
-}
 
-function notNow(reason: string): RaftctlError {
-  return new RaftctlError('E_CONFLICT', `the joint configuration cannot be left just now: ${reason}`, {
-    retryable: true,
-  });
-}
+  /** Idempotent. @throws RaftctlError E_NOT_FOUND, E_CONFLICT if the change is not waiting for promotion */
+  async promote({ id, reason, by }: PromoteChangeRequest, call: CallOptions = {}): Promise<PromoteChangeResponse> {
+    await this.context.untilLeaderReady(waitLimits(call));
+    const record = this.records.require(id);
+    if (record.promotionRequested) return { change: record };
+    if (!waitsForPromotion(record)) throw notWaiting(record);
+    const text = `to be promoted${by && ` by ${by}`}${reason && `: ${reason}`}`;
+    const value = { id: record.id, text, reason, by, atMs: this.context.options.wallClock() };
+    await this.proposing.proposeControl({ $case: 'requestPromotion', value }, call);
+    return { change: this.records.find(record.id) };
+  }
 
-/**
- * Has the new voters of a change promoted that waits for it. Once that is written down nothing more is asked for.
- * @throws RaftctlError E_CONFLICT where it does not wait for that; as `Proposing.propose`
- */
-export async function promoteWaiting(
-  proposing: Proposing,
-  record: ChangeRecord,
-  { reason, by }: PromoteChangeRequest,
-  atMs: number,
-  call: CallOptions,
-): Promise<void> {
-  if (record.promotionRequested === true) return;
-  if (!waitsForPromotion(record)) throw notWaiting(record);
-  const text = `to be promoted${by === '' ? '' : ` by ${by}`}${reason === '' ? '' : `: ${reason}`}`;
-  const value = { id: record.id, text, reason, by, atMs };
-  await proposeControl(proposing, { command: { $case: 'requestPromotion', value } }, call);
-}
+  /** Idempotent with an id. @throws RaftctlError E_NOT_FOUND, E_NOT_JOINT, E_CHANGE_RUNNING if it leaves by itself */
+  async leaveJoint(id: string, call: CallOptions = {}): Promise<Configuration> {
+    const { context } = this;
+    await context.untilLeaderReady(waitLimits(call));
+    const record = id === '' ? this.records.running : this.records.require(id);
+    const hasLeft = record?.phase === ChangePhase.VERIFYING || record?.phase === ChangePhase.DONE;
+    if (id !== '' && hasLeft && record.request?.explicitLeave) return this.configuration();
+    if (id === '' && this.unmanagedJoint()) return this.leaveUnmanaged(ConfChangeTransition.AUTO, call);
+    if (record === undefined || !isRunning(record) || !context.isJoint) {
+      const message = 'the configuration is not joint: there is nothing to leave';
+      throw new RaftctlError('E_NOT_JOINT', message, { hint: 'raftctl status' });
+    }
+    if (staysJoint(record)) {
+      const text = 'leaving the joint configuration';
+      const value = { id: record.id, phase: ChangePhase.LEAVING_JOINT, text, atMs: context.options.wallClock() };
+      await this.proposing.proposeControl({ $case: 'advanceChange', value }, call);
+    } else if (record.phase !== ChangePhase.LEAVING_JOINT) requireNoChange(record);
+    return this.untilLeft(call);
+  }
 
-function notWaiting(record: ChangeRecord): RaftctlError {
-  const { id, phase } = record;
-  const isOnItsWay = isRunning(record) && !record.abortRequested;
-  const state = ChangePhase[phase].toLowerCase().replaceAll('_', '-');
-  return new RaftctlError('E_CONFLICT', `change ${id} does not wait to be promoted: it is ${state}`, {
-    hint: isOnItsWay ? `raftctl member change watch ${id}` : 'raftctl member change list',
-  });
+  /**
+   * A joint configuration that an embedding program entered without a change record, presented as a change. It blocks
+   * all other changes until an operator leaves it or rolls it back.
+   */
+  unmanagedJoint(): ChangeRecord | undefined {
+    const { confState, configIndex } = this.context.applied;
+    if (this.records.running !== undefined || !this.context.isJoint || confState.autoLeave) return undefined;
+    const to = settledSets(confState);
+    return ChangeRecord.fromPartial({
+      from: { voters: confState.votersOutgoing, learners: confState.learners },
+      to: { voters: [...to.voters], learners: [...to.learners] },
+      phase: ChangePhase.JOINT,
+      result: ChangeResult.RUNNING,
+      configIndex,
+      startedMs: this.context.options.wallClock(),
+      text: 'the configuration is joint, and no change carries it on: it waits to be left',
+    });
+  }
+
+  private async rollBack(unmanaged: ChangeRecord, call: CallOptions): Promise<ChangeRecord> {
+    const { confState, configIndex } = await this.leaveUnmanaged(ConfChangeTransition.ROLLBACK, call);
+    const text = `rolled back: the voters are {${confState.voters.join(',')}} again`;
+    const endedMs = this.context.options.wallClock();
+    return { ...unmanaged, phase: ChangePhase.ABORTED, result: ChangeResult.ABORTED, endedMs, text, configIndex };
+  }
+
+  private leaveUnmanaged(transition: ConfChangeTransition, call: CallOptions): Promise<Configuration> {
+    const { core, options, wake } = this.context;
+    const context = MembershipContext.encode(MembershipContext.fromPartial({ atMs: options.wallClock() })).finish();
+    const change = ConfChangeV2.fromPartial({ transition, context });
+    const refusal = core.confChangeRefusal(change) ?? dropReason(() => core.proposeConfChange(EMPTY, change));
+    if (refusal !== undefined) {
+      const message = `the joint configuration cannot be left just now: ${refusal}`;
+      throw new RaftctlError('E_CONFLICT', message, { retryable: true });
+    }
+    wake();
+    return this.untilLeft(call);
+  }
+
+  private untilLeft(call: CallOptions): Promise<Configuration> {
+    return this.context.conditions.until(() => {
+      if (!this.context.isJoint) return this.configuration();
+      if (!this.context.isLeader) throw leadershipLost();
+      return undefined;
+    }, waitLimits(call));
+  }
+
+  private configuration(): Configuration {
+    const { configIndex, confState } = this.context.applied;
+    return { configIndex, confState };
+  }
 }

@@ -17,20 +17,15 @@ import {
   settledSets,
   wantedSets,
 } from '../../membership/index.js';
+import type { Configuration } from '../api.js';
 import type { NodeContext } from '../context.js';
 import { knownMatch } from '../health/peer-progress.js';
 import type { Announcements } from '../members/roster.js';
 import { selfAbilities } from '../options.js';
 import { isRunning } from '../state/change-records.js';
-import type { AppliedConfState } from './applied-changes.js';
-import { planOf } from './events.js';
 
-/** What a plan starts from, as this leader knows it now. */
-export function planningFacts(
-  context: NodeContext,
-  announcements: Announcements,
-  runningChange: string,
-): PlanningFacts {
+/** Collects this leader's input for the planner. @param running id of the running change, or empty */
+export function planningFacts(context: NodeContext, announcements: Announcements, running: string): PlanningFacts {
   const { id, store, clock, config } = context.options;
   const { raft } = context.core;
   const { confState, configIndex } = context.applied;
@@ -46,14 +41,14 @@ export function planningFacts(
     announced: announcements.list(context.members),
     leader: id,
     leaderForMs: context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs,
-    electionTimeoutMs: config.electionTicks * config.tickMs,
-    live: context.connectedIds().add(id),
+    electionTimeoutMs: context.electionTimeoutMs,
+    live: context.quorum.reachableIds(),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,
     firstIndex: store.firstIndex(),
     unappliedConfIndex: raft.hasPendingConf ? raft.pendingConfIndex : 0,
-    runningChange,
+    runningChange: running,
     transferee: raft.leadTransferee,
     snapshotBytes: store.snapshots.stateBytes,
     snapshotBytesPerSecondMax: config.snapshotBytesPerSecondMax,
@@ -68,59 +63,43 @@ export function planningFacts(
   };
 }
 
-/** Announcements are repeated every few seconds; what a connected node said is as old as its connection. */
+/** What each node reports about itself. Announcements are fresher than handshakes, so they take precedence. */
 function saidFacts(context: NodeContext, announcements: Announcements): Map<number, SaidFacts> {
   const { id: self, store, version, transport } = context.options;
   const { clusterId, incarnation, instance } = store.identity;
-  const own = {
-    version,
-    clusterId,
-    incarnation,
-    instance,
-    clockOffsetMs: 0,
-    abilities: selfAbilities(context.options),
-  };
+  const abilities = selfAbilities(context.options);
+  const own = { version, clusterId, incarnation, instance, abilities, clockOffsetMs: 0 };
   const said = new Map<number, SaidFacts>([[self, { ...own, diskFreeBytes: store.status().diskFreeBytes }]]);
   for (const { id, connected, ...link } of transport.links()) {
-    // What it understood when it was last here, it will understand when it comes back.
+    // A disconnected node is assumed to keep its features.
     said.set(id, connected ? { ...link, clusterId, incarnation } : { abilities: link.abilities });
   }
   for (const [id, announced] of announcements.said()) said.set(id, { ...said.get(id), ...announced });
   return said;
 }
 
-/**
- * Whether two requests want the same. The configuration that the first one started from may be another one when it is repeated, and
- * somebody else may be the one who repeats it.
- */
-export function sameChange(first: ChangeMembersRequest | undefined, again: ChangeMembersRequest): boolean {
-  if (first === undefined) return false;
-  const [left, right] = [first, again].map((request) =>
-    ChangeMembersRequest.encode({ ...request, ...incidental })
-      .finish()
-      .join(),
-  );
-  return left === right;
+/** Whether `retry` asks for the same as `first`. A retry may come from another user, under a newer configuration. */
+export function sameChange(first: ChangeMembersRequest | undefined, retry: ChangeMembersRequest): boolean {
+  const ignored = { ifConfigIndex: 0, planHash: undefined, by: undefined, refuseWarnings: undefined };
+  const bytes = (request: ChangeMembersRequest) => ChangeMembersRequest.encode({ ...request, ...ignored }).finish();
+  return first !== undefined && Buffer.compare(bytes(first), bytes(retry)) === 0;
 }
 
-/** That a request is for the plan that was made now, where it says for which. @throws RaftctlError E_CONFLICT */
-export function requirePlan(request: ChangeMembersRequest, hash: string, configIndex: number): void {
-  if (request.planHash === undefined || request.planHash === '' || request.planHash === hash) return;
+/** @throws RaftctlError E_CONFLICT if the request names a different plan */
+export function requirePlan(request: ChangeMembersRequest, { hash, configIndex }: ChangePlan): void {
+  if (!request.planHash || request.planHash === hash) return;
   const message = `the plan is stale: what would be done now is not what it says (the configuration is that of index ${configIndex})`;
   throw new RaftctlError('E_CONFLICT', message, { hint: 'plan again: raftctl member plan' });
 }
 
-/** Fields that do not say what is wanted. */
-export const incidental = { ifConfigIndex: 0, planHash: undefined, by: undefined, refuseWarnings: undefined };
-
-/** The record of a change that begins, or of a request that has nothing to change. @param nowMs milliseconds since 1970-01-01 UTC */
+/** The record of a new change, or of a request with nothing to change. `nowMs` is wall-clock time. */
 export function newChange(
   id: string,
   request: ChangeMembersRequest,
   { plan, unchanged }: Pick<PlannedChange, 'plan' | 'unchanged'>,
   nowMs: number,
 ): ChangeRecord {
-  const stands = unchanged
+  const state = unchanged
     ? { phase: ChangePhase.DONE, result: ChangeResult.DONE, text: 'nothing was to be changed', endedMs: nowMs }
     : { phase: ChangePhase.PLANNED, result: ChangeResult.RUNNING, text: 'planned' };
   return ChangeRecord.fromPartial({
@@ -129,7 +108,7 @@ export function newChange(
     from: plan.from,
     fromIndex: plan.configIndex,
     to: plan.to,
-    ...stands,
+    ...state,
     startedMs: nowMs,
     updatedMs: nowMs,
     members: plan.members,
@@ -137,20 +116,13 @@ export function newChange(
   });
 }
 
-/** The record of a request that the change of another caller has answered: nothing is left to change. */
-export function answeredChange(
-  id: string,
-  request: ChangeMembersRequest,
-  { to, configIndex, updatedMs, members }: ChangeRecord,
-): ChangeRecord {
-  const plan = ChangePlan.fromPartial({ from: to, to, configIndex, members });
-  return newChange(id, request, { plan, unchanged: true }, updatedMs);
+/** Rebuilds the plan of a recorded change, without its checks and safety figures. */
+export function planOf({ id, fromIndex, from, to, steps, members }: ChangeRecord): ChangePlan {
+  const plan = ChangePlan.fromPartial({ configIndex: fromIndex, from, to, steps, members });
+  return { ...plan, hash: planHash(plan), changeId: id };
 }
 
-/**
- * SHA-256, hex, of what a plan would do: index of the configuration, both configurations, members and steps. A plan that was shown and one
- * that is made later are the same if this is. What the cluster writes down of its members by itself meanwhile makes no other plan.
- */
+/** SHA-256, in hex, of what a plan would do. Ignores data directories, which the cluster records at any time. */
 export function planHash({ configIndex, from, to, members, steps }: ChangePlan): string {
   const named = members.map((member) => ({ ...member, instance: undefined }));
   const essence = ChangePlan.fromPartial({ configIndex, from, to, members: named, steps });
@@ -158,43 +130,38 @@ export function planHash({ configIndex, from, to, members, steps }: ChangePlan):
 }
 
 /**
- * Whether the newest change is the answer to a request of another caller: it runs and has the same target, or it has ended with it since the request
- * was made. Of a request that names no configuration, or that of now, the plan itself finds that nothing is left to change.
+ * Whether another caller's change satisfies a request: it has the same target, and is running or has completed since
+ * the request was made. For later requests, the planner finds that there is nothing to change.
  */
-export function answersRequest(record: ChangeRecord, request: ChangeMembersRequest, now: AppliedConfState): boolean {
+export function answersRequest(record: ChangeRecord, request: ChangeMembersRequest, now: Configuration): boolean {
   if (record.abortRequested || !hasSameTarget(record, request)) return false;
   const { ifConfigIndex } = request;
-  // Since it began no other change has made a configuration.
-  const isOfItsTime = ifConfigIndex >= record.fromIndex && ifConfigIndex <= now.configIndex;
-  if (isRunning(record)) return ifConfigIndex === 0 || isOfItsTime;
+  // All configurations in this range belong to this change.
+  const isConcurrent = ifConfigIndex >= record.fromIndex && ifConfigIndex <= now.configIndex;
+  if (isRunning(record)) return ifConfigIndex === 0 || isConcurrent;
   const isInForce = record.result === ChangeResult.DONE && record.configIndex === now.configIndex;
-  return isInForce && isOfItsTime && ifConfigIndex !== now.configIndex;
+  return isInForce && isConcurrent && ifConfigIndex !== now.configIndex;
 }
 
-/** Whether a request comes to the members that a change leads to, in the same way. */
+/** Whether a request leads to the same members as a change, with the same options. */
 function hasSameTarget(record: ChangeRecord, request: ChangeMembersRequest): boolean {
   const { from, to, members } = record;
   if (from === undefined || to === undefined) return false;
   if (!sameSets(wantedSets(settledSets(from), request), settledSets(to))) return false;
   const isKnown = (peer: Member) => members.some((member) => agrees(peer, member));
-  if (!request.peers.every(isKnown) || wayOf(request) !== wayOf(record.request)) return false;
+  if (!request.peers.every(isKnown) || optionsOf(request) !== optionsOf(record.request)) return false;
   return !request.planHash || request.planHash === planOf(record).hash;
 }
 
-/** Whether a member is what a request says of it; what is left out is not wanted otherwise. */
-function agrees(peer: Member, member: Member): boolean {
-  const given = {
-    address: peer.address || undefined,
-    name: peer.name || undefined,
-    zone: peer.zone,
-    priority: peer.priority,
-  };
-  const fields = ['address', 'name', 'zone', 'priority'] as const;
-  return peer.id === member.id && fields.every((field) => given[field] === undefined || given[field] === member[field]);
+/** Whether a member has every field that the request gives for it. */
+function agrees({ id, address, name, zone, priority }: Member, member: Member): boolean {
+  const given = { id, address: address || undefined, name: name || undefined, zone, priority };
+  const fields = ['id', 'address', 'name', 'zone', 'priority'] as const;
+  return fields.every((field) => given[field] === undefined || given[field] === member[field]);
 }
 
-/** What decides where a change stops on its way, and who leads after it. */
-function wayOf(request: ChangeMembersRequest | undefined): string {
+/** The options that decide when a change pauses and which node leads afterwards. */
+function optionsOf(request: ChangeMembersRequest | undefined): string {
   const { explicitLeave = false, promotion, keepSpare = false, leaderAfter } = request ?? {};
   return JSON.stringify([explicitLeave, promotion?.when, promotion?.voterDownMs, keepSpare, leaderAfter]);
 }

@@ -1,63 +1,73 @@
+import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { ChangePhase, type ChangeRecord, ChangeResult } from '../../gen/raftctl/v1/member.js';
 import { waitsForPromotion } from '../../membership/index.js';
+import type { CallOptions } from '../api.js';
+import type { WaitLimits } from '../loop/conditions.js';
+import { isRunning } from '../state/change-records.js';
 
-/** Whether a change stays joint until somebody leaves it. */
+/** Whether a change stays joint until an operator leaves the configuration. */
 export function staysJoint({ request, phase }: ChangeRecord): boolean {
   return request?.explicitLeave === true && phase === ChangePhase.JOINT;
 }
 
-/** What a call ends with whose node leads no more. */
+/** Whether a change is waiting for an operator or a trigger. */
+export function isPaused(record: ChangeRecord): boolean {
+  return staysJoint(record) || waitsForPromotion(record);
+}
+
+/** @throws RaftctlError E_CHANGE_RUNNING if a change is running, or `jointCode` if it stays joint */
+export function requireNoChange(running: ChangeRecord | undefined, jointCode: ErrorCode = 'E_CHANGE_RUNNING'): void {
+  if (running === undefined) return;
+  const { id } = running;
+  if (staysJoint(running)) {
+    const hint = `raftctl member change leave ${id}, or back: raftctl member change abort ${id}`;
+    throw new RaftctlError(jointCode, `the configuration is joint: change ${id} waits to be left`, { hint });
+  }
+  const message = `change ${id} of the members is running`;
+  if (waitsForPromotion(running)) {
+    const hint = `raftctl member change status ${id}, or back: raftctl member change abort ${id}`;
+    throw new RaftctlError('E_CHANGE_RUNNING', `${message}: ${running.text}`, { hint });
+  }
+  throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}` });
+}
+
+/** Refuses a leadership transfer during a change, unless the change is only waiting for promotion. */
+export function requireNoActiveChange(running: ChangeRecord | undefined): void {
+  if (running !== undefined && !waitsForPromotion(running)) requireNoChange(running, 'E_JOINT');
+}
+
+/** The error for an abort that comes too late. */
+export function tooLate({ id, result, phase }: ChangeRecord): RaftctlError {
+  const state = result === ChangeResult.RUNNING ? ChangePhase[phase] : ChangeResult[result];
+  const message = `change ${id} cannot be taken back any more: it is ${state.toLowerCase()}`;
+  const details = result === ChangeResult.ABORTED ? {} : { hint: `raftctl member change revert ${id}` };
+  return new RaftctlError('E_CONFLICT', message, details);
+}
+
+/** The error for promoting a change that is not waiting for it. */
+export function notWaiting(record: ChangeRecord): RaftctlError {
+  const { id, phase, abortRequested } = record;
+  const state = ChangePhase[phase].toLowerCase().replaceAll('_', '-');
+  return new RaftctlError('E_CONFLICT', `change ${id} does not wait to be promoted: it is ${state}`, {
+    hint: isRunning(record) && !abortRequested ? `raftctl member change watch ${id}` : 'raftctl member change list',
+  });
+}
+
+/** The error for a call whose node lost the leadership. */
 export function leadershipLost(): RaftctlError {
   return outcomeUnknown('the leadership was lost');
 }
 
-/** The change may or may not go on. @param why what came between */
-export function outcomeUnknown(why: string): RaftctlError {
+/** Ends a wait with E_OUTCOME_UNKNOWN if the call is cancelled. */
+export function waitLimits({ signal }: CallOptions): WaitLimits {
+  return { signal, onAbort: () => outcomeUnknown('the caller did not wait for the end') };
+}
+
+function outcomeUnknown(why: string): RaftctlError {
   return new RaftctlError('E_OUTCOME_UNKNOWN', `${why}: the change may or may not go on`, {
     changed: 'unknown',
     retryable: true,
     hint: 'raftctl member change status',
-  });
-}
-
-/** @param id empty: the one that runs */
-export function notFound(id: string): RaftctlError {
-  const message = id === '' ? 'no change of the members is running' : `there is no change ${id} of the members`;
-  return new RaftctlError('E_NOT_FOUND', message, { hint: 'raftctl member change list' });
-}
-
-/** An abort that comes when there is nothing to take back any more. */
-export function tooLate({ id, result, phase }: ChangeRecord): RaftctlError {
-  const state = result === ChangeResult.RUNNING ? ChangePhase[phase] : ChangeResult[result];
-  const message = `change ${id} cannot be taken back any more: it is ${state.toLowerCase()}`;
-  // Of one that was aborted nothing is left to revert.
-  const more = result === ChangeResult.ABORTED ? {} : { hint: `raftctl member change revert ${id}` };
-  return new RaftctlError('E_CONFLICT', message, more);
-}
-
-/** Whether a change has come as far as it goes by itself for now: who follows it need not wait for more. */
-export function rests(record: ChangeRecord): boolean {
-  return staysJoint(record) || waitsForPromotion(record);
-}
-
-/**
- * @param whileLeft what it ends with where the change stays joint until somebody leaves it
- * @throws RaftctlError E_CHANGE_RUNNING, or `whileLeft`
- */
-export function refuseWhileRunning(running: ChangeRecord, whileLeft: 'E_CHANGE_RUNNING' | 'E_JOINT'): never {
-  const { id } = running;
-  if (staysJoint(running)) {
-    throw new RaftctlError(whileLeft, `the configuration is joint: change ${id} waits to be left`, {
-      hint: `raftctl member change leave ${id}, or back: raftctl member change abort ${id}`,
-    });
-  }
-  if (waitsForPromotion(running)) {
-    throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} of the members is running: ${running.text}`, {
-      hint: `raftctl member change status ${id}, or back: raftctl member change abort ${id}`,
-    });
-  }
-  throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} of the members is running`, {
-    hint: `raftctl member change watch ${id}`,
   });
 }

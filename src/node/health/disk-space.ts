@@ -1,19 +1,24 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { SpaceStatus } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
+import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import type { NodeConfig, NodeOptions } from '../options.js';
 
-/** A level is left for a better one when there is this share of its bound more: a disk at the bound would make the node dither. */
+/** Hysteresis: the level improves only when the free space exceeds its bound by this share. */
 const leavingShare = 1 / 8;
 
-const makeRoom = 'make room on the disk: the node goes on by itself; meanwhile: raftctl status';
+const freeSpaceHint = 'free some disk space, and writes resume automatically; for details: raftctl status';
+
+const logMessages: Record<SpaceLevel, string> = {
+  [SpaceLevel.UNSPECIFIED]: '',
+  [SpaceLevel.AMPLE]: 'the disk has enough space again',
+  [SpaceLevel.LOW]: 'the disk is low on space: the node refuses proposals',
+  [SpaceLevel.FULL]: 'the disk is almost full: the node stops acknowledging entries',
+};
 
 type Reserves = Pick<NodeConfig, 'spaceReserveBytes' | 'appendReserveBytes'>;
 
-/**
- * How a disk with so much room is to be treated.
- * @param before the level that it was at
- */
+/** The only place that decides whether a disk is low or full. Peers and clients use the level that the node reports. */
 export function spaceLevel(freeBytes: number, before: SpaceLevel, reserves: Reserves): SpaceLevel {
   const isBelow = (bound: number, level: SpaceLevel) =>
     freeBytes < (before >= level ? Math.ceil(bound * (1 + leavingShare)) : bound);
@@ -22,84 +27,72 @@ export function spaceLevel(freeBytes: number, before: SpaceLevel, reserves: Rese
 }
 
 /**
- * Whether the node's own disk has room. Where it has less than `spaceReserveBytes` the node takes no proposals, and does not want to lead;
- * where it has less than `appendReserveBytes` it acknowledges no entries either. It votes and reads at any level: what these write fits
- * into the reserve. Who does not know how much is free takes it for enough: a write that fails ends the node.
+ * Tracks the level of this node's disk, and refuses writes that would use its reserves. Votes and reads work at any
+ * level. Unknown free space counts as enough: a failed write then stops the node.
  */
 export class SpaceWatch {
-  private current = SpaceLevel.AMPLE;
+  level = SpaceLevel.AMPLE;
   private freeBytes: number | undefined;
   private sinceMs: number | undefined;
 
-  constructor(private readonly options: Pick<NodeOptions, 'id' | 'store' | 'config' | 'wallClock' | 'logger'>) {
-    this.look();
+  constructor(private readonly options: NodeOptions) {
+    this.refresh();
   }
 
-  get level(): SpaceLevel {
-    return this.current;
+  /** Below `spaceReserveBytes`: the node refuses client proposals and declines leadership. */
+  get isLow(): boolean {
+    return this.level !== SpaceLevel.AMPLE;
   }
 
-  /** Whether there is room for entries of a leader. */
-  get hasRoomForEntries(): boolean {
-    return this.current !== SpaceLevel.FULL;
+  /** Below `appendReserveBytes`: the node also stops accepting entries. */
+  get isFull(): boolean {
+    return this.level === SpaceLevel.FULL;
   }
 
-  /** @throws RaftctlError E_NO_SPACE where a file of so many bytes would take what is kept for entries */
-  requireRoomFor(bytes: number): void {
-    const { id, config } = this.options;
-    if (this.freeBytes === undefined || this.freeBytes - bytes >= config.appendReserveBytes) return;
-    const reserve = `its reserve of ${config.appendReserveBytes}`;
-    throw new RaftctlError(
-      'E_NO_SPACE',
-      `node ${id} takes no snapshot of about ${bytes} bytes: its disk has ${this.freeBytes} bytes free, ${reserve} included`,
-      { retryable: true, hint: makeRoom },
-    );
-  }
-
-  /** Looks at the disk; whether it is at another level now. */
-  look(): boolean {
+  /** Reads the free space, and returns whether the level changed. */
+  refresh(): boolean {
     const { store, config, wallClock, logger } = this.options;
+    const before = this.level;
     this.freeBytes = store.freeBytes();
-    if (this.freeBytes === undefined) return false;
-    const level = spaceLevel(this.freeBytes, this.current, config);
-    if (level === this.current) return false;
-    const facts = { freeBytes: this.freeBytes, reserveBytes: this.reserveOf(level) };
-    if (level > this.current) logger.warn(takesNoMore[level], facts);
-    else logger.info(level === SpaceLevel.AMPLE ? 'the disk has room again' : takesNoMore[level], facts);
-    this.current = level;
+    if (this.freeBytes !== undefined) this.level = spaceLevel(this.freeBytes, before, config);
+    if (this.level === before) return false;
+    const facts = { freeBytes: this.freeBytes, reserveBytes: this.reserveBytes };
+    logger[this.level > before ? 'warn' : 'info'](logMessages[this.level], facts);
     this.sinceMs = wallClock();
     return true;
   }
 
+  /** @param fullPeers peers with full disks that a quorum needs. @throws RaftctlError E_NO_SPACE */
+  requireForProposal(kind: CommandKind, fullPeers: readonly number[]): void {
+    // Control commands are small and may be the remedy, so they may use the first reserve.
+    const fits = kind === CommandKind.CONTROL ? !this.isFull : !this.isLow;
+    if (fits && fullPeers.length === 0) return;
+    const { id, store, metrics } = this.options;
+    metrics.refused('E_NO_SPACE');
+    if (fits) throw noSpace(`no majority has room for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
+    const free = `${this.freeBytes ?? 0} bytes free, less than its reserve of ${this.reserveBytes}`;
+    const facts = [`data directory: ${store.status().dataDir}`];
+    throw noSpace(`the disk of node ${id} has ${free}: it takes no writes`, facts);
+  }
+
+  /** @throws RaftctlError E_NO_SPACE if a snapshot of this size would use the reserve for entries */
+  requireForSnapshot(bytes: number): void {
+    const { id, config } = this.options;
+    if (this.freeBytes === undefined || this.freeBytes - bytes >= config.appendReserveBytes) return;
+    const free = `${this.freeBytes} bytes free, its reserve of ${config.appendReserveBytes} included`;
+    throw noSpace(`node ${id} takes no snapshot of about ${bytes} bytes: its disk has ${free}`);
+  }
+
   report(): SpaceStatus {
     const { spaceReserveBytes: reserveBytes, appendReserveBytes } = this.options.config;
-    return { level: this.current, freeBytes: this.freeBytes, reserveBytes, appendReserveBytes, sinceMs: this.sinceMs };
+    return { level: this.level, freeBytes: this.freeBytes, reserveBytes, appendReserveBytes, sinceMs: this.sinceMs };
   }
 
-  /** Why a proposal is not taken at this level. */
-  error(): RaftctlError {
-    const { id, store } = this.options;
-    const free = `${this.freeBytes ?? 0} bytes free`;
-    return new RaftctlError(
-      'E_NO_SPACE',
-      `the disk of node ${id} has ${free}, less than its reserve of ${this.reserveOf(this.current)}: it takes no writes`,
-      {
-        retryable: true,
-        facts: [`data directory: ${store.status().dataDir}`],
-        hint: makeRoom,
-      },
-    );
-  }
-
-  private reserveOf(level: SpaceLevel): number {
-    const { spaceReserveBytes, appendReserveBytes } = this.options.config;
-    return level === SpaceLevel.FULL ? appendReserveBytes : spaceReserveBytes;
+  private get reserveBytes(): number {
+    return this.isFull ? this.options.config.appendReserveBytes : this.options.config.spaceReserveBytes;
   }
 }
 
-const takesNoMore: Record<SpaceLevel, string> = {
-  [SpaceLevel.UNSPECIFIED]: '',
-  [SpaceLevel.AMPLE]: '',
-  [SpaceLevel.LOW]: 'the disk has little room: the node takes no proposals',
-  [SpaceLevel.FULL]: 'the disk is all but full: the node acknowledges no more entries',
-};
+function noSpace(message: string, facts: string[] = []): RaftctlError {
+  return new RaftctlError('E_NO_SPACE', message, { retryable: true, facts, hint: freeSpaceHint });
+}

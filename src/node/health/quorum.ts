@@ -1,120 +1,90 @@
-import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import type { Feature } from '../../base/peer-facts.js';
-import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
-import type { LinkStatus } from '../ports.js';
+import type { NodeOptions } from '../options.js';
+import type { AppliedMark, LinkStatus } from '../ports.js';
 
-/** What a node can tell of its quorum from its own connections. */
-export interface QuorumView {
-  readonly selfId: number;
-  readonly confState: ConfState;
+interface QuorumContext {
+  readonly options: NodeOptions;
+  readonly applied: AppliedMark;
   readonly members: readonly Member[];
-  readonly links: readonly LinkStatus[];
 }
 
-/** One majority that is needed, and how many of it this node can reach, itself included. */
-interface Half {
-  readonly voters: readonly number[];
-  readonly reachable: number;
-  readonly needed: number;
-}
-
-function halves(view: QuorumView): Half[] {
-  const connected = new Set(view.links.filter((link) => link.connected).map((link) => link.id));
-  connected.add(view.selfId);
-  return [view.confState.voters, view.confState.votersOutgoing]
-    .filter((voters) => voters.length > 0)
-    .map((voters) => ({
-      voters,
-      reachable: voters.filter((id) => connected.has(id)).length,
-      needed: majority(voters.length),
-    }));
-}
-
-/** Whether this node is connected to a majority of each half of the configuration. */
-export function quorumReachable(view: QuorumView): boolean {
-  return halves(view).every((half) => half.reachable >= half.needed);
-}
-
-/** The error for a call that needs a quorum where there is none in reach, with one fact a voter. */
-export function noQuorumError(view: QuorumView, code: ErrorCode = 'E_NO_QUORUM'): RaftctlError {
-  const short = halves(view).find((half) => half.reachable < half.needed);
-  const counts =
-    short === undefined
-      ? 'the voters are holding an election'
-      : `${short.reachable} of ${short.voters.length} voters ${short.reachable === 1 ? 'is' : 'are'} reachable, ${short.needed} are needed`;
-  return new RaftctlError(code, `no leader — ${counts}`, {
-    facts: voterFacts(view),
-    retryable: true,
-    hint: 'start the voters that are missing',
-  });
-}
-
-function voterFacts(view: QuorumView): string[] {
-  const voters = [...new Set([...view.confState.voters, ...view.confState.votersOutgoing])].sort((a, b) => a - b);
-  return voters.map((id) => {
-    const member = view.members.find((other) => other.id === id);
-    const link = view.links.find((other) => other.id === id);
-    const state =
-      id === view.selfId
-        ? 'up, this node'
-        : link?.connected
-          ? 'up'
-          : link?.error === '' || !link
-            ? 'not connected'
-            : link.error;
-    return `${member?.name || `n${id}`}  ${member?.address ?? '?'}  ${state}`;
-  });
-}
-
-/** What the links tell of the quorum, judged once a tick and when a peer is lost: each call asks for it. */
+/** What this node's links say about its quorum. Every call asks, so the answers are cached until `invalidate`. */
 export class QuorumWatch {
   #isReachable: boolean | undefined;
-  #lackingRoom: readonly number[] | undefined;
-  readonly #understood = new Map<Feature, boolean>();
+  #fullDisks: readonly number[] | undefined;
+  #supported: Partial<Record<Feature, boolean>> = {};
 
-  /** @param view as the links are now */
-  constructor(private readonly view: () => QuorumView) {}
+  constructor(private readonly context: QuorumContext) {}
 
-  /** Whether this node is connected to a majority of each half of the configuration. */
+  /** Called on each tick, and when a link or the members change. */
+  invalidate(): void {
+    this.#isReachable = undefined;
+    this.#fullDisks = undefined;
+    this.#supported = {};
+  }
+
+  /** Whether this node reaches a majority of the incoming and of the outgoing voters. */
   get isReachable(): boolean {
-    this.#isReachable ??= quorumReachable(this.view());
+    this.#isReachable ??= this.#shortfall(this.#links) === undefined;
     return this.#isReachable;
   }
 
-  /** Peers with full disks, where there is no majority without them; otherwise empty. */
-  get lackingRoom(): readonly number[] {
-    this.#lackingRoom ??= lackingRoom(this.view());
-    return this.#lackingRoom;
+  /** The peers with full disks, if there is no quorum without them. Otherwise empty. */
+  get blockingFullDisks(): readonly number[] {
+    if (this.#fullDisks === undefined) {
+      const full = this.#links.filter(({ space }) => space === SpaceLevel.FULL).map(({ id }) => id);
+      this.#fullDisks = this.#shortfall(this.#links.filter(({ id }) => !full.includes(id))) ? full : [];
+    }
+    return this.#fullDisks;
   }
 
-  /** Whether all nodes of the configuration have said that they understand a feature: only then may it be written. */
+  /** Whether all members support a feature. Only then may the leader use it in the log. */
   allUnderstand(feature: Feature): boolean {
-    const known = this.#understood.get(feature);
-    if (known !== undefined) return known;
-    const isUnderstood = allUnderstand(this.view(), feature);
-    this.#understood.set(feature, isUnderstood);
-    return isUnderstood;
+    const { members, options } = this.context;
+    const supports = (id: number) => this.#links.find((link) => link.id === id)?.abilities?.features.includes(feature);
+    this.#supported[feature] ??= members.every(({ id }) => id === options.id || supports(id));
+    return this.#supported[feature];
   }
 
-  /** The links, or the members, may be others now. */
-  lookAgain(): void {
-    this.#isReachable = undefined;
-    this.#lackingRoom = undefined;
-    this.#understood.clear();
+  /** This node and its connected peers. Not cached. */
+  reachableIds(links = this.#links): Set<number> {
+    return new Set(links.filter((link) => link.connected).map((link) => link.id)).add(this.context.options.id);
   }
-}
 
-function lackingRoom(view: QuorumView): readonly number[] {
-  const full = view.links.filter(({ space }) => space === SpaceLevel.FULL).map(({ id }) => id);
-  if (full.length === 0) return full;
-  const links = view.links.filter(({ id }) => !full.includes(id));
-  return quorumReachable({ ...view, links }) ? [] : full;
-}
+  /** E_NO_QUORUM, or E_NO_LEADER if a quorum is reachable, with one fact per voter. */
+  error(): RaftctlError {
+    const { options, applied, members } = this.context;
+    const voters = [...new Set([...applied.confState.voters, ...applied.confState.votersOutgoing])].sort(
+      (a, b) => a - b,
+    );
+    const facts = voters.map((id) => {
+      const member = members.find((other) => other.id === id);
+      const link = this.#links.find((other) => other.id === id);
+      const state = link?.connected ? 'up' : link?.error || 'not connected';
+      return `${member?.name || `n${id}`}  ${member?.address ?? '?'}  ${id === options.id ? 'up, this node' : state}`;
+    });
+    const message = `no leader — ${this.#shortfall(this.#links) ?? 'the voters are holding an election'}`;
+    const code = this.isReachable ? 'E_NO_LEADER' : 'E_NO_QUORUM';
+    return new RaftctlError(code, message, { facts, retryable: true, hint: 'start the voters that are missing' });
+  }
 
-function allUnderstand({ selfId, members, links }: QuorumView, feature: Feature): boolean {
-  const abilities = new Map(links.map((link) => [link.id, link.abilities]));
-  return members.every(({ id }) => id === selfId || abilities.get(id)?.features.includes(feature) === true);
+  get #links(): readonly LinkStatus[] {
+    return this.context.options.transport.links();
+  }
+
+  /** Describes the first set of voters that has no majority over these links, if there is one. */
+  #shortfall(links: readonly LinkStatus[]): string | undefined {
+    const { confState } = this.context.applied;
+    const reachable = this.reachableIds(links);
+    for (const voters of [confState.voters, confState.votersOutgoing]) {
+      const count = voters.filter((id) => reachable.has(id)).length;
+      const needed = majority(voters.length);
+      if (voters.length === 0 || count >= needed) continue;
+      return `${count} of ${voters.length} voters ${count === 1 ? 'is' : 'are'} reachable, ${needed} are needed`;
+    }
+    return undefined;
+  }
 }

@@ -3,16 +3,14 @@ import { RaftctlError } from '../../base/errors.js';
 import type { NodeLoad } from '../../gen/raftctl/v1/cluster.js';
 import type { MonotonicClock } from '../ports.js';
 
-/** How old a duration may be that still counts, in milliseconds. */
+/** Percentiles cover the last `SAMPLES_MAX` samples within this window. */
 const WINDOW_MS = 60_000;
-/** Durations that are kept of one kind, at most. */
 const SAMPLES_MAX = 512;
-/** Shortest time over which the share of the processor is taken, in milliseconds. */
+/** The shortest interval over which CPU use is measured. */
 const CPU_WINDOW_MS = 1000;
 
-/** The durations of something that happens again and again: the last ones, none older than the window. */
+/** A ring buffer of durations. */
 class RecentDurations {
-  /** A ring once it is full; `next` is the place of the oldest one then. */
   private readonly samples: { readonly atMs: number; readonly ms: number }[] = [];
   private next = 0;
 
@@ -21,7 +19,7 @@ class RecentDurations {
     this.next = (this.next + 1) % SAMPLES_MAX;
   }
 
-  /** Of a hundred durations 99 are at most this long; undefined where there was none within the window. */
+  /** Undefined if the window has no sample. */
   p99(nowMs: number): number | undefined {
     const recent = this.samples.filter(({ atMs }) => nowMs - atMs <= WINDOW_MS).map(({ ms }) => ms);
     recent.sort((left, right) => left - right);
@@ -29,17 +27,13 @@ class RecentDurations {
   }
 }
 
-/** How long a node's disk and state machine take, and how much processor time and memory its process uses. */
+/** Flush and apply latencies of a node, and the CPU and memory use of its process. */
 export class Workload {
   private readonly flushes = new RecentDurations();
   private readonly applies = new RecentDurations();
   private cpu: { readonly atMs: number; readonly usedMs: number };
   private cpuShare: number | undefined;
 
-  /**
-   * @param cpuMs processor time that the process has used so far; left out where nobody knows
-   * @param memoryBytes memory that the process uses; left out if it is not known
-   */
   constructor(
     private readonly clock: MonotonicClock,
     private readonly cpuMs?: () => number,
@@ -48,17 +42,15 @@ export class Workload {
     this.cpu = { atMs: clock(), usedMs: cpuMs?.() ?? 0 };
   }
 
-  /** A turn's writes were flushed, so long after they were handed over. */
   flushed(ms: number): void {
     this.flushes.add(this.clock(), ms);
   }
 
-  /** A turn's committed entries were applied. */
   applied(ms: number): void {
     this.applies.add(this.clock(), ms);
   }
 
-  /** As of now. The share of the processor is that of the time since it was last taken, a second or more. */
+  /** The CPU share covers the time since it was last measured. */
   report(): NodeLoad {
     const now = this.clock();
     const elapsedMs = now - this.cpu.atMs;
@@ -76,7 +68,7 @@ export class Workload {
   }
 }
 
-/** Calls that began between two questions whether all have ended. */
+/** The calls that began between two invocations of `ended()`. */
 interface Cohort {
   running: number;
   readonly ended: Deferred<void>;
@@ -84,16 +76,12 @@ interface Cohort {
 
 const newCohort = (): Cohort => ({ running: 0, ended: deferred() });
 
-/** Proposals and reads that this node has taken and not answered yet. */
+/** Counts and limits the proposals and reads in flight. */
 export class RunningCalls {
   private running = 0;
   private cohort = newCohort();
   private earlier: Promise<unknown> = Promise.resolve();
 
-  /**
-   * @param callsMax as many may run at once
-   * @param onRefused told each time that there were too many
-   */
   constructor(
     private readonly callsMax: number,
     private readonly onRefused: () => void,
@@ -103,7 +91,7 @@ export class RunningCalls {
     return this.running;
   }
 
-  /** Counts so many calls from now on. @returns what ends one of them @throws RaftctlError E_OVERLOADED where too many would run */
+  /** Admits `count` calls and returns a function that ends one of them. @throws RaftctlError E_OVERLOADED */
   begin(count: number): () => void {
     if (this.running + count > this.callsMax) {
       this.onRefused();
@@ -121,7 +109,7 @@ export class RunningCalls {
     };
   }
 
-  /** Begins a call and counts it until it ends. @throws RaftctlError E_OVERLOADED where too many run; then it is not begun */
+  /** Admits and runs one call. @throws RaftctlError E_OVERLOADED */
   async run<T>(begin: () => Promise<T>): Promise<T> {
     const end = this.begin(1);
     try {
@@ -131,7 +119,7 @@ export class RunningCalls {
     }
   }
 
-  /** Resolves once all calls that run now have ended; those that come later are not waited for, so that it resolves under load too. */
+  /** Resolves when the calls now in flight have ended. It ignores later ones, so it also resolves under load. */
   async ended(): Promise<void> {
     const { cohort } = this;
     this.cohort = newCohort();

@@ -1,24 +1,24 @@
 import { RaftctlError } from '../../base/errors.js';
 import type {
-  EventType,
   HistoryEvent,
   ListEventsRequest,
   ListEventsResponse,
   WatchEventsRequest,
 } from '../../gen/raftctl/v1/history.js';
 import { type CallOptions, turnOf } from '../api.js';
-import { type NodeContext, stoppedError } from '../context.js';
-import { allEventsAfter, historyBounds, isOfTypes, latestEvents, tellable } from '../state/history-records.js';
+import type { NodeContext } from '../context.js';
+import type { StateView } from '../ports.js';
+import { eventsAfter, historyBounds, isOfTypes, visibleEvents } from '../state/history-records.js';
 
 /** Events that are read at a time for a watcher. */
 const READ_EVENTS_MAX = 64;
 
 /**
- * The history as this node has applied it. A watcher is no more than a place in it: what comes next is read from the state whenever the
- * watcher has taken what came before. So nothing is kept for a slow one, and a snapshot that replaces the state is no gap in what is told.
+ * Lists and streams the history that this node has applied. A watcher is only a position in the state. So a slow
+ * watcher needs no buffer, and an installed snapshot causes no gap.
  */
 export class HistoryFeed {
-  /** Newest sequence number, as of `asOf`: one reading a flush, however many watch. */
+  /** The newest sequence number at applied index `asOf`, cached for all watchers. */
   private newest = 0;
   private asOf = -1;
 
@@ -26,80 +26,45 @@ export class HistoryFeed {
 
   list({ since, types, limit }: ListEventsRequest): ListEventsResponse {
     const view = this.context.options.store.view();
-    const isTellable = tellable(view);
+    const isVisible = visibleEvents(view);
     const events: HistoryEvent[] = [];
-    for (const event of latestEvents(view, since, types)) {
-      if (isTellable(event)) events.push(event);
+    for (const event of eventsAfter(view, since, types, { reverse: true })) {
+      if (isVisible(event)) events.push(event);
       if (limit !== 0 && events.length === limit) break;
     }
     return { events: events.reverse(), oldest: historyBounds(view).oldest };
   }
 
   /**
-   * Events after `since`, and each later one, at the latest when it is flushed here; ends when the signal is aborted.
-   * @throws RaftctlError E_NOT_FOUND where events after `since` (above 0) are forgotten already; E_OVERLOADED where events were forgotten that
-   * the watcher had not taken yet; E_STOPPED
+   * Streams the events after `since` until the call is aborted. Each arrives at the latest when it is flushed here.
+   * @throws RaftctlError E_NOT_FOUND if events after `since` (above 0) are already deleted; E_OVERLOADED if events are
+   * deleted before the watcher reads them; E_STOPPED
    */
   async *watch({ since, types }: WatchEventsRequest, call: CallOptions = {}): AsyncIterable<HistoryEvent> {
     const { signal } = call;
-    if (this.context.stopping) throw stoppedError();
-    let told = since ?? this.newestSeq();
-    // Who wants all that is remembered has nothing to miss yet.
-    const missing = this.start(told);
-    const hasGone = () => signal?.aborted === true;
-    while (!hasGone()) {
+    const { options, conditions } = this.context;
+    this.context.requireRunning();
+    let position = since ?? this.newestSeq();
+    const { forgotten } = historyBounds(options.store.view());
+    if (position !== 0 && position < forgotten) {
+      const message = `not all events after ${position} are remembered: some up to ${forgotten} are forgotten`;
+      throw new RaftctlError('E_NOT_FOUND', message, { hint: `raftctl watch --since ${forgotten}` });
+    }
+    while (!signal?.aborted) {
       const turn = turnOf(call);
       if (turn !== undefined) await turn;
-      const { wanted, upTo } = this.read(told, missing, types);
+      const view = options.store.view();
+      requireNoGap(view, position, forgotten);
+      const page = [...eventsAfter(view, position, undefined, { limit: READ_EVENTS_MAX })];
+      const wanted = page.filter(({ type }) => isOfTypes(type, types)).filter(visibleEvents(view));
       call.permits?.found(0);
       for (const event of wanted) {
         yield event;
-        if (hasGone()) return;
+        if (signal?.aborted) return;
       }
-      if (upTo === told) await this.waitFor(told, signal);
-      told = upTo;
+      if (page.length === 0) await conditions.untilOrAborted(() => this.newestSeq() > position, signal);
+      position = page.at(-1)?.seq ?? position;
     }
-  }
-
-  /** Up to where events are forgotten that a watcher does not miss, who has those up to `since`; 0: he wants all that are remembered. */
-  private start(since: number): number {
-    const { forgotten } = historyBounds(this.context.options.store.view());
-    if (since === 0 || since >= forgotten) return forgotten;
-    const message = `not all events after ${since} are remembered: some up to ${forgotten} are forgotten`;
-    throw new RaftctlError('E_NOT_FOUND', message, { hint: `raftctl watch --since ${forgotten}` });
-  }
-
-  /** What comes next behind `told`, from one state: it has no gap, or that is said. `upTo` is how far it was read. */
-  private read(told: number, missing: number, types: readonly EventType[]): { wanted: HistoryEvent[]; upTo: number } {
-    const view = this.context.options.store.view();
-    const { forgotten } = historyBounds(view);
-    if (forgotten > Math.max(told, missing)) {
-      throw new RaftctlError(
-        'E_OVERLOADED',
-        `the watcher is too slow: it has events up to ${told}, and those up to ${forgotten} are forgotten`,
-        { retryable: true, hint: `raftctl watch --since ${forgotten}` },
-      );
-    }
-    const next: HistoryEvent[] = [];
-    for (const event of allEventsAfter(view, told)) {
-      next.push(event);
-      if (next.length === READ_EVENTS_MAX) break;
-    }
-    const isTellable = tellable(view);
-    const wanted = next.filter((event) => isOfTypes(event, types) && isTellable(event));
-    return { wanted, upTo: next.at(-1)?.seq ?? told };
-  }
-
-  /** Resolves when there is an event after `told`, or nobody waits for it any more. */
-  private async waitFor(told: number, signal: AbortSignal | undefined): Promise<void> {
-    const gone = new Error('the watcher has gone');
-    const news = this.context.conditions.until(() => this.newestSeq() > told || undefined, {
-      signal,
-      onAbort: () => gone,
-    });
-    await news.catch((thrown: unknown) => {
-      if (thrown !== gone) throw thrown;
-    });
   }
 
   private newestSeq(): number {
@@ -110,4 +75,11 @@ export class HistoryFeed {
     }
     return this.newest;
   }
+}
+
+function requireNoGap(view: StateView, position: number, forgottenAtStart: number): void {
+  const { forgotten } = historyBounds(view);
+  if (forgotten <= Math.max(position, forgottenAtStart)) return;
+  const message = `the watcher is too slow: it has events up to ${position}, and those up to ${forgotten} are forgotten`;
+  throw new RaftctlError('E_OVERLOADED', message, { retryable: true, hint: `raftctl watch --since ${forgotten}` });
 }

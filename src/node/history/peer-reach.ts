@@ -1,43 +1,35 @@
-/** A peer that has gone out of reach, or is in reach again. */
+/** A peer has become unreachable, or reachable again. */
 export interface ReachNews {
   readonly id: number;
   readonly reachable: boolean;
-  /** Ticks for which it was out of reach; undefined where that was before this leader. */
+  /** Length of the outage; undefined if it began under an earlier leader. */
   readonly ticks: number | undefined;
 }
 
 interface Peer {
   connected: boolean;
-  /** Tick of its last change, or since when it is watched. */
+  /** The tick at which `connected` last changed. */
   since: number;
-  /** What was told last. */
-  toldReachable: boolean;
-  /** When it went out of reach, of what was told last; undefined where an earlier leader told it. */
+  reportedReachable: boolean;
+  /** Start of the reported outage; undefined if an earlier leader reported it. */
   lostAt: number | undefined;
   readonly rate: EventRate;
 }
 
-/** Times that count, in ticks. */
-export interface ReachTicks {
-  /** A peer without a link for so long is out of reach. */
-  readonly election: number;
-  readonly minute: number;
-}
-
 /**
- * Which peers are in a leader's reach, for the history: out of it is who has had no link for an election time-out. Past the first two, a
- * peer makes news at most once a minute, and then with what is true at that time: a link that comes and goes does not fill the log.
+ * Decides when a peer's reachability is worth an event. A peer is unreachable after an election timeout without a link.
+ * Events are rate-limited per peer, so that a flapping link does not fill the log.
  */
 export class PeerReach {
   private readonly peers = new Map<number, Peer>();
 
-  /** @param lost peers of which the history says last that they are out of reach */
+  /** @param lost peers that the history last recorded as unreachable */
   constructor(
-    private readonly ticks: ReachTicks,
+    private readonly ticks: { readonly election: number; readonly minute: number },
     private readonly lost: ReadonlySet<number>,
   ) {}
 
-  /** What is to be told at this tick. Peers that are not among `links` are forgotten. */
+  /** Returns the events due at this tick. Forgets peers that are not in `links`. */
   look(tick: number, links: readonly { readonly id: number; readonly connected: boolean }[]): ReachNews[] {
     const news: ReachNews[] = [];
     for (const { id, connected } of links) {
@@ -47,11 +39,11 @@ export class PeerReach {
         peer.since = tick;
       }
       const isLost = !connected && tick - peer.since >= this.ticks.election;
-      if (peer.toldReachable ? !isLost : !connected) continue;
+      if (peer.reportedReachable ? !isLost : !connected) continue;
       if (!peer.rate.take(tick)) continue;
       const lostAt = connected ? peer.lostAt : peer.since;
       news.push({ id, reachable: connected, ticks: lostAt === undefined ? undefined : tick - lostAt });
-      peer.toldReachable = connected;
+      peer.reportedReachable = connected;
       peer.lostAt = connected ? undefined : peer.since;
     }
     const present = new Set(links.map(({ id }) => id));
@@ -60,22 +52,16 @@ export class PeerReach {
   }
 
   private begin(id: number, connected: boolean, tick: number): Peer {
-    const peer = {
-      connected,
-      since: tick,
-      toldReachable: !this.lost.has(id),
-      lostAt: undefined,
-      rate: new EventRate(this.ticks.minute),
-    };
+    const rate = new EventRate(this.ticks.minute);
+    const peer = { connected, since: tick, reportedReachable: !this.lost.has(id), lostAt: undefined, rate };
     this.peers.set(id, peer);
     return peer;
   }
 }
 
-/** Events of one kind that may come at once. */
 const BURST = 2;
 
-/** How often something may be written down: twice at once, and then once an interval. */
+/** A token bucket: a burst of two events, then one per interval. */
 export class EventRate {
   private left = BURST;
   private refilledAt = 0;
@@ -83,7 +69,7 @@ export class EventRate {
   /** @param interval in ticks */
   constructor(private readonly interval: number) {}
 
-  /** Whether it may be written down at this tick; if so, it counts. */
+  /** Takes a token, if there is one at this tick. */
   take(tick: number): boolean {
     const refills = Math.floor((tick - this.refilledAt) / this.interval);
     this.left = Math.min(BURST, this.left + refills);

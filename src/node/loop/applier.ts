@@ -1,106 +1,93 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { type ConfState, type Entry, EntryType } from '../../gen/raft/v1/raft.js';
+import type { HashState } from '../../gen/raftctl/v1/control.js';
 import { MembershipContext } from '../../gen/raftctl/v1/member.js';
 import { decodeConfChange } from '../../raft/conf-change.js';
 import { RaftError } from '../../raft/errors.js';
 import type { RawNode } from '../../raft/raw-node.js';
 import type { ProposalResult } from '../api.js';
-import type { StateHashing } from '../calls/state-hashing.js';
-import { Workload } from '../health/workload.js';
+import type { Workload } from '../health/workload.js';
 import { defaultNodeConfig, type NodeOptions, noMetrics } from '../options.js';
 import type { AppliedMark, LogStore, StateMachine, StateTxn, StateView } from '../ports.js';
-import { noteConfiguration } from '../state/change-records.js';
+import { recordConfiguration } from '../state/change-records.js';
 import { applyMembership } from '../state/member-records.js';
 import { ReplicatedState } from '../state/replicated-state.js';
 import { SESSIONS_MAX, type SessionOutcome } from '../state/sessions.js';
 import { newCore } from './core.js';
-import { PendingProposals } from './proposals.js';
+import type { PendingProposals } from './proposals.js';
 
-/** What applying needs of its node. */
-export interface ApplyContext {
+/** The part of `NodeContext` that applying needs. A stopped node has no more than this. */
+interface ApplyContext {
   readonly options: Pick<NodeOptions, 'store' | 'metrics' | 'clock' | 'logger'>;
-  readonly core: Pick<RawNode, 'applyConfChange'>;
-  readonly workload: Pick<Workload, 'applied'>;
-  /** Where apply stands, written or not. */
+  readonly core: RawNode;
+  readonly state: ReplicatedState;
+  readonly workload?: Workload;
   applied: AppliedMark;
 }
 
-/**
- * Applies committed entries: normal ones to the replicated state, configuration changes to the core and the members table. Answers the
- * proposals of this process as their entries come by: an entry that is committed is on the disks of a majority.
- */
+/** Hashes the state between two entries, when a command in the log asks for it. */
+export interface HashTrigger {
+  onCommand(index: number, command: HashState): void;
+  /** Called after each entry, before the next one is applied. */
+  onApplied(mark: AppliedMark): void;
+}
+
+/** Applies committed entries, which are durable on a majority, and answers the proposals that wait for them. */
 export class Applier {
   constructor(
     private readonly context: ApplyContext,
-    private readonly state: ReplicatedState,
-    private readonly proposals: PendingProposals,
-    /** A change of the configuration, or a command of the cluster's own, is applied: the records of the cluster may be others now. */
-    private readonly onRecords: (view: StateView) => void,
-    /** Where nodes that run hash their state. */
-    private readonly hashing?: StateHashing,
+    private readonly proposals?: PendingProposals,
+    /** Called after an entry that may have changed the members or the change records. */
+    private readonly onRecords?: (view: StateView) => void,
+    private readonly hashing?: HashTrigger,
   ) {}
 
-  /** @returns where apply stands after the last of `entries`, which are contiguous and not empty */
+  /** Applies contiguous entries and returns the new applied mark. */
   apply(entries: readonly Entry[]): AppliedMark {
     const { store, metrics, clock } = this.context.options;
     const startedMs = clock();
     const txn = store.beginApply();
-    let { index, term, confState, configIndex } = this.context.applied;
+    let mark = this.context.applied;
     for (const entry of entries) {
-      if (entry.entryType === EntryType.NORMAL) {
-        this.applyNormal(txn, entry, { index: entry.index, term: entry.term, confState, configIndex });
-      } else {
-        confState = this.applyChange(txn, entry, confState) ?? confState;
-        configIndex = entry.index;
-      }
-      index = entry.index;
-      term = entry.term;
-      if (this.hashing?.isDue(index)) this.hashing.onApplied({ index, term, confState, configIndex });
+      mark = { index: entry.index, term: entry.term, confState: mark.confState, configIndex: mark.configIndex };
+      if (entry.entryType === EntryType.NORMAL) this.applyNormal(txn, entry, mark);
+      else mark = this.applyConfChange(txn, entry, mark.confState);
+      this.hashing?.onApplied(mark);
     }
     metrics.entriesApplied(entries.length);
-    this.context.workload.applied(clock() - startedMs);
-    this.context.applied = { index, term, confState, configIndex };
-    return this.context.applied;
+    this.context.workload?.applied(clock() - startedMs);
+    this.context.applied = mark;
+    return mark;
   }
 
   private applyNormal(txn: StateTxn, entry: Entry, at: AppliedMark): void {
     const { metrics, clock } = this.context.options;
     if (entry.data.length === 0) return;
-    const outcome = this.state.apply(txn, at, entry.data);
-    const isControl = 'control' in outcome;
-    if (isControl) this.onRecords(txn);
-    if (isControl && outcome.control?.command?.$case === 'hashState') {
-      this.hashing?.onCommand(entry.index, outcome.control.command.value);
-    }
-    if ('outcomes' in outcome && outcome.outcomes !== undefined) {
-      const { outcomes } = outcome;
-      const startedMs = this.proposals.resolveEach(entry.context, (at) => answerOf(outcomes[at] as SessionOutcome));
-      if (startedMs !== undefined) metrics.proposalApplied(clock() - startedMs, outcomes.length);
-      return;
-    }
-    const startedMs = this.proposals.resolve(entry.context, answerOf(outcome));
-    // What the cluster writes of its own accord is nobody's proposal.
-    if (startedMs !== undefined && !isControl) metrics.proposalApplied(clock() - startedMs, 1);
+    const { outcomes, control } = this.context.state.apply(txn, at, entry.data);
+    if (control !== undefined) this.onRecords?.(txn);
+    if (control?.$case === 'hashState') this.hashing?.onCommand(entry.index, control.value);
+    const startedMs = this.proposals?.resolveEach(entry.context, (i) => answerOf(outcomes[i] as SessionOutcome));
+    if (startedMs !== undefined && control === undefined) metrics.proposalApplied(clock() - startedMs, outcomes.length);
   }
 
-  /** Undefined where the change is not applicable: then it changes nothing, on every replica alike. */
-  private applyChange(txn: StateTxn, entry: Entry, before: ConfState): ConfState | undefined {
+  /** Puts a new configuration into effect. Every replica skips an invalid change in the same way. */
+  private applyConfChange(txn: StateTxn, entry: Entry, before: ConfState): AppliedMark {
     const { index, term } = entry;
     const change = decodeConfChange(entry);
-    const noted = { index, term, change, context: membershipContext(change.context), before };
+    const applied = { index, term, change, context: membershipContext(change.context), before };
     try {
       const after = this.context.core.applyConfChange(change);
-      applyMembership(txn, { ...noted, after });
-      noteConfiguration(txn, { ...noted, after });
+      applyMembership(txn, { ...applied, after });
+      recordConfiguration(txn, { ...applied, after });
       this.context.applied = { index, term, confState: after, configIndex: index };
-      this.onRecords(txn);
-      return after;
+      this.onRecords?.(txn);
+      return this.context.applied;
     } catch (thrown) {
       if (!(thrown instanceof RaftError) || thrown.kind !== 'conf-change') throw thrown;
       this.context.options.logger.warn('a configuration change is not applicable', { index, reason: thrown.message });
-      noteConfiguration(txn, { ...noted, after: undefined });
-      return undefined;
+      recordConfiguration(txn, { ...applied, after: undefined });
+      return { index, term, confState: before, configIndex: index };
     }
   }
 }
@@ -114,7 +101,7 @@ function answerOf(outcome: SessionOutcome): ProposalResult | RaftctlError {
     : new RaftctlError('E_SESSION_EXPIRED', outcome.expired, { changed: 'unknown', hint });
 }
 
-/** An empty one for bytes that are none: every replica must go on in the same way. */
+/** Invalid bytes count as an empty context, so that every replica continues in the same way. */
 function membershipContext(bytes: Uint8Array): MembershipContext {
   try {
     return MembershipContext.decode(bytes);
@@ -127,19 +114,15 @@ function membershipContext(bytes: Uint8Array): MembershipContext {
 const pageBytes = 4 * 1024 * 1024;
 
 /**
- * Applies the whole log of a node that does not run, to its last entry, as if all of it were committed. In the way in which the node
- * itself applies, and each page with the mark that says so: whoever is interrupted goes on where it stopped.
- * @returns where apply stands then
+ * Applies the whole log of a stopped node as if it were committed. An interrupted run can be resumed.
  * @throws whatever the state machine throws
  */
 export async function applyWholeLog(store: LogStore, stateMachine: StateMachine, logger: Logger): Promise<AppliedMark> {
   const { nodeId } = store.identity;
   const core = newCore({ id: nodeId, config: defaultNodeConfig, random: () => 0, logger }, store, store.applied.index);
   const options = { store, metrics: noMetrics, clock: () => 0, logger };
-  const workload = new Workload(options.clock);
-  const context: ApplyContext = { options, core, workload, applied: store.applied };
-  const state = new ReplicatedState(stateMachine, SESSIONS_MAX);
-  const applier = new Applier(context, state, new PendingProposals(nodeId, 0), () => {});
+  const context = { options, core, state: new ReplicatedState(stateMachine, SESSIONS_MAX), applied: store.applied };
+  const applier = new Applier(context);
   const { hardState } = store.initialState();
   const last = store.lastIndex();
   while (context.applied.index < last) {

@@ -1,72 +1,68 @@
-import { type Deferred, deferred } from '../../base/deferred.js';
+import { deferred } from '../../base/deferred.js';
 
 interface Waiter {
-  /** True once it is settled. */
+  /** Returns true once the wait has ended. */
   check(): boolean;
   fail(reason: unknown): void;
 }
 
-/** How a wait may end without its condition. */
-interface WaitLimits {
+/** Lets the caller cancel a wait. */
+export interface WaitLimits {
   readonly signal?: AbortSignal | undefined;
-  /** What a wait rejects with when the signal is aborted. */
+  /** Creates the error for an aborted wait. */
   readonly onAbort: () => unknown;
 }
 
-/**
- * Waits for things that become true in the course of turns. Those that carried something, or a tick, end with `check()`; nobody polls.
- */
+const aborted = new Error('the wait was aborted');
+
+/** Waits for conditions without timers. The loop calls `check()` after each tick and each turn that did work. */
 export class Conditions {
   private waiters: Waiter[] = [];
 
-  /**
-   * Resolves with the first value other than `undefined` that `probe` returns; rejects with what it throws.
-   * It is asked at once, and then with each `check()`.
-   */
-  until<T>(probe: () => T | undefined, limits?: WaitLimits): Promise<T> {
-    const result: Deferred<T> = deferred();
+  /** Calls `probe` now and at each check. Resolves with its first truthy value, or rejects with what it throws. */
+  until<T>(probe: () => T | false | undefined, limits?: WaitLimits): Promise<T> {
+    const { promise, resolve, reject } = deferred<T>();
     const signal = limits?.signal;
     const waiter: Waiter = {
       check: () => {
         try {
           const value = probe();
-          if (value === undefined) return false;
-          result.resolve(value);
+          if (!value) return false;
+          resolve(value);
         } catch (thrown) {
-          result.reject(thrown);
+          reject(thrown);
         }
         signal?.removeEventListener('abort', onAbort);
         return true;
       },
       fail: (reason) => {
         signal?.removeEventListener('abort', onAbort);
-        result.reject(reason);
+        reject(reason);
       },
     };
     const onAbort = () => {
       this.waiters = this.waiters.filter((other) => other !== waiter);
-      result.reject(limits?.onAbort());
+      reject(limits?.onAbort());
     };
-    if (waiter.check()) return result.promise;
-    if (signal?.aborted === true) {
-      result.reject(limits?.onAbort());
-    } else {
-      signal?.addEventListener('abort', onAbort, { once: true });
-      this.waiters.push(waiter);
-    }
-    return result.promise;
+    if (waiter.check()) return promise;
+    this.waiters.push(waiter);
+    if (signal?.aborted) onAbort();
+    else signal?.addEventListener('abort', onAbort, { once: true });
+    return promise;
   }
 
-  /** Asks all waiters once. */
+  /** Like `until`, but an abort ends the wait without an error. */
+  async untilOrAborted(probe: () => boolean, signal: AbortSignal | undefined): Promise<void> {
+    await this.until(probe, { signal, onAbort: () => aborted }).catch((thrown) => {
+      if (thrown !== aborted) throw thrown;
+    });
+  }
+
   check(): void {
-    if (this.waiters.length === 0) return;
-    this.waiters = this.waiters.filter((waiter) => !waiter.check());
+    if (this.waiters.length > 0) this.waiters = this.waiters.filter((waiter) => !waiter.check());
   }
 
-  /** Ends all waits with this reason. */
   failAll(reason: unknown): void {
-    const waiters = this.waiters;
-    this.waiters = [];
-    for (const waiter of waiters) waiter.fail(reason);
+    for (const waiter of this.waiters.splice(0)) waiter.fail(reason);
   }
 }

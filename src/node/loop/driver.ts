@@ -1,4 +1,3 @@
-import type { Logger } from '../../base/logger.js';
 import {
   type Entry,
   EntryType,
@@ -7,106 +6,86 @@ import {
   MessageType,
   type SnapshotMetadata,
 } from '../../gen/raft/v1/raft.js';
-import {
-  CommitConflictError,
-  FatalRaftError,
-  LostEntriesError,
-  ProposalDroppedError,
-  RaftError,
-} from '../../raft/errors.js';
+import { CommitConflictError, FatalRaftError, LostEntriesError, RaftError } from '../../raft/errors.js';
 import type { SoftState } from '../../raft/raft.js';
 import type { ProposedEntry, RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
 import type { Ready } from '../../raft/ready.js';
 import type { Workload } from '../health/workload.js';
-import type { NodeConfig } from '../options.js';
-import type { AppliedMark, LogStore, Metrics, MonotonicClock, Transport } from '../ports.js';
+import type { NodeOptions } from '../options.js';
+import type { AppliedMark, LogStore, Transport } from '../ports.js';
+import { dropReason } from './core.js';
 import { Inbox, type QueuedProposal } from './inbox.js';
 
-/** What the driver leaves to the rest of the node. All of it is synchronous and happens within a turn. */
+/** Callbacks from the driver to the rest of the node. All are synchronous. */
 export interface DriverHooks {
-  /** What came in has been taken; the core is asked for its Ready next. */
+  /** The core has all input of this turn, and is about to be asked for a Ready. */
   beforeReady(): void;
-  /** A tick has passed. */
   onTick(): void;
-  /** Whether there is room for entries of a leader. Where there is none they are lost on the way, as messages may be. */
-  hasRoomForEntries(): boolean;
-  /** Applies committed entries to the store's apply transaction; the driver writes the mark with them. */
+  /** While true, appends from the leader are dropped as if the network had lost them. */
+  isDiskFull(): boolean;
+  /** Applies committed entries. The driver stores the returned mark with their writes. */
   apply(entries: readonly Entry[]): AppliedMark;
-  /** A staged snapshot was taken over: what is applied next sees its state. */
   onSnapshotInstalled(): void;
-  /** The core wants a snapshot sent. */
   sendSnapshot(message: Message): void;
-  /** A peer is about to be asked to campaign, without respect for leases. */
+  /** A peer is about to be told to campaign, regardless of leases. */
   onTimeoutNow(): void;
   onReadStates(states: readonly ReadState[]): void;
   onSoftState(state: SoftState): void;
-  /** Entries for these proposals. */
   toEntries(proposals: readonly QueuedProposal[]): readonly ProposedEntry[];
-  /** The core did not take these. */
   onEntriesDropped(entries: readonly ProposedEntry[], reason: string): void;
-  /** A message of node `from` shows that this node has lost entries: it was not taken. */
+  /** The core rejected a message of node `from`, because it shows that this node has lost entries. */
   onLost(thrown: LostEntriesError | CommitConflictError, from: number): void;
-  /** At the end of a turn in which a Ready was carried or a tick has passed: an acknowledgement that changes nothing has none of its own. */
+  /** Called after a turn that handled a Ready, applied entries or ticked. */
   afterTurn(): void;
-  /** The node cannot go on. */
   onFatal(reason: unknown): void;
 }
 
-export interface DriverOptions {
-  readonly config: NodeConfig;
+interface DriverOptions extends Pick<NodeOptions, 'config' | 'clock' | 'logger' | 'metrics' | 'defer'> {
   readonly store: Pick<LogStore, 'write'>;
   readonly transport: Pick<Transport, 'send'>;
-  readonly clock: MonotonicClock;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
   readonly workload: Pick<Workload, 'flushed'>;
-  /** Runs a turn soon, after what is already waiting: `setImmediate`, or the simulator's own. */
-  readonly defer: (run: () => void) => void;
   readonly hooks: DriverHooks;
 }
 
-/** A Ready whose writes, or those of an earlier one, are not flushed yet, and what it promises to peers. */
+/** A Ready whose messages wait for its own flush, or for that of an earlier Ready. */
 interface Unflushed {
   readonly number: number;
   readonly messages: readonly Message[];
-  /** Whether its own writes are. */
   flushed: boolean;
 }
 
-/** Readys that one turn carries, so that no turn is long. */
+/** Keeps turns short. */
 const readysPerTurnMax = 16;
 
 /**
- * Carries what the core asks for. One turn: take in what waits at the door, then for each `Ready` send what may go at once, queue all writes
- * (one transaction a turn), apply what is committed, and go on. When the writes are flushed, the messages that promise
- * something about them go out, and the core is told. The core never waits for the disk.
+ * The node's loop. A turn feeds the inbox to the core and handles each `Ready`: it sends the messages that need no
+ * flush, starts the write, and applies committed entries. Votes and acknowledgements go out after the flush. The core
+ * never waits for the disk.
  */
 export class Driver {
   readonly inbox: Inbox;
-  private core: RawNode;
   private scheduled = false;
   private stopped = false;
   private paused = false;
   private unflushed: Unflushed[] = [];
   private writesInFlight = 0;
-  /** Committed entries of a follower that says first that it has what came with them. */
+  /** Committed entries that a follower applies after its current flush. See `mayDeferApply`. */
   private unapplied: readonly Entry[] = [];
-  /** Commit index and apply of Readys that had nothing else to write. */
+  /** State that needs no flush of its own. It is written with the next entries, or at the next tick. */
   private heldHardState: HardState | undefined;
   private heldApplied: AppliedMark | undefined;
   /** Commit index as of the last tick of this node as leader. */
-  private toldCommit = 0;
+  private broadcastIndex = 0;
 
   constructor(
-    core: RawNode,
+    private core: RawNode,
     private readonly options: DriverOptions,
   ) {
-    this.core = core;
     this.inbox = new Inbox(options.config);
   }
 
-  /** No turn until there is another core: what stands in storage changes under the present one. What comes in waits at the door. */
+  /** Stops the turns until `resume`, so that storage can be replaced. Input waits in the inbox. */
   pause(core: RawNode): void {
     this.paused = true;
     this.core = core;
@@ -116,27 +95,26 @@ export class Driver {
     this.heldApplied = undefined;
   }
 
-  /** Goes on with this core. */
   resume(core: RawNode): void {
     this.paused = false;
     this.core = core;
     this.schedule();
   }
 
-  /** Asks for a turn: something was given to the inbox or to the core. */
+  /** Requests a turn, after input was given to the inbox or the core. */
   schedule(): void {
     if (this.scheduled || this.stopped || this.paused) return;
     this.scheduled = true;
     this.options.defer(() => this.turn());
   }
 
-  /** Asks for another turn where that can do something now. What waits for the disk has its turn once that has flushed. */
-  private goOn(): void {
+  /** Schedules another turn if it could make progress. Otherwise the next flush schedules it. */
+  private scheduleIfNeeded(): void {
     if (this.stopped || this.paused) return;
-    if (this.mayCarry() || this.mayApply() || (this.inbox.hasProposals && !this.diskIsBusy)) this.schedule();
+    if (this.canHandleReady() || this.mayApply() || (this.inbox.hasProposals && !this.diskIsBusy)) this.schedule();
   }
 
-  /** No more turns. What is being written is flushed all the same. */
+  /** Stops the turns for good. Writes in flight still complete. */
   stop(): void {
     this.stopped = true;
   }
@@ -145,36 +123,33 @@ export class Driver {
     this.scheduled = false;
     if (this.stopped || this.paused) return;
     try {
-      const ticks = this.takeIn();
+      const ticks = this.drainInbox();
       // A message may have shown that this node must stop.
       if (this.stopped) return;
       this.options.hooks.beforeReady();
-      const carried = this.carryOn();
+      const handled = this.handleReadys();
       const hasApplied = (ticks > 0 || this.mayApply()) && this.apply();
-      this.goOn();
-      if (ticks > 0 || carried > 0 || hasApplied) this.options.hooks.afterTurn();
+      this.scheduleIfNeeded();
+      if (ticks > 0 || handled > 0 || hasApplied) this.options.hooks.afterTurn();
     } catch (thrown) {
       this.fail(thrown);
     }
   }
 
-  /**
-   * Ends behind what has applied something: how much one turn applies is bounded, and messages and ticks come in between.
-   * @returns how many Readys were carried
-   */
-  private carryOn(): number {
-    let carried = 0;
-    while (carried < readysPerTurnMax && this.mayCarry()) {
+  /** Returns the number of Readys handled. Stops after committed entries, so that messages and ticks can run. */
+  private handleReadys(): number {
+    let handled = 0;
+    while (handled < readysPerTurnMax && this.canHandleReady()) {
       const ready = this.core.ready();
-      this.carry(ready);
-      carried++;
+      this.handleReady(ready);
+      handled++;
       if (ready.committedEntries.length > 0) break;
     }
-    return carried;
+    return handled;
   }
 
-  /** All that a follower says waits for its disk anyway: while that is busy the core gathers, and the next Ready has it all. */
-  private mayCarry(): boolean {
+  /** A follower's replies wait for its disk anyway. While that is busy, input accumulates into one larger Ready. */
+  private canHandleReady(): boolean {
     return this.core.hasReady() && (this.core.raft.role === 'leader' || !this.diskIsBusy);
   }
 
@@ -186,11 +161,8 @@ export class Driver {
     return this.writesInFlight >= this.options.config.writesInFlightMax;
   }
 
-  /**
-   * While the disk has more turns than it should, proposals stay at the door and gather: batches grow with the load by themselves.
-   * @returns how many ticks have passed
-   */
-  private takeIn(): number {
+  /** Feeds the inbox to the core and returns the number of ticks. Proposals accumulate while the disk is busy. */
+  private drainInbox(): number {
     const batch = this.inbox.drain(!this.diskIsBusy);
     for (const message of batch.messages) this.step(message);
     for (let i = 0; i < batch.ticks; i++) {
@@ -199,25 +171,23 @@ export class Driver {
     }
     if (batch.ticks > 0) {
       this.writeHeld();
-      this.tellCommit();
+      this.broadcastCommit();
     }
     this.propose(this.options.hooks.toEntries(batch.proposals));
     return batch.ticks;
   }
 
-  /** Followers hear of a commit by the next append, which says it for nothing; where none has followed within a tick, by a heartbeat. */
-  private tellCommit(): void {
+  /** Followers learn the commit index from the next append. If none follows within a tick, a heartbeat is sent. */
+  private broadcastCommit(): void {
     const { role, raftLog, heartbeatElapsed } = this.core.raft;
-    if (role !== 'leader' || raftLog.committed === this.toldCommit) return;
-    this.toldCommit = raftLog.committed;
+    if (role !== 'leader' || raftLog.committed === this.broadcastIndex) return;
+    this.broadcastIndex = raftLog.committed;
     // At 0 the tick itself has just sent one.
     if (heartbeatElapsed > 0) this.core.ping();
   }
 
   private step(message: Message): void {
-    if (message.msgType === MessageType.APPEND && message.entries.length > 0) {
-      if (!this.options.hooks.hasRoomForEntries()) return;
-    }
+    if (message.msgType === MessageType.APPEND && message.entries.length > 0 && this.options.hooks.isDiskFull()) return;
     try {
       this.core.step(message);
     } catch (thrown) {
@@ -225,36 +195,27 @@ export class Driver {
       if (thrown instanceof LostEntriesError || thrown instanceof CommitConflictError) {
         this.options.hooks.onLost(thrown, message.from);
       }
-      this.options.logger.debug('a message was not taken', {
-        from: message.from,
-        type: message.msgType,
-        reason: thrown.message,
-      });
+      const { from, msgType: type } = message;
+      this.options.logger.debug('a message was rejected', { from, type, reason: thrown.message });
     }
   }
 
-  /** Hands them over in runs of at most one message's size, so that one that is refused takes few with it. */
+  /** Proposes in batches of about one message, because the core accepts or drops a batch as a whole. */
   private propose(entries: readonly ProposedEntry[]): void {
     let start = 0;
-    while (start < entries.length) {
-      let bytes = 0;
-      let end = start;
-      while (end < entries.length && (end === start || bytes < this.options.config.messageBytesMax)) {
-        bytes += (entries[end] as ProposedEntry).data.length;
-        end++;
-      }
-      const run = entries.slice(start, end);
-      try {
-        this.core.proposeBatch(run);
-      } catch (thrown) {
-        if (!(thrown instanceof ProposalDroppedError)) throw thrown;
-        this.options.hooks.onEntriesDropped(run, thrown.reason);
-      }
-      start = end;
+    let bytes = 0;
+    for (const [position, { data }] of entries.entries()) {
+      bytes += data.length;
+      if (bytes < this.options.config.messageBytesMax && position < entries.length - 1) continue;
+      const batch = entries.slice(start, position + 1);
+      const dropped = dropReason(() => this.core.proposeBatch(batch));
+      if (dropped !== undefined) this.options.hooks.onEntriesDropped(batch, dropped);
+      start = position + 1;
+      bytes = 0;
     }
   }
 
-  private carry(ready: Ready): void {
+  private handleReady(ready: Ready): void {
     const { hooks } = this.options;
     this.send(ready.messages);
     const snapshot = ready.snapshot?.metadata;
@@ -266,12 +227,12 @@ export class Driver {
     const mustWrite = ready.mustSync || snapshot !== undefined;
     const own: Unflushed = { number: ready.number, messages: ready.persistedMessages, flushed: !mustWrite };
     this.unflushed.push(own);
-    // Before apply: the disk works while the state machine does.
-    if (mustWrite) this.write(ready.entries, snapshot, own);
+    // Start the write first, so that the disk and the state machine work in parallel.
+    if (mustWrite) this.persist(ready.entries, snapshot, own);
     this.core.advanceAppendAsync(ready);
-    if (mustWrite && this.mayWait(ready)) this.unapplied = ready.committedEntries;
+    if (mustWrite && this.mayDeferApply(ready)) this.unapplied = ready.committedEntries;
     else this.apply(ready.committedEntries);
-    // After apply: a leader that steps down answers first what it has just seen committed.
+    // After applying, so that a leader that steps down first answers the proposals it saw committed.
     if (ready.ss !== undefined) hooks.onSoftState(ready.ss);
     if (ready.readStates.length > 0) hooks.onReadStates(ready.readStates);
     if (!mustWrite) this.release();
@@ -279,19 +240,15 @@ export class Driver {
   }
 
   /**
-   * A leader waits for what a follower has to say of its disk, and nobody for what it applies: that comes once the disk has flushed, at
-   * the next tick, or with what is committed next. A change of the members is applied at once: until then the node must not campaign,
-   * and it may be asked to.
+   * The leader waits for a follower's flush but not for its apply. So a follower applies after the flush, at the next
+   * tick or with the next commit. Configuration changes never wait: a node cannot campaign before it applies them.
    */
-  private mayWait({ ss, committedEntries }: Ready): boolean {
+  private mayDeferApply({ ss, committedEntries }: Ready): boolean {
     if (this.core.raft.role !== 'follower' || ss !== undefined || this.unapplied.length > 0) return false;
     return committedEntries.every(({ entryType }) => entryType === EntryType.NORMAL);
   }
 
-  /**
-   * Applies what has waited, and these behind it.
-   * @returns whether there was anything
-   */
+  /** Applies the deferred entries and then `committed`. Returns whether there were any. */
   private apply(committed: readonly Entry[] = []): boolean {
     const entries = this.unapplied.length === 0 ? committed : [...this.unapplied, ...committed];
     const last = entries.at(-1);
@@ -302,14 +259,15 @@ export class Driver {
     return true;
   }
 
-  /** What apply has written and where the commit index stands need no flush of their own: they wait for the next one, or for a tick. */
   private writeHeld(): void {
-    if (this.heldApplied === undefined && this.heldHardState === undefined) return;
-    this.write([], undefined);
+    if (this.heldApplied !== undefined || this.heldHardState !== undefined) this.persist([], undefined);
   }
 
-  /** @param unflushed the Ready that waits for it, where one does */
-  private write(entries: readonly Entry[], snapshot: SnapshotMetadata | undefined, unflushed?: Unflushed): void {
+  /**
+   * This is where a write becomes durable on this node: `store.write` resolves once the journal is flushed. Only then
+   * does `release` count or acknowledge the entries. They commit when a majority has done the same.
+   */
+  private persist(entries: readonly Entry[], snapshot: SnapshotMetadata | undefined, unflushed?: Unflushed): void {
     const { store, clock, metrics, workload } = this.options;
     const startedMs = clock();
     const written = store.write({ hardState: this.heldHardState, snapshot, entries, applied: this.heldApplied });
@@ -325,14 +283,14 @@ export class Driver {
         unflushed.flushed = true;
         this.release();
       }
-      this.goOn();
+      this.scheduleIfNeeded();
     };
     written.then(onFlushed).catch((thrown: unknown) => this.fail(thrown));
   }
 
   /**
-   * What a Ready promises to peers waits until its own writes and all earlier ones are flushed: a second vote response must not
-   * overtake the write of the first one's vote.
+   * Reports flushed Readys to the core and sends their messages, strictly in order. For example, a repeated vote
+   * response must not overtake the write of the vote.
    */
   private release(): void {
     let count = 0;
@@ -344,17 +302,14 @@ export class Driver {
   }
 
   private send(messages: readonly Message[]): void {
+    const { metrics, hooks, transport } = this.options;
     if (messages.length === 0) return;
-    this.options.metrics.messagesSent(messages.length);
-    if (messages.some((message) => message.msgType === MessageType.TIMEOUT_NOW)) this.options.hooks.onTimeoutNow();
-    if (!messages.some((message) => message.msgType === MessageType.SNAPSHOT)) {
-      this.options.transport.send(messages);
-      return;
-    }
+    metrics.messagesSent(messages.length);
     for (const message of messages) {
-      if (message.msgType === MessageType.SNAPSHOT) this.options.hooks.sendSnapshot(message);
+      if (message.msgType === MessageType.TIMEOUT_NOW) hooks.onTimeoutNow();
+      if (message.msgType === MessageType.SNAPSHOT) hooks.sendSnapshot(message);
     }
-    this.options.transport.send(messages.filter((message) => message.msgType !== MessageType.SNAPSHOT));
+    transport.send(messages.filter((message) => message.msgType !== MessageType.SNAPSHOT));
   }
 
   private fail(reason: unknown): void {
@@ -365,7 +320,5 @@ export class Driver {
 }
 
 function bytesOf(entries: readonly Entry[]): number {
-  let bytes = 0;
-  for (const entry of entries) bytes += entry.data.length;
-  return bytes;
+  return entries.reduce((bytes, { data }) => bytes + data.length, 0);
 }

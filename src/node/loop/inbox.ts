@@ -2,29 +2,22 @@ import type { Message } from '../../gen/raft/v1/raft.js';
 import type { OutcomeListener, Proposal } from '../api.js';
 import type { NodeConfig } from '../options.js';
 
-/** A proposal that is to be in the log, and who is to hear what becomes of it. */
+/** A proposal with the listener for its outcome. */
 export interface QueuedProposal extends Proposal {
   readonly onOutcome: OutcomeListener;
-  /** Which one it is of those that the listener waits for. */
+  /** Position in the caller's batch. */
   readonly position: number;
   readonly startedMs: number;
 }
 
-/** What one turn takes in. */
-export interface InboxBatch {
-  readonly messages: readonly Message[];
-  readonly ticks: number;
-  readonly proposals: readonly QueuedProposal[];
-}
-
-/** After a pause the clock is behind; so many ticks are made up for at once, so that nobody campaigns for having been asleep. */
+/** Limits the ticks made up for after a pause, so that the pause alone does not start an election. */
 const ticksPerTurnMax = 3;
 
 /**
- * The one door by which messages, ticks and proposals come in. Bounded in items and bytes: past a bound `offer…` says no at once.
+ * Messages, ticks and proposals that wait for the next turn, bounded in count and bytes.
  *
- * Within a turn messages come before ticks: after a pause the timers fire before the sockets are read, and a tick that ran first
- * would start an election while the leader's heartbeat lies unread.
+ * A turn handles messages before ticks. After a pause, timers fire before sockets are read, and a tick could otherwise
+ * start an election while the leader's heartbeat is still unread.
  */
 export class Inbox {
   private messages: Message[] = [];
@@ -35,12 +28,12 @@ export class Inbox {
 
   constructor(private readonly limits: Pick<NodeConfig, 'inboxItemsMax' | 'inboxBytesMax'>) {}
 
-  /** Takes what fits; returns how many messages were dropped (Raft sends them again). */
+  /** Queues the messages that fit, and returns the number dropped. Raft sends those again. */
   offerMessages(messages: readonly Message[]): number {
     let taken = 0;
     for (const message of messages) {
       const bytes = entryBytes(message);
-      // What has no entries is small, and a heartbeat or a vote is needed most when there is much to do.
+      // Heartbeats and votes are exempt from the byte limit: they are small, and matter most under load.
       const isOver = bytes > 0 && this.messageBytes > 0 && this.messageBytes + bytes > this.limits.inboxBytesMax;
       if (isOver || this.messages.length >= this.limits.inboxItemsMax) continue;
       this.messages.push(message);
@@ -54,7 +47,7 @@ export class Inbox {
     this.ticks = Math.min(this.ticks + 1, ticksPerTurnMax);
   }
 
-  /** False where the door is full. */
+  /** Returns false if the inbox is full. */
   offerProposal(proposal: QueuedProposal): boolean {
     const bytes = proposal.payload.length;
     if (this.proposals.length >= this.limits.inboxItemsMax) return false;
@@ -68,8 +61,7 @@ export class Inbox {
     return this.proposals.length > 0;
   }
 
-  /** @param withProposals false leaves the proposals where they are: they gather while the disk is busy */
-  drain(withProposals: boolean): InboxBatch {
+  drain(withProposals: boolean): { messages: readonly Message[]; ticks: number; proposals: readonly QueuedProposal[] } {
     const batch = { messages: this.messages, ticks: this.ticks, proposals: withProposals ? this.takeProposals() : [] };
     this.messages = [];
     this.messageBytes = 0;
@@ -86,7 +78,5 @@ export class Inbox {
 }
 
 function entryBytes({ entries }: Message): number {
-  let bytes = 0;
-  for (const { data, context } of entries) bytes += data.length + context.length;
-  return bytes;
+  return entries.reduce((bytes, { data, context }) => bytes + data.length + context.length, 0);
 }

@@ -8,34 +8,30 @@ import { readU64, u64Bytes } from '../state/keyspace.js';
 import { SESSION_RESULTS_MAX, sessionProblem } from '../state/sessions.js';
 import type { QueuedProposal } from './inbox.js';
 
-/** What became of the proposal that stands so far behind the first one of its entry. */
+/** The outcome of the proposal at a position within its entry. */
 type OutcomeAt = (at: number) => ProposalResult | RaftctlError;
 
 const prefixBytes = 12;
 const contextBytes = prefixBytes + 8;
 
 /**
- * Proposals that wait for their entry to be applied. An answer is found by the id in the entry's context, never by order: after a
- * change of leader, entries of others stand where ours would have been.
+ * Proposals that wait for their entry to be applied. They are matched by the entry's context, never by order: after a
+ * leader change, other entries may take their place in the log.
  *
- * A context is 20 bytes: node id (8), a number drawn at start (4), a counter (8); all big-endian.
+ * A context has 20 bytes, big-endian: node id (8), boot nonce (4), counter (8).
  */
 export class PendingProposals {
   private readonly waiting = new RenewedMap<number, readonly QueuedProposal[]>();
   private readonly prefix = new Uint8Array(prefixBytes);
   private counter = 0;
 
-  /** @param bootNonce tells the contexts of this process from those of an earlier one with the same id */
+  /** @param bootNonce distinguishes this process from earlier runs of the same node */
   constructor(nodeId: number, bootNonce: number) {
     this.prefix.set(u64Bytes(nodeId));
     new DataView(this.prefix.buffer).setUint32(8, bootNonce >>> 0);
   }
 
-  /**
-   * Begins to wait: each is told once, by `resolve` or `failAll`.
-   * @param proposals that share an entry
-   * @returns its context
-   */
+  /** Registers the proposals of one entry and returns its context. Each gets exactly one outcome. */
   add(proposals: readonly QueuedProposal[]): Uint8Array {
     const id = ++this.counter;
     const context = new Uint8Array(contextBytes);
@@ -45,29 +41,28 @@ export class PendingProposals {
     return context;
   }
 
-  /** Answers what waits under this context, if it is one of ours and still waits. Returns when it was begun. */
+  /** Gives all proposals of an entry the same outcome. Returns their start time, or undefined if none is waiting. */
   resolve(context: Uint8Array, outcome: ProposalResult | RaftctlError): number | undefined {
     return this.resolveEach(context, () => outcome);
   }
 
-  /** The same for proposals that share an entry, each with its own outcome. */
+  /** Like `resolve`, with a separate outcome for each proposal. */
   resolveEach(context: Uint8Array, outcomeAt: OutcomeAt): number | undefined {
     const id = this.idOf(context);
     const proposals = id === undefined ? undefined : this.waiting.get(id);
     if (id === undefined || proposals === undefined) return undefined;
     this.waiting.delete(id);
-    tell(proposals, outcomeAt);
+    notify(proposals, outcomeAt);
     return proposals[0]?.startedMs;
   }
 
-  /** Ends all waits with an error. */
   failAll(reason: RaftctlError): void {
     const all = [...this.waiting.values()];
     this.waiting.clear();
-    for (const proposals of all) tell(proposals, () => reason);
+    for (const proposals of all) notify(proposals, () => reason);
   }
 
-  /** Undefined for a context that is not of this process. */
+  /** Undefined for a context of another process. */
   private idOf(context: Uint8Array): number | undefined {
     if (context.length !== contextBytes) return undefined;
     for (let i = 0; i < prefixBytes; i++) if (context[i] !== this.prefix[i]) return undefined;
@@ -75,23 +70,20 @@ export class PendingProposals {
   }
 }
 
-/** Tells those who wait what has become of their proposals. */
-export function tell(proposals: readonly QueuedProposal[], outcomeAt: OutcomeAt): void {
+/** Passes each proposal's outcome to its listener. */
+export function notify(proposals: readonly QueuedProposal[], outcomeAt: OutcomeAt): void {
   let at = 0;
   for (const { onOutcome, position } of proposals) onOutcome(outcomeAt(at++), position);
 }
 
-/** Bytes of the payloads that share an entry: a turn applies whole entries, and messages and ticks wait meanwhile. */
+/** Payload bytes per entry. A turn applies whole entries, so large ones would delay messages and ticks. */
 const BATCH_BYTES_MAX = 128 * 1024;
 
 const NOTHING = new Uint8Array();
-/** Field numbers with wire types: of a Command's payload, and of what is in a CommandBatch. */
+/** Protobuf tags of `Command.payload` and of the fields of `CommandBatch`. */
 const Tag = { payload: 0x1a, kind: 0x08, payloads: 0x12 } as const;
 
-/**
- * How many of the proposals from this position on can share an entry: those of one kind whose sessions count on from one another, or that have none.
- * @param payloadBytesMax of one proposal
- */
+/** How many proposals from `start` can share an entry: same kind, and consecutive sequences or no session. */
 export function batchLength(proposals: readonly Proposal[], start: number, payloadBytesMax: number): number {
   const first = proposals[start];
   if (first === undefined || !mayShare(first)) return 1;
@@ -106,13 +98,13 @@ export function batchLength(proposals: readonly Proposal[], start: number, paylo
   return end - start;
 }
 
-/** A batch of another kind would stop every replica, and one whose first session is refused would take the others with it. */
+/** A batch of another kind would stop every replica. An invalid first session would fail the whole batch. */
 function mayShare({ kind, session }: Proposal): boolean {
   const isOfMachine = kind === CommandKind.MACHINE || kind === CommandKind.RAW;
   return isOfMachine && (session === undefined || sessionProblem(session) === undefined);
 }
 
-/** Whether a proposal may stand so far behind another one in an entry, which has the session of that one alone. */
+/** Whether `next` can follow `first` at this distance. The entry stores only the session of `first`. */
 function isNext(first: Proposal, next: Proposal, distance: number): boolean {
   if (next.kind !== first.kind) return false;
   if (first.session === undefined || next.session === undefined) return first.session === next.session;
@@ -126,7 +118,7 @@ function isNext(first: Proposal, next: Proposal, distance: number): boolean {
   );
 }
 
-/** Data of the entry of these proposals, each payload copied once: a Command, and where they are several a CommandBatch in it. */
+/** Encodes proposals as one `Command`. A `CommandBatch` is written by hand, to copy each payload only once. */
 export function encodeCommands(proposals: readonly Proposal[]): Uint8Array {
   const [first] = proposals;
   assert(first !== undefined, 'an entry is for a proposal');

@@ -8,55 +8,50 @@ import { newMessage } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
 import { newCore } from '../loop/core.js';
 import type { Driver } from '../loop/driver.js';
-import type { LogStore } from '../ports.js';
+import type { NodeOptions } from '../options.js';
 import { memberRecords } from '../state/member-records.js';
 
-/** How a fresh node comes to belong to a cluster: it is bootstrapped with others, or a member calls it. One way at a time. */
+/** Makes a fresh node part of a cluster, by a bootstrap or by a member's snapshot. */
 export class Joining {
   private joining: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly context: NodeContext,
     private readonly driver: Driver,
-    /** The members are known anew. */
     private readonly onJoined: () => void,
   ) {}
 
-  /** False where the node had been bootstrapped with just this. @throws as `checkBootstrap` */
+  /** Returns false if the node was already bootstrapped with this specification. Throws as `checkBootstrap`. */
   bootstrap(spec: BootstrapSpec, nodeId: number): Promise<boolean> {
-    const { id, store, logger } = this.context.options;
-    return this.inTurn(async () => {
-      if (checkBootstrap(spec, nodeId, id, store) === 'done') return false;
-      await this.beneathTheCore(() => store.bootstrap(spec, memberRecords(spec.members, spec.voters)));
+    const { store, logger } = this.context.options;
+    return this.serially(async () => {
+      if (checkBootstrap(spec, nodeId, this.context.options) === 'done') return false;
+      await this.withNewCore(() => store.bootstrap(spec, memberRecords(spec.members, spec.voters)));
       this.onJoined();
       logger.info('bootstrapped', { cluster: spec.clusterId, voters: spec.voters, learners: spec.learners });
       return true;
     });
   }
 
-  /** Becomes a node of the cluster whose member calls. */
+  /** Joins the cluster whose snapshot this node has received. */
   adopt(clusterId: string, stateMachine: string, incarnation: number): Promise<void> {
     const { store } = this.context.options;
-    return this.inTurn(async () => {
+    return this.serially(async () => {
       if (store.identity.clusterId !== clusterId) await store.adopt(clusterId, stateMachine, incarnation);
     });
   }
 
-  /** Several members may dial a fresh node at once, and somebody may bootstrap it. */
-  private inTurn<T>(join: () => Promise<T>): Promise<T> {
+  /** Several members may dial a fresh node at once, while an operator bootstraps it. */
+  private serially<T>(join: () => Promise<T>): Promise<T> {
     const joined = this.joining.then(join);
     this.joining = joined.catch(() => {});
     return joined;
   }
 
-  /**
-   * Changes what is in storage while no core looks at it: until that is done, a core over an empty log in memory stands in, so that the
-   * node can be asked how it is.
-   */
-  private async beneathTheCore(change: () => Promise<void>): Promise<void> {
+  /** Changes storage and then creates a new core. In between, a core with an empty log answers status calls. */
+  private async withNewCore(change: () => Promise<void>): Promise<void> {
     const { context, driver } = this;
-    const { trace: _, ...untraced } = context.options;
-    context.core = newCore(untraced, new MemStorage(), 0);
+    context.core = newCore({ ...context.options, trace: undefined }, new MemStorage(), 0);
     driver.pause(context.core);
     try {
       await change();
@@ -70,11 +65,11 @@ export class Joining {
 }
 
 /**
- * Whether this node can be bootstrapped so: `todo` on a fresh node, `done` where it was bootstrapped with just this before.
- * @throws RaftctlError E_USAGE for a specification that makes no sense, E_WRONG_NODE, E_ALREADY_BOOTSTRAPPED, E_REFUSED where a member has
- * lost its disk since it was bootstrapped
+ * Returns `todo` on a fresh node, and `done` if it was already bootstrapped with this specification.
+ * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_ALREADY_BOOTSTRAPPED; E_REFUSED if a member has lost its disk
  */
-export function checkBootstrap(spec: BootstrapSpec, nodeId: number, selfId: number, store: LogStore): 'todo' | 'done' {
+export function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): 'todo' | 'done' {
+  const { id: selfId, store } = options;
   checkSpec(spec);
   if (nodeId !== selfId) {
     throw new RaftctlError('E_WRONG_NODE', `node ${selfId} answers here, not node ${nodeId}`, {
@@ -114,10 +109,7 @@ function checkSpec(spec: BootstrapSpec): void {
   if (shared !== undefined) throw new RaftctlError('E_USAGE', `two nodes have the address ${shared}`);
 }
 
-/**
- * A node that lost its disk between two bootstraps is not the one that was bootstrapped.
- * @throws RaftctlError E_REFUSED where a member has another data directory than `known` says
- */
+/** @throws RaftctlError E_REFUSED if a member's data directory differs from the known one */
 function requireInstances(members: readonly Member[], known: readonly Member[]): void {
   for (const { id, instance } of members) {
     const before = known.find((member) => member.id === id)?.instance;
@@ -128,10 +120,7 @@ function requireInstances(members: readonly Member[], known: readonly Member[]):
   }
 }
 
-/**
- * Whether two specifications make the same cluster, whatever they know of data directories; the order in which nodes are named does not
- * matter.
- */
+/** Compares two specifications, ignoring data directories and the order of nodes. */
 function sameSpec(left: BootstrapSpec, right: BootstrapSpec): boolean {
   const canonical = (spec: BootstrapSpec) =>
     JSON.stringify([
@@ -147,8 +136,8 @@ function sameSpec(left: BootstrapSpec, right: BootstrapSpec): boolean {
 }
 
 /**
- * Answers of a node without a configuration. It has an empty log, and says so; then a leader sends it a snapshot. Its core hears nothing before that: anybody
- * with a certificate of the cluster can speak to a fresh node, which cannot tell members from others, and would remember the term.
+ * A fresh node replies that its log is empty, so that the leader sends a snapshot. Its core gets no message before
+ * that: the node cannot yet tell members from other certificate holders, and would adopt their term.
  */
 export function answersOfFreshNode(messages: readonly Message[]): Message[] {
   return messages.flatMap((message) => {

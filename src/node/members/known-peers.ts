@@ -12,46 +12,41 @@ import type { AppliedMark } from '../ports.js';
 /** Bytes of log entries that are read at a time. */
 const pageBytes = 1024 * 1024;
 
-/** What is used of the node's context. */
-export interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById'> {
+interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById'> {
   readonly applied: Pick<AppliedMark, 'configIndex'>;
   readonly core: Pick<RawNode, 'raft'>;
   readonly options: Pick<NodeOptions, 'hasSeeds'>;
 }
 
 /**
- * Tells members from strangers. A certificate names a node, but a removed node keeps its certificate, and what a peer says of itself proves nothing.
+ * Tells members from other nodes. A certificate is not enough, because a removed node keeps its certificate.
  *
- * A node that was down while the members changed does not know the new ones. It learns of them from the members that it does know:
- *  1. by its own records, which are the applied configuration;
- *  2. by the changes in its log that are not applied yet: a leader that it knew has sent them;
- *  3. by what a member of its own records tells of a later configuration;
- *  4. by what the nodes tell whose addresses an administrator has given it, with `--join`.
- * Until then it refuses a new member, which tries again.
+ * A node may have missed a membership change, so it accepts a peer that appears in any of these:
+ *  1. its applied configuration;
+ *  2. an unapplied change in its log;
+ *  3. a later configuration reported by a known member, or by a seed node (`--join`).
  *
- * A fresh node has no records. If it was started with `--join` it hears only those that it was told of, else everyone.
+ * A fresh node without seeds accepts every peer.
  */
 export class KnownPeers {
-  /** What each member told last. */
-  readonly #told = new Map<number, PeerMembers>();
-  /** What was told last at an address that an administrator has given. */
-  #toldAtSeed: PeerMembers | undefined;
-
-  /** Members that are added in the part of the log that is not applied. */
+  /** The last report of each member. */
+  readonly #reported = new Map<number, PeerMembers>();
+  #reportedBySeed: PeerMembers | undefined;
+  /** Cache of the members that unapplied entries add. */
   #addedInLog: { readonly part: string; readonly ids: ReadonlySet<number> } = { part: '', ids: new Set() };
 
   constructor(private readonly context: OwnRecords) {}
 
-  /** Peer `from` tells who the members are. Only the word of a member counts. */
-  hear(from: number, told: PeerMembers): void {
+  /** Stores a peer's member list, if the peer is a member. */
+  hear(from: number, reported: PeerMembers): void {
     const { context } = this;
-    for (const id of this.#told.keys()) if (context.memberById(id) === undefined) this.#told.delete(id);
-    if (context.memberById(from) !== undefined) this.#told.set(from, told);
+    for (const id of this.#reported.keys()) if (context.memberById(id) === undefined) this.#reported.delete(id);
+    if (context.memberById(from) !== undefined) this.#reported.set(from, reported);
   }
 
-  /** A node at an address that an administrator has given tells who the members are. */
-  hearAtSeed(told: PeerMembers): void {
-    this.#toldAtSeed = told;
+  /** Stores a seed node's member list. */
+  hearAtSeed(reported: PeerMembers): void {
+    this.#reportedBySeed = reported;
   }
 
   /** Whether `id` is a member, as far as this node can tell. */
@@ -61,52 +56,45 @@ export class KnownPeers {
     return this.find(id) !== undefined || this.#isInLog(id);
   }
 
-  /** A member, with its data directory as of the newest configuration that this node has heard of. */
+  /** A member, with its data directory according to the newest known configuration. */
   find(id: number): PeerMember | undefined {
     const own = this.context.memberById(id);
-    const told = this.#newest()?.members.find((member) => member.id === id);
-    return told === undefined ? own : { id, instance: told.instance ?? own?.instance };
+    const reported = this.#newest()?.members.find((member) => member.id === id);
+    return reported === undefined ? own : { id, instance: reported.instance ?? own?.instance };
   }
 
-  /** The latest configuration that a member has told, if it is later than this node's own. */
+  /** The newest reported configuration, if it is later than this node's own. */
   #newest(): PeerMembers | undefined {
     const { context } = this;
-    const told = [...this.#told].flatMap(([id, one]) => (context.memberById(id) === undefined ? [] : one));
-    if (this.#toldAtSeed !== undefined) told.push(this.#toldAtSeed);
-    return told
+    const reported = [...this.#reported].flatMap(([id, one]) => (context.memberById(id) === undefined ? [] : one));
+    if (this.#reportedBySeed !== undefined) reported.push(this.#reportedBySeed);
+    return reported
       .filter(({ configIndex }) => configIndex > context.applied.configIndex)
       .sort((left, right) => right.configIndex - left.configIndex)[0];
   }
 
-  /** Whether a change in the log that is not applied yet adds `id`. The log is read once, however often strangers ask. */
+  /** Whether an unapplied change adds `id`. Cached, so that unknown peers cannot force repeated scans. */
   #isInLog(id: number): boolean {
     const { raftLog } = this.context.core.raft;
     const part = `${raftLog.applied} ${raftLog.lastIndex()} ${raftLog.lastTerm()}`;
-    if (this.#addedInLog.part !== part) this.#addedInLog = { part, ids: addedBehind(raftLog) };
+    if (this.#addedInLog.part !== part) this.#addedInLog = { part, ids: unappliedAdditions(raftLog) };
     return this.#addedInLog.ids.has(id);
   }
 }
 
-/** The members as this node tells them to others. */
-export function membersToTell({ applied, members }: NodeContext): PeerMembers {
-  return { configIndex: applied.configIndex, members: members.map(({ id, instance }) => ({ id, instance })) };
-}
-
-/** Ids that changes in the log add which are not applied yet. */
-function addedBehind(raftLog: Readonly<RaftLog>): Set<number> {
+function unappliedAdditions(raftLog: Readonly<RaftLog>): Set<number> {
   const added = new Set<number>();
   const first = Math.max(raftLog.applied + 1, raftLog.firstIndex());
   try {
     raftLog.scan(first, raftLog.lastIndex() + 1, pageBytes, { kind: 'transfer-leader' }, (entries) => {
-      for (const { nodeId, changeType } of entries
-        .filter(isConfChangeEntry)
-        .flatMap((e) => decodeConfChange(e).changes)) {
+      const changes = entries.filter(isConfChangeEntry).flatMap((entry) => decodeConfChange(entry).changes);
+      for (const { nodeId, changeType } of changes) {
         if (changeType !== ConfChangeType.REMOVE_NODE) added.add(nodeId);
       }
       return true;
     });
   } catch (thrown) {
-    // Such a log cannot be read now. The members that are told of count all the same.
+    // If the log cannot be read now, the reported members still count.
     if (!(thrown instanceof RaftError)) throw thrown;
   }
   return added;

@@ -1,12 +1,12 @@
 import { crc32 } from 'node:zlib';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
-import type { StateRecord, StateTxn, StateView } from '../ports.js';
+import type { StateRange, StateRecord, StateTxn, StateView } from '../ports.js';
 import { concatBytes, KeyspacePrefix, readU64, scopedTxn, scopedView, u64Bytes } from './keyspace.js';
 
-/** Events kept. The same on all nodes, since it decides what the keyspace holds. */
+/** Events kept. Must be the same on all nodes. */
 export const HISTORY_EVENTS_MAX = 2000;
-/** So many more are kept until the history is cut back: all of it has to be looked at for that. */
+/** Trimming scans the whole history, so it waits until there are this many extra events. */
 const SPARE_EVENTS = 100;
 
 /**
@@ -17,7 +17,7 @@ const SPARE_EVENTS = 100;
  *  1 seq    type (1 byte), group (8 bytes), event
  * ```
  *
- * A group has what may come in any number without being worth as many records: the events of one type, and the audit records of one caller for one command.
+ * A group is the events of one type, or the audit records of one caller for one command.
  */
 const Table = { summary: 0, event: 1 } as const;
 const SUMMARY_KEY = Uint8Array.of(Table.summary);
@@ -25,26 +25,19 @@ const FIRST_EVENT = Uint8Array.of(Table.event);
 /** Bytes in front of an event. */
 const HEAD_BYTES = 9;
 
-/** An event that is about to be written down: what is left out is empty. */
+/** An event to append. Omitted fields are empty. */
 export type NewEvent = Partial<Omit<HistoryEvent, 'seq' | 'type' | 'cause'>> & Pick<HistoryEvent, 'type' | 'cause'>;
 
 /**
- * Writes an event down, while the entry at `index` is applied. Every replica does the same, with the same outcome.
- *
- * Its sequence number is `index`; of an entry that makes several, each later one gets the number after the one before. An entry that
- * finds its index taken thus takes the next number that is free. Hence numbers are unique, ascend in the order of what happened, are the
- * same on all nodes, and none is below its entry's index.
- *
- * @param txn the node's whole keyspace
- * @param index of the entry that is applied
- * @returns its sequence number
+ * Appends an event while the entry at `index` is applied, and returns its sequence number. That is `index`, or the next
+ * free number if it is taken. So numbers are unique, ascending, and the same on all nodes.
  */
 export function appendEvent(txn: StateTxn, index: number, event: NewEvent): number {
   const table = scopedTxn(txn, KeyspacePrefix.history);
   const { count, forgotten } = readSummary(table);
   const seq = Math.max(index, newestSeq(table) + 1);
   table.put(eventKey(seq), encodeEvent(HistoryEvent.create({ ...event, seq })));
-  const cut = count + 1 > HISTORY_EVENTS_MAX + SPARE_EVENTS ? cutBack(table) : [];
+  const cut = count + 1 > HISTORY_EVENTS_MAX + SPARE_EVENTS ? trim(table) : [];
   table.put(SUMMARY_KEY, u64Bytes(count + 1 - cut.length, Math.max(forgotten, ...cut)));
   return seq;
 }
@@ -54,7 +47,7 @@ export function appendEvent(txn: StateTxn, index: number, event: NewEvent): numb
  * the source of its audit records. So neither a caller nor a node can push out the records of others by making many.
  * @returns sequence numbers of the deleted events
  */
-function cutBack(table: StateTxn): number[] {
+function trim(table: StateTxn): number[] {
   const sources = new Map<string, { length: number; groups: Map<number, number[]> }>();
   let count = 0;
   for (const { key, value } of table.range({ start: FIRST_EVENT })) {
@@ -94,18 +87,8 @@ function decodeEvent(value: Uint8Array): HistoryEvent {
   return HistoryEvent.decode(value.subarray(HEAD_BYTES));
 }
 
-/** What the history holds. */
-export interface HistoryBounds {
-  /** Sequence number of the oldest event; 0 where there is none. */
-  readonly oldest: number;
-  /** Sequence number of the newest event; 0 where there is none. */
-  readonly newest: number;
-  /** Sequence number of the newest event that is not kept any more; 0 where all are. */
-  readonly forgotten: number;
-}
-
-/** @param view a node's whole keyspace */
-export function historyBounds(view: StateView): HistoryBounds {
+/** Sequence numbers of the oldest event, the newest event and the newest deleted event; 0 if there is none. */
+export function historyBounds(view: StateView): { oldest: number; newest: number; forgotten: number } {
   const table = scopedView(view, KeyspacePrefix.history);
   const [first] = [...table.range({ start: FIRST_EVENT, limit: 1 })];
   return {
@@ -115,56 +98,29 @@ export function historyBounds(view: StateView): HistoryBounds {
   };
 }
 
-/**
- * Events after `since`, oldest first.
- * @param view a node's whole keyspace
- * @param types of which there are to be any; empty: all but audit records
- */
-export function* eventsAfter(view: StateView, since: number, types: readonly EventType[]): Iterable<HistoryEvent> {
-  for (const value of recordsAfter(view, since)) {
-    if (isOfTypes({ type: value[0] as EventType }, types)) yield decodeEvent(value);
-  }
-}
-
-/** As `eventsAfter`, the newest first. */
-export function* latestEvents(view: StateView, since: number, types: readonly EventType[]): Iterable<HistoryEvent> {
-  for (const value of recordsAfter(view, since, true)) {
-    if (isOfTypes({ type: value[0] as EventType }, types)) yield decodeEvent(value);
-  }
-}
-
-/** Events after `since` of every type, oldest first. @param view a node's whole keyspace */
-export function* allEventsAfter(view: StateView, since: number): Iterable<HistoryEvent> {
-  for (const value of recordsAfter(view, since)) yield decodeEvent(value);
-}
-
-function* recordsAfter(view: StateView, since: number, reverse = false): Iterable<Uint8Array> {
+/** Events after `since`, oldest first unless reversed. Without `types` it returns all; see `isOfTypes` otherwise. */
+export function* eventsAfter(
+  view: StateView,
+  since: number,
+  types?: readonly EventType[],
+  scan?: Pick<StateRange, 'limit' | 'reverse'>,
+): Iterable<HistoryEvent> {
   if (since >= Number.MAX_SAFE_INTEGER) return;
-  const table = scopedView(view, KeyspacePrefix.history);
-  for (const { value } of table.range({ start: eventKey(since + 1), reverse })) yield value;
+  for (const { value } of scopedView(view, KeyspacePrefix.history).range({ start: eventKey(since + 1), ...scan })) {
+    if (types === undefined || isOfTypes(value[0] as EventType, types)) yield decodeEvent(value);
+  }
 }
 
-/** Whether somebody wants an event who asks for these types; empty: all but audit records. */
-export function isOfTypes({ type }: Pick<HistoryEvent, 'type'>, types: readonly EventType[]): boolean {
+/** Whether a type passes a filter. An empty filter passes everything but audit records. */
+export function isOfTypes(type: EventType, types: readonly EventType[]): boolean {
   return types.length === 0 ? type !== EventType.AUDIT : types.includes(type);
 }
 
-/** Newest events, the newest first. @param txn a node's whole keyspace */
-export function* newestEvents(view: StateView, limit: number): Iterable<HistoryEvent> {
-  const table = scopedView(view, KeyspacePrefix.history);
-  for (const { value } of table.range({ start: FIRST_EVENT, limit, reverse: true })) yield decodeEvent(value);
-}
-
-/** What stands under one key of the history's keyspace. */
-export type StoredHistory =
-  | { readonly type: 'event-summary'; readonly events: number; readonly forgotten: number }
-  | { readonly type: 'event'; readonly event: HistoryEvent };
-
-/** Takes a record of the history's keyspace apart; undefined where it is none of these. @throws Error where it makes no sense */
-export function decodeHistoryRecord({ key, value }: StateRecord): StoredHistory | undefined {
-  if (key[0] === Table.event) return { type: 'event', event: decodeEvent(value) };
+/** Decodes a history record for display. Undefined for an unknown key; throws if the record is malformed. */
+export function decodeHistoryRecord({ key, value }: StateRecord) {
+  if (key[0] === Table.event) return { type: 'event', event: decodeEvent(value) } as const;
   if (key[0] !== Table.summary) return undefined;
-  return { type: 'event-summary', events: readU64(value, 0), forgotten: readU64(value, 8) };
+  return { type: 'event-summary', events: readU64(value, 0), forgotten: readU64(value, 8) } as const;
 }
 
 function newestSeq(table: StateView): number {
@@ -180,40 +136,28 @@ function readSummary(table: StateView): { readonly count: number; readonly forgo
 const eventKey = (seq: number) => concatBytes(FIRST_EVENT, u64Bytes(seq));
 const seqOf = (key: Uint8Array) => readU64(key, 1);
 
-/** Events among which a record is looked for that may have been written down before. */
+/** How many recent events are searched for a duplicate. */
 const REPEATED_WITHIN_EVENTS = 256;
 
-/**
- * Writes an event down, while its entry is applied. An audit record that its node has sent twice, because the answer was lost, is written down
- * once.
- *
- * @param txn the node's whole keyspace
- */
+/** Appends an event, unless it is an audit record that its node has already sent. */
 export function recordEvent(txn: StateTxn, index: number, event: HistoryEvent): void {
   const id = event.audit?.requestId ?? '';
-  // Callers choose the ids of their requests: another record under the same one is no repetition.
+  // Callers choose request ids, so the id alone does not identify a duplicate.
   const isRepeated = ({ node, atMs, cause, audit }: HistoryEvent) =>
     audit?.requestId === id && node === event.node && atMs === event.atMs && cause === event.cause;
-  if (id !== '' && [...newestEvents(txn, REPEATED_WITHIN_EVENTS)].some(isRepeated)) return;
+  const recent = eventsAfter(txn, 0, undefined, { limit: REPEATED_WITHIN_EVENTS, reverse: true });
+  if (id !== '' && [...recent].some(isRepeated)) return;
   appendEvent(txn, index, event);
 }
 
-/** What a change that was begun ends with. Other errors say nothing of what became of an earlier attempt. */
-const outcomes: ReadonlySet<string> = new Set<'ok' | ErrorCode>([
-  'ok',
-  'E_ABORTED',
-  'E_CHANGE_FAILED',
-  'E_CONFLICT',
-  'E_PENDING',
-]);
+/** Final results of a change. Other errors say nothing about an earlier attempt. */
+const outcomes = new Set(['ok', 'E_ABORTED', 'E_CHANGE_FAILED', 'E_CONFLICT', 'E_PENDING']);
 
 /**
- * Which events are to be told: all but audit records of an unknown outcome that another record knows. A leader that leaves does not see the end
- * of the change; its caller sends the same request to the next leader, whose record says what came of it. Either may be written down first.
- *
- * @param view the node's whole keyspace
+ * Returns a filter that hides an audit record with an unknown outcome if another record has the outcome. That happens
+ * when the leader changes and the caller retries. The two records may be in either order.
  */
-export function tellable(view: StateView): (event: HistoryEvent) => boolean {
+export function visibleEvents(view: StateView): (event: HistoryEvent) => boolean {
   let known: ReadonlySet<string> | undefined;
   return (event) => {
     if (event.audit?.result !== ('E_OUTCOME_UNKNOWN' satisfies ErrorCode)) return true;
@@ -226,7 +170,7 @@ export function tellable(view: StateView): (event: HistoryEvent) => boolean {
   };
 }
 
-/** The same for all attempts of one caller at one request. */
+/** A key shared by all attempts at one request. */
 function requestOf({ cause, by, audit }: HistoryEvent): string {
   return JSON.stringify([audit?.requestId, cause, audit?.target, by, audit?.identity]);
 }

@@ -1,19 +1,11 @@
 import { AssertionError, assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/error-codes.js';
-import type { AppliedMark, StateRange, StateRecord, StateTxn, StateView } from '../ports.js';
+import type { ControlCommand } from '../../gen/raftctl/v1/control.js';
+import type { StateRange, StateRecord, StateTxn, StateView } from '../ports.js';
 
 /**
- * First byte of a key: what belongs to whom in the one keyspace that a node replicates. All of it is in snapshots and hashes.
- *
- * ```
- *  0x01 …   the state machine's own
- *  0x02 …   client sessions          (sessions.ts)
- *  0x03 …   members of the cluster   (members.ts)
- *  0x04 …   changes of the members
- *  0x05 …   voters that left
- *  0x06 …   history
- *  0x07     revision of the store   (state/revision.ts)
- * ```
+ * The first byte of each key in the replicated keyspace. Snapshots and hashes cover all of it. Functions in this folder
+ * take the whole keyspace unless they say otherwise, and must give the same result on every replica.
  */
 export const KeyspacePrefix = {
   machine: 0x01,
@@ -25,12 +17,12 @@ export const KeyspacePrefix = {
   revision: 0x07,
 } as const;
 
-/** What `prefix` has of a keyspace, under keys without it. */
+/** The records under `prefix`, with the prefix removed from their keys. */
 export function scopedView(view: StateView, prefix: number): StateView {
   return new ScopedView(view, prefix);
 }
 
-/** The same, to write as well. */
+/** Like `scopedView`, with write access. */
 export function scopedTxn(txn: StateTxn, prefix: number): StateTxn {
   return new ScopedTxn(txn, prefix);
 }
@@ -71,7 +63,7 @@ export class ScopedTxn extends ScopedView implements StateTxn {
   }
 }
 
-/** A key with the prefix before it. Storage makes a string of it, which Node does for a `Buffer` alone: of another array V8 first copies the bytes. */
+/** Returns a `Buffer`, because storage can convert that to a string without a copy. */
 export function prefixed(prefix: number, key: Uint8Array): Uint8Array {
   const bytes = Buffer.allocUnsafe(key.length + 1);
   bytes[0] = prefix;
@@ -79,7 +71,7 @@ export function prefixed(prefix: number, key: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** First key after all that start with `prefix`, none of whose bytes may all be 0xff. */
+/** The first key after all keys that start with `prefix`. */
 export function endOfPrefix(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   assert(last >= 0, 'a prefix of 0xff bytes has no end');
@@ -88,7 +80,7 @@ export function endOfPrefix(prefix: Uint8Array): Uint8Array {
   return end;
 }
 
-/** Byte strings one after the other. */
+/** Concatenates byte strings. */
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let offset = 0;
@@ -99,7 +91,7 @@ export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-/** Safe integers as 8 bytes each, big-endian: their byte order is their order. */
+/** Encodes safe integers as 8 bytes each, big-endian, so that byte order equals numeric order. */
 export function u64Bytes(...values: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(values.length * 8);
   for (let position = 0; position < values.length; position++) {
@@ -111,7 +103,7 @@ export function u64Bytes(...values: readonly number[]): Uint8Array {
   return bytes;
 }
 
-/** Byte by byte: a view of a few bytes costs more than they do. */
+/** Writes byte by byte, which is cheaper than creating a `DataView`. */
 function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;
@@ -119,21 +111,18 @@ function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
-function readU32(bytes: Uint8Array, at: number): number {
-  if (at + 4 > bytes.length) throw new RangeError(`there are no 4 bytes at ${at} of ${bytes.length}`);
-  const byte = (offset: number) => bytes[at + offset] as number;
-  return ((byte(0) << 24) | (byte(1) << 16) | (byte(2) << 8) | byte(3)) >>> 0;
-}
-
 /** The integer that `u64Bytes` wrote at `offset`. */
 export function readU64(bytes: Uint8Array, offset: number): number {
-  return readU32(bytes, offset) * TWO_32 + readU32(bytes, offset + 4);
+  if (offset + 8 > bytes.length) throw new RangeError(`there are no 8 bytes at ${offset} of ${bytes.length}`);
+  let value = 0;
+  for (let at = offset; at < offset + 8; at++) value = value * 256 + (bytes[at] as number);
+  return value;
 }
 
 const TWO_32 = 2 ** 32;
 
-/** Where in the log a control command stands: the mark before it is applied, with its own index and term. */
-export type ControlPosition = AppliedMark;
+/** A command that changes the cluster's own records rather than the state machine (control.proto). */
+export type Control = NonNullable<ControlCommand['command']>;
 
-/** What a control command came to: nothing to say, or why it no longer fits. */
+/** Undefined if a control command succeeded, or else why it was refused. */
 export type ControlOutcome = undefined | { readonly code: ErrorCode; readonly message: string };

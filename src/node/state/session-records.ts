@@ -10,22 +10,22 @@ import { concatBytes, readU64, u64Bytes } from './keyspace.js';
  * ```
  *  0                              number of sessions
  *  1 lastUsed                     client id: sessions in the order of their last use, by log index
- *  2 client id                    lastUsed, lowestPending, number of results, highest sequence so far, last sequences of the batches
+ *  2 client id                    a SessionRecord
  *  3 length, client id, sequence  index, term, digest of the proposal, result
- *  4 length, client id, sequence  results of a batch with their digests, under the last of its sequences (BatchResults)
+ *  4 length, client id, sequence  results and digests of a batch, under its last sequence (BatchResults)
  * ```
  */
 const Table = { count: 0, byUse: 1, session: 2, result: 3, batch: 4 } as const;
 export const COUNT_KEY = Uint8Array.of(Table.count);
 export const BY_USE_PREFIX = Uint8Array.of(Table.byUse);
 
-/** A session as it is kept. Invariant: no result, and no last one of a batch, has a sequence below `lowestPending`. */
+/** A stored session. Invariant: no single result and no end of a batch has a sequence below `lowestPending`. */
 export interface SessionRecord {
   readonly lastUsed: number;
   readonly lowestPending: number;
-  /** Kept one by one. */
+  /** The number of results that are stored singly. */
   readonly results: number;
-  /** Of a higher sequence there is no result: it need not be looked for, and that would be the dearest part of most proposals. */
+  /** The highest sequence so far. It saves new proposals the costly search for an earlier result. */
   readonly highest: number;
   /** Last sequences of the batches whose results are kept, ascending. */
   readonly batches: readonly number[];
@@ -52,108 +52,75 @@ export function writeSession(txn: StateTxn, client: Uint8Array, session: Session
   txn.put(sessionKey(client), u64Bytes(lastUsed, lowestPending, results, highest, ...batches));
 }
 
-/** A result as a session remembers it. */
-export interface KeptResult extends Omit<ProposalResult, 'duplicate'> {
-  /** CRC-32 of the proposal that it is of. */
+/** A stored result, with the CRC-32 of its proposal. */
+interface KeptResult extends Omit<ProposalResult, 'duplicate'> {
   readonly digest: number;
 }
 
-export function writeResult(
-  txn: StateTxn,
-  client: Uint8Array,
-  sequence: number,
-  { index, term, digest, result }: KeptResult,
-): void {
-  txn.put(resultKey(client, sequence), concatBytes(u64Bytes(index, term, digest), result));
+export function writeResult(txn: StateTxn, client: Uint8Array, sequence: number, kept: KeptResult): void {
+  txn.put(resultKey(client, sequence), concatBytes(u64Bytes(kept.index, kept.term, kept.digest), kept.result));
 }
 
-/** @param last sequence of the last one of the batch */
-export function writeBatchResults(txn: StateTxn, client: Uint8Array, last: number, results: BatchResults): void {
-  txn.put(batchKey(client, last), encode(BatchResults, results, stateMemory));
+/** Results per record of a batch, so that each record fits into a snapshot. Must be the same on all nodes. */
+const BATCH_RESULTS_BYTES = 256 * 1024;
+
+/** Stores the results of the sequences from `first` on. Returns the last sequence of each record written. */
+export function writeBatchResults(txn: StateTxn, client: Uint8Array, first: number, batch: BatchResults): number[] {
+  const { index, term, results, digests } = batch;
+  const written: number[] = [];
+  let start = 0;
+  let bytes = 0;
+  for (const [position, { length }] of results.entries()) {
+    const end = position + 1;
+    bytes += length;
+    if (bytes < BATCH_RESULTS_BYTES && end < results.length) continue;
+    const part = { index, term, results: results.slice(start, end), digests: digests.slice(start, end) };
+    txn.put(batchKey(client, first + position), encode(BatchResults, part, stateMemory));
+    written.push(first + position);
+    start = end;
+    bytes = 0;
+  }
+  return written;
 }
 
-/** The result of a proposal that was applied alone. */
-export function readSingleResult(view: StateView, client: Uint8Array, sequence: number): KeptResult | undefined {
-  const bytes = view.get(resultKey(client, sequence));
-  return bytes === undefined ? undefined : decodeResult(bytes);
-}
-
-const resultNumbers = 3;
-
-function decodeResult(bytes: Uint8Array): KeptResult {
-  const [index, term, digest] = [readU64(bytes, 0), readU64(bytes, 8), readU64(bytes, 16)];
-  return { index, term, digest, result: bytes.subarray(resultNumbers * 8) };
-}
-
-/** The result of a proposal that was applied in the batch whose last sequence is this one; undefined where it was in none. */
-export function readBatchedResult(
-  view: StateView,
-  client: Uint8Array,
-  last: number,
-  sequence: number,
-): KeptResult | undefined {
-  const bytes = view.get(batchKey(client, last));
-  if (bytes === undefined) return undefined;
+/** The stored result of a sequence, whether it was applied alone or in a batch. */
+export function readResult(view: StateView, client: Uint8Array, sequence: number): KeptResult | undefined {
+  const single = view.get(resultKey(client, sequence));
+  if (single !== undefined) return decodeResult(single);
+  const last = readSession(view, client)?.batches.find((batch) => batch >= sequence);
+  const bytes = last && view.get(batchKey(client, last));
+  if (!bytes) return undefined;
   const { index, term, results, digests } = BatchResults.decode(bytes);
   const position = sequence - last + results.length - 1;
   const [result, digest] = [results[position], digests[position]];
   return result === undefined || digest === undefined ? undefined : { index, term, digest, result };
 }
 
-/** What stands under one key of the sessions' keyspace. */
-export type StoredSession =
-  | { readonly type: 'session-count'; readonly sessions: number }
-  | { readonly type: 'session-use'; readonly clientId: string; readonly lastUsed: number }
-  | {
-      readonly type: 'session';
-      readonly clientId: string;
-      readonly lastUsed: number;
-      readonly lowestPending: number;
-      readonly results: number;
-    }
-  | {
-      readonly type: 'session-result';
-      readonly clientId: string;
-      readonly sequence: number;
-      readonly index: number;
-      readonly term: number;
-      readonly digest: number;
-      readonly result: Uint8Array;
-    }
-  | {
-      readonly type: 'session-batch';
-      readonly clientId: string;
-      /** Of the first proposal and of the last one. */
-      readonly firstSequence: number;
-      readonly sequence: number;
-      readonly index: number;
-      readonly term: number;
-    };
+function decodeResult(bytes: Uint8Array): KeptResult {
+  return { index: readU64(bytes, 0), term: readU64(bytes, 8), digest: readU64(bytes, 16), result: bytes.subarray(24) };
+}
 
-/** Takes a record of the sessions' keyspace apart; undefined where it is none of these. @throws RangeError where it is cut short */
-export function decodeSessionRecord({ key, value }: StateRecord): StoredSession | undefined {
+/** Decodes a session record for display. Undefined for an unknown key; throws if the record is truncated. */
+export function decodeSessionRecord({ key, value }: StateRecord) {
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   const end = 2 + (key[1] ?? 0);
   const named = () => ({ clientId: text(key.subarray(2, end)), sequence: readU64(key, end) });
   switch (key[0]) {
     case Table.count:
-      return { type: 'session-count', sessions: readU64(value, 0) };
+      return { type: 'session-count', sessions: readU64(value, 0) } as const;
     case Table.byUse:
-      return { type: 'session-use', clientId: text(value), lastUsed: readU64(key, 1) };
+      return { type: 'session-use', clientId: text(value), lastUsed: readU64(key, 1) } as const;
     case Table.session: {
       const [lastUsed, lowestPending, results] = [readU64(value, 0), readU64(value, 8), readU64(value, 16)];
-      return { type: 'session', clientId: text(key.subarray(1)), lastUsed, lowestPending, results };
+      return { type: 'session', clientId: text(key.subarray(1)), lastUsed, lowestPending, results } as const;
     }
     case Table.result:
-      return {
-        type: 'session-result',
-        ...named(),
-        ...decodeResult(value),
-      };
+      return { type: 'session-result', ...named(), ...decodeResult(value) } as const;
     case Table.batch: {
       const { index, term, results } = BatchResults.decode(value);
       const { clientId, sequence } = named();
-      return { type: 'session-batch', clientId, firstSequence: sequence - results.length + 1, sequence, index, term };
+      const firstSequence = sequence - results.length + 1;
+      return { type: 'session-batch', clientId, firstSequence, sequence, index, term } as const;
     }
     default:
       return undefined;

@@ -1,4 +1,5 @@
-import type { BatchResults, Session } from '../../gen/raftctl/v1/proposal.js';
+import type { Session } from '../../gen/raftctl/v1/proposal.js';
+import type { EntryId } from '../../gen/raftctl/v1/transport.js';
 import type { ProposalResult } from '../api.js';
 import type { StateTxn, StateView } from '../ports.js';
 import { endOfPrefix, readU64, u64Bytes } from './keyspace.js';
@@ -7,10 +8,8 @@ import {
   batchKey,
   byUseKey,
   COUNT_KEY,
-  type KeptResult,
-  readBatchedResult,
+  readResult,
   readSession,
-  readSingleResult,
   resultKey,
   resultPrefix,
   type SessionRecord,
@@ -20,50 +19,41 @@ import {
   writeSession,
 } from './session-records.js';
 
-/** Bytes of a client id, at most. */
+/** The longest client id. */
 export const CLIENT_ID_BYTES_MAX = 64;
-/** Results kept of one session; one more makes the lowest sequence forgotten, as if the client had said that it has its answer. */
+/** Results kept per session. Beyond that the lowest sequence is dropped, as if the client had its answer. */
 export const SESSION_RESULTS_MAX = 1024;
-/** Sessions kept; the least recently used goes first. The same on all nodes, since it decides what is applied. */
+/** Sessions kept; the least recently used is evicted first. Must be the same on all nodes. */
 export const SESSIONS_MAX = 100_000;
-/** Entries within which two uses of a session count as one: so exact is "least recently". */
+/** Uses of a session within this many entries count as one for the eviction order. */
 export const SESSION_USE_GRAIN_ENTRIES = 1024;
-/** Bytes of results past which a batch goes on in another record: one that is too large would not fit a snapshot. The same on all nodes. */
-const BATCH_RESULTS_BYTES = 256 * 1024;
-/** Results that are looked for one by one rather than as a range. */
+/** Up to this many results are read by key, which is cheaper than a range scan. */
 const POINT_READS_MAX = 32;
-/** Sessions that one entry evicts at most, so that a lowered limit is reached in small steps. */
+/** Spreads evictions over many entries after the limit is lowered. */
 const EVICTIONS_PER_ENTRY_MAX = 2;
 
 /**
- * The outcome of a proposal with a session: a result, now or from the first time, or a sentence why it was not applied. `expired`: the session cannot
- * tell whether it was applied before. `reused`: its sequence was that of another proposal.
+ * A result, or why the proposal was not applied. `expired`: the session cannot tell whether it was applied before.
+ * `reused`: a different proposal had the same sequence.
  */
 export type SessionOutcome = ProposalResult | { readonly expired: string } | { readonly reused: string };
 
 /** The proposals of a session that share an entry. */
-export interface SessionCommands {
-  /** Tells the command at this position from others: a repetition has the same digest. */
+interface SessionCommands {
+  /** A retry has the same digest as the first attempt. */
   readonly digest: (position: number) => number;
-  /** Applies the command; called once, or not at all. */
+  /** Applies the command. Called at most once per position. */
   readonly execute: (position: number) => Uint8Array;
 }
 
-/** What decides what is applied and kept, and is therefore the same on all nodes of a cluster. */
+/** Must be the same on all nodes, because it decides what is applied and stored. */
 export interface SessionRules {
-  /** Sessions kept. */
   readonly sessionsMax: number;
-  /** A result as it is remembered: a session has many, and those of one client may each have a whole value in them. */
+  /** Shortens a large result for storage. */
   readonly shorten: (result: Uint8Array) => Uint8Array;
 }
 
-/** Where in the log a proposal is applied. */
-export interface Place {
-  readonly index: number;
-  readonly term: number;
-}
-
-/** Why a session cannot be one; undefined where it can. */
+/** Why a session is invalid, or undefined. */
 export function sessionProblem(session: Session): string | undefined {
   const length = Buffer.byteLength(session.clientId);
   if (length === 0) return 'the client id of the session is empty';
@@ -79,22 +69,18 @@ export function sessionProblem(session: Session): string | undefined {
 }
 
 /**
- * Applies a proposal of a session once, however often and in whatever order its client sends it (Thesis §6.3). What is kept is a
- * function of the log alone, and small: who asks again for a large result gets its short form.
+ * Applies a proposal exactly once, however often and in whatever order it arrives (Thesis §6.3). A retry gets the
+ * stored result, which may be shortened. A refused proposal changes nothing.
  *
- * A session begins with the first proposal of a client that has had no answer yet (`lowestPending` 0 or 1). Where a client says
- * that it had answers and nothing is known of it, its session was evicted: its proposal is refused as expired, because it might be
- * a repetition of one that was applied. An expired proposal changes nothing. Nor does one that has the sequence of another one: its client was
- * started again and counts from 1.
- *
+ * A session begins with a proposal whose `lowestPending` is 0 or 1. An unknown client with a higher value was evicted.
+ * Its proposal is refused as expired, because it might be a retry.
  * @param txn the sessions' keyspace
- * @param position of the proposal in its entry
  */
 export function applyOnce(
   txn: StateTxn,
   session: Session,
   rules: SessionRules,
-  entry: Place,
+  entry: EntryId,
   commands: SessionCommands,
   position = 0,
 ): SessionOutcome {
@@ -134,16 +120,13 @@ export function applyOnce(
   return { index, term, result, duplicate: !isSingle };
 }
 
-/**
- * The same for proposals whose sequences count on from that of the first one. What new ones have come to is remembered together, which costs little
- * more than one; those that may be repetitions are applied one by one.
- */
+/** Like `applyOnce` for consecutive sequences. New results are stored together; possible retries go one by one. */
 export function applyBatchOnce(
   txn: StateTxn,
   first: Session,
   count: number,
   rules: SessionRules,
-  entry: Place,
+  entry: EntryId,
   commands: SessionCommands,
 ): SessionOutcome[] {
   const client = Buffer.from(first.clientId);
@@ -157,62 +140,26 @@ export function applyBatchOnce(
     });
   }
   const results = positions.map(commands.execute);
-  const kept = { results: results.map(rules.shorten), digests: positions.map(commands.digest) };
-  const written = writeResults(txn, client, first.sequence, entry, kept);
   const { index, term } = entry;
+  const kept = { index, term, results: results.map(rules.shorten), digests: positions.map(commands.digest) };
+  const written = writeBatchResults(txn, client, first.sequence, kept);
   const highest = first.sequence + count - 1;
   const { lowestPending = 1, results: singles = 0, batches = [] } = known ?? {};
   const session = { lastUsed: index, lowestPending, results: singles, highest, batches: [...batches, ...written] };
-  // So many of the last sequences may be asked for again, as where each is kept alone.
+  // Keep as many sequences as for single results.
   const wanted = Math.max(lowestPending, first.lowestPending, highest - SESSION_RESULTS_MAX + 1);
   use(txn, client, known, forgetResults(txn, client, session, wanted));
   evict(txn, rules.sessionsMax);
   return results.map((result) => ({ index, term, result, duplicate: false }));
 }
 
-/** Writes results down in records of a bounded size. @returns the last sequence of each record */
-function writeResults(
-  txn: StateTxn,
-  client: Uint8Array,
-  first: number,
-  { index, term }: Place,
-  { results, digests }: Pick<BatchResults, 'results' | 'digests'>,
-): number[] {
-  const written: number[] = [];
-  let start = 0;
-  let bytes = 0;
-  for (const [position, { length }] of results.entries()) {
-    bytes += length;
-    if (bytes < BATCH_RESULTS_BYTES && position < results.length - 1) continue;
-    const last = first + position;
-    const [from, to] = [start, position + 1];
-    writeBatchResults(txn, client, last, {
-      ...{ index, term, results: results.slice(from, to), digests: digests.slice(from, to) },
-    });
-    written.push(last);
-    start = position + 1;
-    bytes = 0;
-  }
-  return written;
-}
-
-/** Sessions that are kept. */
+/** The number of stored sessions. */
 export function countSessions(view: StateView): number {
   const count = view.get(COUNT_KEY);
   return count === undefined ? 0 : readU64(count, 0);
 }
 
-function readResult(txn: StateTxn, client: Uint8Array, sequence: number): KeptResult | undefined {
-  const single = readSingleResult(txn, client, sequence);
-  if (single !== undefined) return single;
-  const last = readSession(txn, client)?.batches.find((batch) => batch >= sequence);
-  return last === undefined ? undefined : readBatchedResult(txn, client, last, sequence);
-}
-
-/**
- * Removes the results below `wanted`, and the lowest one of those that are kept alone where there is one too many.
- * @returns the session without them
- */
+/** Deletes the results below `wanted`, and the lowest single one if there are too many. Returns the new session. */
 function forgetResults(txn: StateTxn, client: Uint8Array, session: SessionRecord, wanted: number): SessionRecord {
   const batches = session.batches.filter((last) => last >= wanted);
   for (const last of session.batches) if (last < wanted) txn.delete(batchKey(client, last));
@@ -228,7 +175,7 @@ function forgetResults(txn: StateTxn, client: Uint8Array, session: SessionRecord
   return forgetResults(txn, client, { ...left, results: left.results - 1 }, lowestPending);
 }
 
-/** Keys of the results that are there in [from, to). Mostly that is none or a few, which are asked for one by one: a range costs more. */
+/** Keys of the stored results in [from, to). */
 function resultsBetween(txn: StateTxn, client: Uint8Array, from: number, to: number): Uint8Array[] {
   if (to - from > POINT_READS_MAX) {
     return Array.from(txn.range({ start: resultKey(client, from), end: resultKey(client, to) }), ({ key }) => key);
@@ -237,7 +184,7 @@ function resultsBetween(txn: StateTxn, client: Uint8Array, from: number, to: num
   return keys.filter((key) => txn.get(key) !== undefined);
 }
 
-/** Writes a session down as one of the most recently used; one that was so a moment ago keeps its place, which saves two writes an entry. */
+/** Stores a session as recently used. One that was used just before keeps its place, which saves two writes. */
 function use(txn: StateTxn, client: Uint8Array, before: SessionRecord | undefined, after: SessionRecord): void {
   const keepsPlace = before !== undefined && after.lastUsed - before.lastUsed < SESSION_USE_GRAIN_ENTRIES;
   const lastUsed = keepsPlace ? before.lastUsed : after.lastUsed;

@@ -15,8 +15,8 @@ afterEach(() => cluster.close());
 const update = (id: number, to: Partial<UpdateMemberRequest>) =>
   cluster.onLeader(({ node }) => node.updateMember(UpdateMemberRequest.fromPartial({ id, ...to })));
 
-describe('a change comes to an end', () => {
-  it('where an abort was noted that comes too late', async () => {
+describe('a change completes', () => {
+  it('if a noted abort comes too late', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     await cluster.start(2);
     const leader = await cluster.leader();
@@ -24,7 +24,7 @@ describe('a change comes to an end', () => {
     await put(leader, 'so that node 2 has something');
     await cluster.until(() => shape(cluster.at(2)) === '1//2/' || undefined);
     await cluster.crash(2);
-    // Node 1 alone makes node 2 a voter, which is not there: it cannot lead any more.
+    // Node 1 makes the absent node 2 a voter, and so loses its quorum.
     const wanted = { voters: sets(1, 2), acceptRisks: ['learner-ready', 'incoming-quorum-live'] };
     const id = await begin(leader, wanted);
     await cluster.until(() => (shape(leader) === '12///' && leader.node.status().leader === 0) || undefined);
@@ -34,7 +34,7 @@ describe('a change comes to an end', () => {
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE, abortRequested: false });
   });
 
-  it('under whoever is to lead, although the others rank higher', async () => {
+  it('under the requested leader, although other nodes have a higher priority', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
     const leader = await lead(cluster, 1);
@@ -45,8 +45,8 @@ describe('a change comes to an end', () => {
   });
 });
 
-describe('who watches a change and does not read on', () => {
-  it('finds all that has happened, but of the progress one word', async () => {
+describe('a watcher that stops reading', () => {
+  it('gets every phase, but only one progress event', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const isProgress = ({ catchUp }: ChangeMembersResponse) => catchUp.length > 0;
@@ -66,7 +66,7 @@ describe('who watches a change and does not read on', () => {
 });
 
 describe('a member that is updated while a change runs', () => {
-  it('stays as it was updated', async () => {
+  it('keeps the update', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const [second, fourth] = peers(2, 4);

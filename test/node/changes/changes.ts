@@ -13,12 +13,12 @@ export const peers = (...ids: number[]) => ids.map((id) => MemoryCluster.member(
 
 let requests = 0;
 
-/** A request with an id of its own. */
+/** A request with a unique id. */
 export function request(wanted: Partial<ChangeMembersRequest>): ChangeMembersRequest {
   return ChangeMembersRequest.fromPartial({ requestId: `change-${++requests}`, ...wanted });
 }
 
-/** Asks for a change and listens to its end. */
+/** Requests a change and follows it to its end. */
 export async function change(
   running: TestNode,
   wanted: Partial<ChangeMembersRequest>,
@@ -28,7 +28,7 @@ export async function change(
   return events;
 }
 
-/** Asks for a change and listens until it has come to `phase`, no longer. */
+/** Requests a change and follows it until `phase`. */
 export async function begin(
   running: TestNode,
   wanted: Partial<ChangeMembersRequest>,
@@ -40,7 +40,7 @@ export async function begin(
       if (event.phase === phase) return event.changeId;
     }
   } catch (thrown) {
-    // A node that is slow for a moment may lose its place before that: the change goes on under the next leader.
+    // A slow node may lose the leadership first. The change then continues under the next leader.
     if (thrown instanceof RaftctlError && thrown.code === 'E_OUTCOME_UNKNOWN') return asked.requestId;
     throw thrown;
   }
@@ -69,7 +69,7 @@ export async function lead(cluster: MemoryCluster, id: number): Promise<TestNode
       await leader.node.transferLeader(id, undefined);
       await cluster.until(() => cluster.at(id).node.status().leader === id || undefined);
     } catch (thrown) {
-      // On a busy machine the time of a transfer may be over before its target has heard of it.
+      // A transfer may time out before its target hears of it.
       if (!(thrown instanceof RaftctlError && thrown.code === 'E_TRANSFER_TIMEOUT')) throw thrown;
     }
   }

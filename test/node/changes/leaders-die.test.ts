@@ -7,7 +7,7 @@ import { begin, change, ended, lead, peers, request, sets, shape } from './chang
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
 
-/** Drops the leader of {1,2,3} on its way to {2,3,4,5} as soon as the change is in `phase`. */
+/** Kills the leader when the change from {1,2,3} to {2,3,4,5} reaches `phase`. */
 async function leaderDiesIn(phase: ChangePhase): Promise<string> {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   for (const id of [4, 5]) await cluster.start(id);
@@ -27,8 +27,8 @@ describe('a change whose leader dies', () => {
     ChangePhase.HANDING_OVER,
     ChangePhase.LEAVING_JOINT,
     ChangePhase.VERIFYING,
-  ])('is carried on by the next one (phase %i)', async (phase) => {
-    // A leader that leaves hands over while joint: in the last two phases it is somebody else who dies.
+  ])('is continued by the next leader (phase %i)', async (phase) => {
+    // A leaving leader hands over while joint, so in the last two phases its successor dies.
     const isLate = phase === ChangePhase.LEAVING_JOINT || phase === ChangePhase.VERIFYING;
     const id = isLate ? await heirDiesIn(phase) : await leaderDiesIn(phase);
     const record = await ended(cluster, id);
@@ -49,7 +49,7 @@ describe('a change whose leader dies', () => {
     return id;
   }
 
-  it('is told of by the next leader to whoever asks again with the same id, and made once', async () => {
+  it('is applied once, and the next leader answers a retry with the same id', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
     const first = await lead(cluster, 1);
@@ -74,7 +74,7 @@ describe('a change whose leader dies', () => {
     expect(third.node.listChanges(0)).toHaveLength(1);
   });
 
-  it('goes on when all nodes stop at once and start again', async () => {
+  it('continues after all nodes restart at once', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     // Node 4 is not there yet: the change waits for it.
@@ -87,7 +87,7 @@ describe('a change whose leader dies', () => {
 });
 
 describe('of two operators', () => {
-  it('one begins, and the other is told so', async () => {
+  it('one begins a change, and the other is refused', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     for (const id of [4, 5]) await cluster.start(id);
@@ -100,7 +100,7 @@ describe('of two operators', () => {
     expect(shape(leader)).toBe('123//4/');
   });
 
-  it('who ask for the same with one id both see it through', async () => {
+  it('both follow the change if they send the same request and id', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     await cluster.start(4);
@@ -130,7 +130,7 @@ describe('of two operators', () => {
     expect(events.at(-1)).toMatchObject({ phase: ChangePhase.DONE });
   });
 
-  it('one has a plan that still holds, though a member has been heard of since', async () => {
+  it('one has a plan that stays valid when a member connects', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await lead(cluster, 1);
     await change(leader, { learners: sets(4), peers: peers(4) });

@@ -15,10 +15,10 @@ afterEach(() => cluster.close());
 const manual = { when: PromoteWhen.MANUAL, voterDownMs: 0 };
 const whenDown = { when: PromoteWhen.VOTER_DOWN, voterDownMs: 1 };
 
-/** Node 4 is to be a fourth voter. */
+/** Makes node 4 a fourth voter. */
 const fourth = { voters: sets(1, 2, 3, 4), peers: peers(4) };
 
-/** Asks for a change, and reads until nothing more happens by itself. */
+/** Requests a change, and follows it until it ends or pauses. */
 async function follow(wanted: Partial<ChangeMembersRequest>): Promise<ChangeMembersResponse[]> {
   const events: ChangeMembersResponse[] = [];
   const asked = request(wanted);
@@ -31,7 +31,7 @@ async function follow(wanted: Partial<ChangeMembersRequest>): Promise<ChangeMemb
 const phase = () => cluster.leader().then(({ node }) => node.getChange('').change?.phase);
 
 describe('a change that waits to be promoted', () => {
-  it('has its new voter ready, goes on when somebody asks, and is the next leader’s as well', async () => {
+  it('keeps its learner ready, survives a leader change, and continues on request', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
     const first = await lead(cluster, 1);
@@ -41,7 +41,7 @@ describe('a change that waits to be promoted', () => {
     expect(shape(first)).toBe('123//4/');
     await expect(follow({ learners: sets() })).rejects.toThrow('is running: 4 ready');
 
-    // Who leads may change: nothing is under way.
+    // A transfer is allowed while the change waits.
     await cluster.onLeader(({ node }) => node.transferLeader(2, undefined));
     await lead(cluster, 2);
     expect(await phase()).toBe(ChangePhase.READY);
@@ -50,14 +50,14 @@ describe('a change that waits to be promoted', () => {
     expect(change).toMatchObject({ promotionRequested: true });
     expect(await ended(cluster, asked.id)).toMatchObject({ result: ChangeResult.DONE });
     expect(shape(await cluster.leader())).toBe('1234///');
-    // The same again, as after an answer that got lost.
+    // Retry, as after a lost response.
     await cluster.onLeader(({ node }) => node.promoteChange(asked));
     const { events } = (await cluster.leader()).node.listEvents({ since: 0, types: [], limit: 0 });
     const [requested] = events.filter(({ cause }) => cause === 'promotion-requested');
     expect(requested).toMatchObject({ by: 'anna@desk', reason: 'OPS-9', text: 'to be promoted by anna@desk: OPS-9' });
   });
 
-  it('is taken back like any other: the learner that it added goes', async () => {
+  it('can be aborted, which removes the learner that it added', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
     const id = (await follow({ ...fourth, promotion: manual }))[0]?.changeId ?? '';
@@ -68,7 +68,7 @@ describe('a change that waits to be promoted', () => {
     await expect(promoted).rejects.toThrow('does not wait to be promoted: it is aborted');
   });
 
-  it('promotes by itself when a voter has been down for so long', async () => {
+  it('promotes automatically when a voter has been down long enough', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
     await lead(cluster, 1);
@@ -80,7 +80,7 @@ describe('a change that waits to be promoted', () => {
     expect(shape(await cluster.leader())).toBe('1234///');
   });
 
-  it('of a node that is to take a voter’s place waits for just that one to be down', async () => {
+  it('waits for the replaced voter to be down, and ignores the others', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
     await lead(cluster, 1);
@@ -96,7 +96,7 @@ describe('a change that waits to be promoted', () => {
     expect(shape(await cluster.leader())).toBe('134///');
   });
 
-  it('is not given up where the spare rests for a while', async () => {
+  it('does not fail if the spare is idle for a while', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
     const id = (await follow({ ...fourth, promotion: manual, stallMs: 1000 }))[0]?.changeId ?? '';
@@ -111,11 +111,11 @@ describe('a change that waits to be promoted', () => {
 });
 
 describe('a new node that is slower than the writes', () => {
-  it('is given up after its rounds, and stays a learner', async () => {
+  it('fails the change after the last round, and stays a learner', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const id = await begin(leader, { ...fourth, maxRounds: 1 }, ChangePhase.CATCHING_UP);
-    // Its first round lasts for longer than an election time-out, since it is not there for so long.
+    // The node starts late, so its first round takes longer than an election timeout.
     const { electionTimeoutMs } = leader.node.status();
     await cluster.until(() => leader.node.getChange(id).stillMs > 2 * electionTimeoutMs || undefined);
     await cluster.start(4);
@@ -145,7 +145,7 @@ describe('a change that keeps a spare', () => {
     expect(shape(await cluster.leader())).toBe('1234///');
   });
 
-  it('can be taken back while the spare is not ready', async () => {
+  it('can be aborted while the spare is not ready', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const id = await begin(leader, { learners: sets(4), peers: peers(4), keepSpare: true }, ChangePhase.CATCHING_UP);

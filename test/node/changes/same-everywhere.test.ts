@@ -9,7 +9,7 @@ import { change, ended, peers, request, sets, shape } from './changes.js';
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
 
-/** All that a node has of the changes and of the history, as text. */
+/** A node's change records and history, as text. */
 function keyspace({ store }: TestNode): string {
   const start = prefixed(KeyspacePrefix.changes, new Uint8Array());
   const end = prefixed(KeyspacePrefix.history + 1, new Uint8Array());
@@ -17,7 +17,7 @@ function keyspace({ store }: TestNode): string {
   return Array.from(store.view().range({ start, end }), ({ key, value }) => `${hex(key)}=${hex(value)}`).join('\n');
 }
 
-/** Resolves when these nodes have applied and flushed all that there is. */
+/** Resolves when these nodes have applied and flushed the whole log. */
 async function level(ids: readonly number[]): Promise<void> {
   await cluster.until(() => {
     const ends = ids
@@ -64,7 +64,7 @@ describe('records of changes', () => {
   });
 });
 
-describe('changes under nodes that die by chance', () => {
+describe('changes under random crashes', () => {
   const seed = Number(process.env['RAFTCTL_SEED'] ?? 20261121);
 
   it(`end as their records say (RAFTCTL_SEED=${seed})`, { timeout: 120_000 }, async () => {
@@ -102,7 +102,7 @@ describe('changes under nodes that die by chance', () => {
     expect(new Set(members.map((id) => keyspace(cluster.at(id)))).size).toBe(1);
   });
 
-  /** Asks until the change has ended, while nodes die and come back. Undefined where there was nothing to change. */
+  /** Retries until the change ends, while nodes crash and restart. Undefined if there was nothing to change. */
   async function seeThrough(
     wanted: ReturnType<typeof request>,
     random: () => number,
@@ -127,6 +127,6 @@ describe('changes under nodes that die by chance', () => {
     }
   }
 
-  /** What a call may end with whose leader dies, is not the leader any more, or is only just elected. */
+  /** Errors that a leader change can cause. */
   const expected = /^E_(OUTCOME_UNKNOWN|NOT_LEADER|NO_LEADER|NO_QUORUM|STOPPED|CONFLICT|REFUSED|TRANSFER_IN_PROGRESS)$/;
 });

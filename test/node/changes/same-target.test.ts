@@ -6,17 +6,17 @@ import { begin, change, ended, peers, phasesOf, sets, shape } from './changes.js
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
 
-/** A leader of {1,2,3}, with other nodes that are up and no members. */
+/** The leader of {1,2,3}. Other nodes are running but are not members. */
 async function leaderBeside(...ids: readonly number[]): Promise<TestNode & { id: number }> {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   for (const id of ids) await cluster.start(id);
   return cluster.leader();
 }
 
-describe('several callers who want the same members', () => {
+describe('several callers with the same target', () => {
   const four = { voters: sets(1, 2, 3, 4), peers: peers(4) };
 
-  it('at the same moment all see one change through', async () => {
+  it('share one change if they ask at the same time', async () => {
     const leader = await leaderBeside(4);
     const all = await Promise.all([change(leader, four), change(leader, four), change(leader, four)]);
     for (const events of all) expect(phasesOf(events).at(-1)).toBe('DONE');
@@ -24,7 +24,7 @@ describe('several callers who want the same members', () => {
     expect(shape(leader)).toBe('1234///');
   });
 
-  it('see it through from wherever it stands, and what was asked of the members of before counts as done after it', async () => {
+  it('can join the change in any phase, and a request for the old configuration succeeds after it', async () => {
     const leader = await leaderBeside();
     const { configIndex } = leader.node.status();
     const id = await begin(leader, four, ChangePhase.CATCHING_UP);
@@ -39,7 +39,7 @@ describe('several callers who want the same members', () => {
     expect(leader.node.listChanges(0)).toHaveLength(1);
   });
 
-  it('do not undo later what somebody else has changed since, when one of them repeats the request', async () => {
+  it('do not undo a later change by retrying', async () => {
     const leader = await leaderBeside(4);
     const second = { ...four, requestId: 'second' };
     await Promise.all([change(leader, four), change(leader, second)]);
@@ -58,7 +58,7 @@ describe('several callers who want the same members', () => {
   });
 });
 
-describe('a caller who wants something else than the change that runs', () => {
+describe('a caller whose target differs from the running change', () => {
   it.each([
     ['other members', { voters: sets(1, 2, 3, 4, 5), peers: peers(4, 5) }],
     [
@@ -79,7 +79,7 @@ describe('a caller who wants something else than the change that runs', () => {
     });
   });
 
-  it('is told so as well where both came at once', async () => {
+  it('is also refused if both requests arrive at once', async () => {
     const leader = await leaderBeside(4, 5);
     const [, late] = await Promise.allSettled([
       change(leader, { learners: sets(4), peers: peers(4) }),

@@ -10,11 +10,11 @@ afterEach(() => cluster.close());
 
 const abort = ({ node }: TestNode, id: string) => node.abortChange({ id, reason: 'second thoughts', by: 'ann@ops' });
 
-describe('a change that is taken back', () => {
+describe('aborting a change', () => {
   it('while it waits for a new voter removes the learners that it added', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
-    // Neither of them is there.
+    // Neither node is running.
     const id = await begin(leader, { voters: sets(1, 2, 3, 4, 5), peers: peers(4, 5) }, ChangePhase.CATCHING_UP);
     expect(shape(leader)).toBe('123//45/');
     const answer = await abort(leader, id);
@@ -26,7 +26,7 @@ describe('a change that is taken back', () => {
     expect(shape(leader)).toBe('123///');
     expect(leader.node.listMembers().members.map((member) => member.id)).toEqual([1, 2, 3]);
     await expect(abort(await cluster.leader(), id)).rejects.toMatchObject({ code: 'E_CONFLICT', hint: undefined });
-    // One that was carried out is another matter.
+    // A completed change gets a different answer.
     const done = await begin(leader, { voters: sets(1, 2) });
     await ended(cluster, done);
     const hint = `raftctl member change revert ${done}`;
@@ -42,7 +42,7 @@ describe('a change that is taken back', () => {
     expect(shape(leader)).toBe('123///');
   });
 
-  it('while joint is rolled back in one step, and what it had added goes', async () => {
+  it('while joint rolls it back in one step, and removes the nodes that it added', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     for (const id of [4, 5]) await cluster.start(id);
     const leader = await lead(cluster, 1);
@@ -70,7 +70,7 @@ describe('a change that is taken back', () => {
     ]);
   });
 
-  it('brings learners back that it had taken away', async () => {
+  it('restores the learners that it removed', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     for (const id of [4, 5]) await cluster.start(id);
     const leader = await lead(cluster, 1);
@@ -83,7 +83,7 @@ describe('a change that is taken back', () => {
     expect(leader.node.listMembers().members.map(({ address }) => address)).toContain(peers(4)[0]?.address);
   });
 
-  it('cannot be once its last configuration is made: the way back is another change', async () => {
+  it('is refused once its last configuration is in force', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await lead(cluster, 1);
     const id = await begin(leader, { voters: sets(1, 3) }, ChangePhase.VERIFYING).catch(() => '');
@@ -93,7 +93,7 @@ describe('a change that is taken back', () => {
     await expect(abort(leader, 'nobody knows')).rejects.toMatchObject({ code: 'E_NOT_FOUND' });
   });
 
-  it('by a node that does not lead is taken to the leader', async () => {
+  it('on a follower is redirected to the leader', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await lead(cluster, 1);
     const id = await begin(leader, { voters: sets(1, 2, 3, 4), peers: peers(4) }, ChangePhase.CATCHING_UP);
@@ -102,7 +102,7 @@ describe('a change that is taken back', () => {
 });
 
 describe('a joint configuration without one of its majorities', () => {
-  /** {1,2,3} on its way to {3,4,5}, joint, and 4 and 5 are gone. */
+  /** A joint change from {1,2,3} to {3,4,5}, with nodes 4 and 5 down. */
   async function stuck(): Promise<string> {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     for (const id of [4, 5]) await cluster.start(id);
@@ -114,7 +114,7 @@ describe('a joint configuration without one of its majorities', () => {
     return id;
   }
 
-  it('has no leader; every node says that it is stuck, who is missing and what would help', async () => {
+  it('has no leader; every node reports it as stuck, with the missing nodes and advice', async () => {
     const id = await stuck();
     for (const node of [1, 2, 3]) {
       const situation = cluster.at(node).node.getChange('');
@@ -133,7 +133,7 @@ describe('a joint configuration without one of its majorities', () => {
     }
   });
 
-  it('is rolled back by the next leader, where that has noted that it is to be', async () => {
+  it('is rolled back by the next leader, if that node has noted the abort', async () => {
     const id = await stuck();
     for (const node of [1, 2, 3]) {
       const { notedOnly, change: noted } = await abort(cluster.at(node), id);
@@ -141,7 +141,7 @@ describe('a joint configuration without one of its majorities', () => {
       expect(noted?.text).toContain('n4, n5 are not in reach');
       expect(noted?.abortRequested).toBe(false);
     }
-    // Only those who noted it can lead: the log of the one that comes back ends where theirs does, and it may not campaign.
+    // Only nodes that noted the abort can lead: the returning node has no longer log, and may not campaign.
     const back = await cluster.start(4);
     await back.node.setElections(true);
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.ABORTED });
@@ -150,7 +150,7 @@ describe('a joint configuration without one of its majorities', () => {
     await put(leader, 'after');
   });
 
-  it('is not by a node that has noted it where another one has led since: the change may have been decided otherwise', async () => {
+  it('is not rolled back by a noted abort if another node has led since', async () => {
     const id = await stuck();
     await abort(cluster.at(3), id);
     await cluster.at(3).node.setElections(true);
@@ -162,13 +162,13 @@ describe('a joint configuration without one of its majorities', () => {
     await other.node.setElections(true);
     const leader = await cluster.leader();
     expect(leader.id).toBe(3);
-    // What it does first as a leader is in its log by then.
+    // Its first action as leader is in its log by then.
     for (const value of ['one', 'two']) await put(leader, value);
     expect(leader.node.getChange(id).change).toMatchObject({ result: ChangeResult.RUNNING, abortRequested: false });
   });
 });
 
-describe('a new voter that stands still', () => {
+describe('a new voter that stalls', () => {
   it('stays a learner; the error says what it lacks, and the same request gets the same error again', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
@@ -196,7 +196,7 @@ describe('a new voter that stands still', () => {
     expect(events.at(-1)).toMatchObject({ phase: ChangePhase.DONE });
   });
 
-  it('is reported with how far it is, and as one that the change waits for', async () => {
+  it('is reported with its progress, and as required', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const wanted = { voters: sets(1, 2, 3, 4), learners: sets(5), peers: peers(4, 5) };
@@ -211,7 +211,7 @@ describe('a new voter that stands still', () => {
       { id: 5, match: 0, required: false },
     ]);
     expect(situation.advice[0]).toContain('bring back n4 at 127.0.0.1:7004');
-    // Whoever watches hears of it too.
+    // Watchers get the same report.
     for await (const event of leader.node.watchChange('')) {
       expect(event).toMatchObject({ changeId: id, phase: ChangePhase.CATCHING_UP, plan: { changeId: id } });
       break;

@@ -20,7 +20,7 @@ async function withSpares(voters: number[], ...spares: number[]): Promise<void> 
   for (const id of spares) await cluster.start(id);
 }
 
-describe('a change of the members', () => {
+describe('a membership change', () => {
   it('from {1,2,3} to {1,3} with the learners 4 and 5 is one joint change', async () => {
     await withSpares([1, 2, 3], 4, 5);
     const leader = await lead(cluster, 1);
@@ -32,7 +32,7 @@ describe('a change of the members', () => {
     expect(record?.configIndex).toBe(leader.node.listMembers().configIndex);
   });
 
-  it('from {1,2,3} to {3,4,5} leads the learners in, and hands over from a leader that leaves while joint', async () => {
+  it('from {1,2,3} to {3,4,5} adds learners first, and the leaving leader hands over while joint', async () => {
     await withSpares([1, 2, 3], 4, 5);
     const id = await begin(await lead(cluster, 1), { voters: sets(3, 4, 5), peers: peers(4, 5) });
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE, text: 'done' });
@@ -44,7 +44,7 @@ describe('a change of the members', () => {
     expect(handedOver).toBeLessThan(causes.indexOf('left-joint'));
   });
 
-  it('may replace all of them: {1,2,3} to {4,5,6}', async () => {
+  it('may replace all voters: {1,2,3} to {4,5,6}', async () => {
     await withSpares([1, 2, 3], 4, 5, 6);
     const leader = await cluster.leader();
     await put(leader, 'before');
@@ -56,7 +56,7 @@ describe('a change of the members', () => {
     await put(heir, 'after');
   });
 
-  it('ends under the leader that was asked for, be it a new voter or an old one', async () => {
+  it('ends under the requested leader, whether it is a new or an old voter', async () => {
     await withSpares([1, 2, 3], 4, 5);
     const joint = await begin(await lead(cluster, 1), { voters: sets(1, 4, 5), peers: peers(4, 5), leaderAfter: 5 });
     expect(await ended(cluster, joint)).toMatchObject({ result: ChangeResult.DONE });
@@ -68,7 +68,7 @@ describe('a change of the members', () => {
     expect(await cluster.leader()).toMatchObject({ id: 4 });
   });
 
-  it('goes on without the successor that was asked for where that one cannot take over', async () => {
+  it('continues if the requested successor cannot take over', async () => {
     await withSpares([1, 2, 3]);
     const leader = await lead(cluster, 1);
     await cluster.at(2).node.setElections(true);
@@ -78,7 +78,7 @@ describe('a change of the members', () => {
     expect((await cluster.leader()).id).toBe(1);
   });
 
-  it('of a leader that leaves alone hands over before', async () => {
+  it('that removes only the leader hands over first', async () => {
     await withSpares([1, 2, 3]);
     const id = await begin(await lead(cluster, 2), { voters: sets(1, 3) });
     const record = await ended(cluster, id);
@@ -86,7 +86,7 @@ describe('a change of the members', () => {
     expect(shape(await cluster.leader())).toBe('13///');
   });
 
-  it('stays joint where it is asked to, until it is left', async () => {
+  it('stays joint on request, until it is left', async () => {
     await withSpares([1, 2, 3], 4);
     const leader = await lead(cluster, 1);
     const events = await change(leader, { voters: sets(1, 3, 4), peers: peers(4), explicitLeave: true });
@@ -101,7 +101,7 @@ describe('a change of the members', () => {
     await expect(leader.node.leaveJoint('')).rejects.toMatchObject({ code: 'E_NOT_JOINT' });
   });
 
-  it('keeps a leader from being moved by hand, and lets a node that stops hand over all the same', async () => {
+  it('blocks manual transfers, but lets a stopping leader hand over', async () => {
     await withSpares([1, 2, 3]);
     const leader = await cluster.leader();
     const id = await begin(leader, { voters: sets(1, 2, 3, 4), peers: peers(4) }, ChangePhase.CATCHING_UP);
@@ -118,7 +118,7 @@ describe('a change of the members', () => {
     expect(next.node.status()).toMatchObject({ runningChange: id });
   });
 
-  it('that had nothing to do is remembered: the same request does not undo later what somebody else has changed', async () => {
+  it('with nothing to do is recorded, so that a retry does not undo a later change', async () => {
     await withSpares([1, 2, 3]);
     const leader = await lead(cluster, 1);
     const early = { requestId: 'early', voters: sets(1, 2, 3) };
@@ -134,12 +134,12 @@ describe('a change of the members', () => {
   });
 });
 
-describe('a joint configuration that no change carries on', () => {
-  /** Somebody who embeds a node proposes it past all records. */
+describe('a joint configuration without a change record', () => {
+  /** Proposes it directly to the core, as an embedding program could. */
   async function madeFromOutside(): Promise<TestNode & { id: number }> {
     await withSpares([1, 2, 3]);
     const leader = await lead(cluster, 1);
-    // A leader takes no configuration change before it has applied what was in the log when it was elected.
+    // A leader accepts no configuration change until it has applied the entries of earlier terms.
     await cluster.until(() => {
       const { log } = leader.node.status();
       return log !== undefined && log.applied === log.last ? true : undefined;

@@ -50,7 +50,7 @@ export const nodeMutants: readonly Mutant[] = [
       {
         file: 'node/calls/proposing',
         from: 'this.pending.resolve(context, error);',
-        to: 'this.pending.resolve(context, { index: core.raft.raftLog.lastIndex(), term: core.raft.term, result: new Uint8Array(), duplicate: false });',
+        to: 'this.pending.resolve(context, { index: this.context.core.raft.raftLog.lastIndex(), term: this.context.core.raft.term, result: new Uint8Array(), duplicate: false });',
       },
     ],
   },
@@ -121,7 +121,7 @@ export const nodeMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'node/calls/proposing',
-        from: 'offer({ kind, payload, session }, onOutcome, position = 0) {\n',
+        from: 'offer(proposal, onOutcome, position = 0) {\n',
         to: `offer(given, onOutcome, position = 0) {
         let proposal = given;
         const command = given.kind === CommandKind.MACHINE && this.context.options.stateMachine.name === 'kv' ? KvCommand.decode(given.payload) : undefined;
@@ -133,13 +133,12 @@ export const nodeMutants: readonly Mutant[] = [
             const holds = expect.condition.$case === 'absent' ? pair === undefined : pair?.value === expect.condition.value;
             if (holds) proposal = { ...given, payload: KvCommand.encode({ op: { $case: 'put', value: { key, value } } }).finish() };
         }
-        const { kind, payload, session } = proposal;
 `,
       },
       {
         file: 'node/calls/proposing',
-        from: "import { sessionProblem } from './sessions.js';",
-        to: "import { sessionProblem } from './sessions.js';\nimport { KvAnswer, KvCommand, KvQuery } from '../gen/raftctl/v1/kv.js';\nimport { KeyspacePrefix, scopedView } from './keyspace.js';",
+        from: "import { sessionProblem } from '../state/sessions.js';",
+        to: "import { sessionProblem } from '../state/sessions.js';\nimport { KvAnswer, KvCommand, KvQuery } from '../../gen/raftctl/v1/kv.js';\nimport { KeyspacePrefix, scopedView } from '../state/keyspace.js';",
       },
     ],
   },
@@ -161,12 +160,12 @@ export const nodeMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'node/loop/applier',
-        from: 'const outcome = this.state.apply(txn, at, entry.data);',
+        from: 'const { outcomes, control } = this.context.state.apply(txn, at, entry.data);',
         to: `if (clock() - (this.expiredMs ?? 0) > 3000) {
             this.expiredMs = clock();
             for (const { key } of [...txn.range({ start: Uint8Array.of(2, 3), end: Uint8Array.of(2, 4) })]) txn.delete(key);
         }
-        const outcome = this.state.apply(txn, at, entry.data);`,
+        const { outcomes, control } = this.context.state.apply(txn, at, entry.data);`,
       },
     ],
   },

@@ -55,7 +55,7 @@ export const storageMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'node/snapshots',
-        from: 'const upTo = Math.min(snapshot.index - keepEntries, needed ?? snapshot.index);',
+        from: 'const upTo = Math.min(snapshot.index - keepEntries, ...peerMatches);',
         to: 'const upTo = store.lastIndex();',
       },
       {

@@ -1,0 +1,130 @@
+import { isLoopback, parseAddress } from '../../base/address.js';
+import { messageOf, RaftctlError } from '../../base/errors.js';
+import { Member, type UpdateMemberRequest, type UpdateMemberResponse } from '../../gen/raftctl/v1/member.js';
+import type { CallOptions } from '../api.js';
+import type { Proposing } from '../calls/proposing.js';
+import type { NodeContext } from '../context.js';
+import type { Candidacy } from '../leadership/candidacy.js';
+import type { Control } from '../state/keyspace.js';
+import { updatedMember } from '../state/member-records.js';
+
+/**
+ * Updates member records without changing the configuration: on an operator's request, when a node restarts at a new
+ * address, and when a data directory becomes known. Nodes dial a new address as soon as they apply it.
+ */
+export class MemberUpdates {
+  /** This node's outdated address in the member list, after a restart at a new one. */
+  private staleAddress: string | undefined;
+  /** Kinds of automatic updates in flight. */
+  private readonly inFlight = new Set<Control['$case']>();
+
+  constructor(
+    private readonly context: NodeContext,
+    private readonly proposing: Proposing,
+    private readonly candidacy: Candidacy,
+  ) {}
+
+  /**
+   * Changes a member's address, name, zone or priority.
+   * @throws RaftctlError E_USAGE, E_NOT_FOUND, as `Proposing.propose`; E_CONFLICT if another member has the address or
+   * name, or the configuration index differs
+   */
+  async update(request: UpdateMemberRequest, call: CallOptions = {}): Promise<UpdateMemberResponse> {
+    const change = changeOf(request);
+    await this.context.untilLeaderReady({ signal: call.signal, onAbort: () => this.context.notLeaderError() });
+    const { configIndex } = this.context.applied;
+    if (request.ifConfigIndex !== 0 && request.ifConfigIndex !== configIndex) {
+      const message = `the configuration is that of index ${configIndex}, not ${request.ifConfigIndex}`;
+      throw new RaftctlError('E_CONFLICT', message, { hint: 'raftctl member list' });
+    }
+    const updated = updatedMember(this.context.members, change);
+    if ('code' in updated) throw new RaftctlError(updated.code, updated.message, { hint: 'raftctl member list' });
+    if (updated.text === '') return { member: updated.member, changed: false };
+    const { by, reason } = request;
+    const value = { member: change, by, reason, atMs: this.context.options.wallClock() };
+    await this.proposing.proposeControl({ $case: 'setMember', value }, call);
+    return { member: this.context.memberById(request.id), changed: true };
+  }
+
+  /** Whether this node has moved, and the member list still has its old address. */
+  get hasMoved(): boolean {
+    return this.staleAddress !== undefined;
+  }
+
+  /** Compares with the address of the last run, so that an address set by an operator stays until the node moves. */
+  onStart(): void {
+    const { id, address, store } = this.context.options;
+    if (store.settings.address === address) return;
+    const listed = this.context.memberById(id)?.address;
+    if (store.settings.address === undefined || listed === undefined || listed === address) this.saveAddress();
+    else this.staleAddress = listed;
+  }
+
+  onTick(): void {
+    const { context } = this;
+    if (this.hasMoved && context.memberById(context.options.id)?.address !== this.staleAddress) this.saveAddress();
+    if (!context.isLeader || context.ticks % context.options.config.heartbeatTicks !== 0) return;
+    for (const command of [unrecordedInstance(context), this.unrecordedMove()]) {
+      if (command === undefined || this.inFlight.has(command.$case) || !context.quorum.isReachable) continue;
+      this.inFlight.add(command.$case);
+      this.proposing
+        .proposeControl(command)
+        .catch((thrown) => context.options.logger.debug('a member was not updated', { reason: messageOf(thrown) }))
+        .finally(() => this.inFlight.delete(command.$case));
+    }
+  }
+
+  /** The command that records a member's new address. Only its own report, on an accepted link, is trusted. */
+  private unrecordedMove(): Control | undefined {
+    const { options, members, quorum } = this.context;
+    const moved = options.transport.links().filter((link) => link.connected && link.hasMoved);
+    const reported = new Map(moved.map((link) => [link.id, link.saysAddress]));
+    if (this.hasMoved) reported.set(options.id, options.address);
+    for (const { id, address: listed } of members) {
+      const address = reported.get(id);
+      // A loopback address never replaces a routable one: other machines could not dial it.
+      if (address === undefined || address === listed || (isLocal(address) && !isLocal(listed))) continue;
+      const takesAddress = members.some((other) => other.id !== id && other.address === address);
+      if (takesAddress && !quorum.allUnderstand('taken-addresses')) continue;
+      const member = Member.create({ id, address });
+      const value = { member, by: `node ${id}`, reason: 'started there', atMs: options.wallClock(), takesAddress };
+      return { $case: 'setMember', value };
+    }
+    return undefined;
+  }
+
+  private saveAddress(): void {
+    this.staleAddress = undefined;
+    const { address, logger } = this.context.options;
+    this.candidacy.save({ address }).catch((thrown: unknown) => {
+      logger.warn('the address of this node is not remembered', { reason: messageOf(thrown) });
+    });
+  }
+}
+
+/** The command that records a member's data directory, once that member has acknowledged part of the log. */
+export function unrecordedInstance(context: NodeContext): Control | undefined {
+  const { id: self, store } = context.options;
+  for (const { id } of context.members.filter(({ instance }) => instance === undefined)) {
+    const link = context.linkTo(id);
+    const instance = id === self ? store.identity.instance : link?.connected && link.instance;
+    if (instance && context.matchOf(id) > 0) return { $case: 'recordInstance', value: { id, instance } };
+  }
+  return undefined;
+}
+
+function isLocal(address: string): boolean {
+  return isLoopback(parseAddress(address)?.host ?? '');
+}
+
+/** The update as it goes into the log. Empty and absent fields keep their values. */
+function changeOf({ id, address, name, zone, priority }: UpdateMemberRequest): Member {
+  if ([address, name, zone, priority].every((field) => field === undefined)) {
+    throw new RaftctlError('E_USAGE', `nothing is to be changed of node ${id}`, {
+      hint: 'give an address, a name, a zone or a priority',
+    });
+  }
+  if (name === '') throw new RaftctlError('E_USAGE', 'a name must not be empty');
+  if (address === '') throw new RaftctlError('E_USAGE', 'an address must not be empty');
+  return Member.create({ id, address: address ?? '', name: name ?? '', zone, priority });
+}
