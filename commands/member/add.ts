@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { normalizeAddress } from '../../src/cli/command/flag-values.js';
+import { normalizeAddress } from '../../src/base/address.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import { joinerFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { addition } from '../../src/cli/member/target.js';

@@ -1,311 +1,268 @@
-import { randomUUID } from 'node:crypto';
 import { RaftctlError } from '../base/errors.js';
-import type { MethodPermission, WhoAmIResponse } from '../gen/raftctl/v1/auth.js';
-import {
-  type BeginStateHashResponse,
-  ClusterServiceService as Cluster,
-  type GetStateHashResponse,
-  type NodeStatus,
-  Role,
-} from '../gen/raftctl/v1/cluster.js';
-import type { HistoryEvent, ListEventsRequest, ListEventsResponse } from '../gen/raftctl/v1/history.js';
-import {
-  LeaderServiceService as Leader,
-  type StepDownResponse,
-  type TransferLeaderResponse,
-} from '../gen/raftctl/v1/leader.js';
-import {
-  type GetLogInfoResponse,
-  type ListEntriesRequest,
-  type ListEntriesResponse,
-  LogServiceService as Log,
-} from '../gen/raftctl/v1/log.js';
-import {
-  type ChangeMembersRequest,
-  type ChangeMembersResponse,
-  type ListMembersResponse,
-  MemberServiceService as Members,
-  type UpdateMemberRequest,
-  type UpdateMemberResponse,
-} from '../gen/raftctl/v1/member.js';
-import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
-import {
-  type CommandKind,
-  ProposalServiceService as Proposals,
-  type ProposeResponse,
-  type QueryResponse,
-} from '../gen/raftctl/v1/proposal.js';
-import {
-  type ListSnapshotsResponse,
-  type SaveSnapshotResponse,
-  SnapshotServiceService as Snapshots,
-  type TriggerSnapshotResponse,
-} from '../gen/raftctl/v1/snapshot.js';
+import * as auth from '../gen/raftctl/v1/auth.js';
+import * as cluster from '../gen/raftctl/v1/cluster.js';
+import type * as history from '../gen/raftctl/v1/history.js';
+import * as leader from '../gen/raftctl/v1/leader.js';
+import * as log from '../gen/raftctl/v1/log.js';
+import * as member from '../gen/raftctl/v1/member.js';
+import * as nodes from '../gen/raftctl/v1/node.js';
+import * as proposal from '../gen/raftctl/v1/proposal.js';
+import * as snapshot from '../gen/raftctl/v1/snapshot.js';
 import { type BootstrapPlan, type BootstrapResult, bootstrap } from './bootstrap.js';
-import { callAny, callLeader, callNode } from './calls.js';
 import { ChangesClient, changeMembers } from './changes-client.js';
 import { type ClusterSight, type ClusterView, viewCluster, watchCluster } from './cluster-view.js';
-import { type ClientOptions, type Connection, Connections, type Settings, toSettings } from './connection.js';
-import { Directory, type KnownLeader } from './directory.js';
 import { listEvents, type WatchOptions, watchEvents } from './events.js';
-import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, readAt, wireConsistency } from './kv-client.js';
-import {
-  awaitStateHash,
-  beginStateHash,
-  canI,
-  collectEntries,
-  drain,
-  setElections,
-  undrain,
-  whoAmI,
-} from './node-calls.js';
+import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
-import { Sessions } from './sessions.js';
-import { type ClientContext, identify, type UnansweredChange } from './survey.js';
+import { backOff, callAny, callLeader, callNode, unary } from './routing/calls.js';
+import type { Connection } from './routing/connection.js';
+import { ClientContext, type UnansweredChange } from './routing/context.js';
+import type { KnownLeader } from './routing/directory.js';
+import { type ClientOptions, toSettings } from './routing/options.js';
+import { getStatus } from './routing/survey.js';
 
-/** The leader, and what it says of itself. */
+/** The leader and its own status. */
 export interface LeaderSight {
   readonly leader: KnownLeader;
-  readonly status: NodeStatus;
+  readonly status: cluster.NodeStatus;
 }
 
-/** Makes a client. Nothing is dialled before the first call. @throws RaftctlError E_USAGE for a malformed endpoint, or none */
+/** Creates a client, which connects on its first call. @throws RaftctlError E_USAGE for missing or bad endpoints */
 export function createClient(options: ClientOptions): Client {
   return new Client(options);
 }
 
 /**
- * One typed method a call. Every method finds the right node, repeats what may be repeated until `timeoutMs` has passed, and throws
- * `RaftctlError`. A change is recognised when it is repeated, or is not repeated; one whose answer is lost for good ends as E_OUTCOME_UNKNOWN.
+ * A client of one cluster. Every method finds the right node, retries until `timeoutMs`, and throws `RaftctlError`.
+ * A write is retried only if it cannot be applied twice. If its response is lost, it fails with E_OUTCOME_UNKNOWN.
  */
 export class Client {
   readonly kv: KvClient;
   readonly register: RegisterClient;
-  /** Changes of the members: what became of them, and taking them back. */
   readonly changes: ChangesClient;
-  readonly #settings: Settings;
   readonly #context: ClientContext;
-  readonly #sessions: Sessions;
 
   constructor(options: ClientOptions) {
-    const settings = toSettings(options);
-    const directory = new Directory(settings);
-    this.#settings = settings;
-    this.#context = {
-      settings,
-      connections: new Connections(settings, directory),
-      directory,
-      unanswered: new Set(),
-    };
-    this.#sessions = new Sessions(options.clientId ?? randomUUID());
-    this.kv = new KvClient(this.#context, this.#sessions);
-    this.register = new RegisterClient(this.#context, this.#sessions);
+    this.#context = new ClientContext(toSettings(options));
+    this.kv = new KvClient(this.#context);
+    this.register = new RegisterClient(this.#context);
     this.changes = new ChangesClient(this.#context);
   }
 
-  /** A later client that is made with this id, and proposes the same, repeats this client's proposals instead of making new ones. */
+  /** If a later client has this id and sends the same proposals, the cluster treats them as retries. */
   get clientId(): string {
-    return this.#sessions.clientId;
+    return this.#context.sessions.clientId;
   }
 
-  /** Changes that were sent and have no answer yet: where the program ends now, nobody knows whether they are applied. */
+  /** The writes in flight. If the program ends now, their outcome is unknown. */
   get unanswered(): readonly UnansweredChange[] {
     return [...this.#context.unanswered];
   }
 
-  /** Makes one cluster of fresh nodes, all or nothing; these are the nodes of the plan, whatever the endpoints are. */
+  /** Creates a cluster from the fresh nodes of the plan. The endpoints are not used. */
   bootstrap(plan: BootstrapPlan): Promise<BootstrapResult> {
-    return bootstrap(this.#context.connections, this.#settings, plan);
+    return bootstrap(this.#context, plan);
   }
 
-  /** The whole cluster, asked node by node and all at once; needs neither a leader nor a quorum. */
+  /** Asks all nodes for their status in parallel. Needs no leader and no quorum. */
   view(): Promise<ClusterView> {
     return viewCluster(this.#context);
   }
 
-  /** The view, again whenever it changes, until the signal is aborted. */
+  /** Yields the view now and after every change, until the signal is aborted. */
   watch(signal: AbortSignal): AsyncGenerator<ClusterSight> {
     return watchCluster(this.#context, signal);
   }
 
-  /** The leader as it says itself; waits for an election that runs. */
+  /** Finds the leader. Waits if an election is in progress. */
   leader(): Promise<LeaderSight> {
-    return callLeader(this.#context, {
-      effect: 'read',
-      attempt: async (connection, deadlineMs) => {
-        const { status } = await connection.unary(Cluster.getStatus, {}, deadlineMs);
-        const term = status?.hardState?.term ?? 0;
-        if (status?.role === Role.LEADER) {
-          return { leader: { id: status.id, address: connection.address, term }, status };
-        }
-        throw new RaftctlError('E_NOT_LEADER', `${connection.address} is not the leader`, { retryable: true });
-      },
+    return callLeader(this.#context, async (node, deadlineMs) => {
+      const status = await getStatus(node, deadlineMs);
+      if (status.role !== cluster.Role.LEADER) {
+        throw new RaftctlError('E_NOT_LEADER', `${node.address} is not the leader`, { retryable: true });
+      }
+      return { leader: { id: status.id, address: node.address, term: status.hardState?.term ?? 0 }, status };
     });
   }
 
   /** One node's own status. */
-  async nodeStatus(id: number): Promise<NodeStatus> {
-    return callNode(this.#context, id, {
-      effect: 'read',
-      attempt: async (connection, deadlineMs) => {
-        const { status } = await connection.unary(Cluster.getStatus, {}, deadlineMs);
-        if (status?.id === id) return status;
-        throw new RaftctlError('E_WRONG_NODE', `node ${status?.id} answers at ${connection.address}, not node ${id}`);
-      },
+  nodeStatus(id: number): Promise<cluster.NodeStatus> {
+    return callNode(this.#context, id, async (node, deadlineMs) => {
+      const status = await getStatus(node, deadlineMs);
+      if (status.id === id) return status;
+      throw new RaftctlError('E_WRONG_NODE', `node ${status.id} answers at ${node.address}, not node ${id}`);
     });
   }
 
-  /** Status of whatever node listens at an address, a member or not. */
-  identify(address: string): Promise<NodeStatus> {
-    return identify(this.#context, address);
+  /** The status of the node at an address. It need not be a member. */
+  async identify(address: string): Promise<cluster.NodeStatus> {
+    return getStatus(this.#context.connect(address), this.#context.dialDeadline());
   }
 
-  /** Appends one entry, and answers when it is applied. */
-  propose(kind: CommandKind, payload: Uint8Array): Promise<ProposeResponse> {
-    return proposeOnce(this.#context, this.#sessions, Proposals.propose, (session) => ({ kind, payload, session }));
+  /** Proposes one command, and resolves when it is applied. */
+  propose(kind: proposal.CommandKind, payload: Uint8Array): Promise<proposal.ProposeResponse> {
+    return proposeOnce(this.#context, proposal.ProposalServiceService.propose, { kind, payload });
   }
 
-  /** Appends many entries without waiting for each. */
+  /** Proposes many commands without waiting for each. */
   proposeStream(items: Iterable<BatchItem> | AsyncIterable<BatchItem>): AsyncGenerator<BatchOutcome> {
-    return proposeStream(this.#context, this.#sessions, items);
+    return proposeStream(this.#context, items);
   }
 
-  /** Asks the state machine in its own form. */
-  query(query: Uint8Array, consistency: ReadConsistency = 'quorum'): Promise<QueryResponse> {
-    const request = { query, consistency: wireConsistency[consistency] };
-    return readAt(this.#context, consistency, (node, deadlineMs) => node.unary(Proposals.query, request, deadlineMs));
+  /** Sends a query in the state machine's own encoding. */
+  query(query: Uint8Array, consistency: ReadConsistency = 'quorum'): Promise<proposal.QueryResponse> {
+    return read(this.#context, proposal.ProposalServiceService.query, { query }, consistency);
   }
 
-  /** Members as the leader has them, or where there is none as any node does. */
-  listMembers(): Promise<ListMembersResponse> {
-    return callAny(this.#context, (node, deadlineMs) => node.unary(Members.listMembers, {}, deadlineMs));
+  /** The member list of the leader, or of any node if there is no leader. */
+  listMembers(): Promise<member.ListMembersResponse> {
+    return callAny(this.#context, unary(member.MemberServiceService.listMembers, {}));
   }
 
-  /** Plans a change of the members and carries it out; the plan is the first event. Aborting ends the events, not the change. */
-  changeMembers(request: ChangeMembersRequest, signal?: AbortSignal): AsyncGenerator<ChangeMembersResponse> {
+  /** Runs a membership change and yields its events, the plan first. The signal ends the events, not the change. */
+  changeMembers(
+    request: member.ChangeMembersRequest,
+    signal?: AbortSignal,
+  ): AsyncGenerator<member.ChangeMembersResponse> {
     return changeMembers(this.#context, request, signal);
   }
 
-  /** Gives a member another name, address, zone or priority; saying the same again changes nothing. */
-  updateMember(request: UpdateMemberRequest): Promise<UpdateMemberResponse> {
-    return callLeader(this.#context, {
-      effect: 'recognised',
-      unknownHint: 'raftctl member list',
-      attempt: (node, deadlineMs) => node.unary(Members.updateMember, request, deadlineMs),
-    });
+  /** Sets the name, address, zone or priority of a member. */
+  updateMember(request: member.UpdateMemberRequest): Promise<member.UpdateMemberResponse> {
+    const attempt = unary(member.MemberServiceService.updateMember, request);
+    return callLeader(this.#context, attempt, { idempotent: true, hint: 'raftctl member list' });
   }
 
-  /** Moves the leadership; to the most caught-up voter where no target is named. */
-  transferLeader(target?: number, maxLag?: number): Promise<TransferLeaderResponse> {
-    const request = { target: target ?? 0, maxLag };
-    return callLeader(this.#context, {
-      effect: 'single',
-      unknownHint: 'raftctl leader show',
-      attempt: (node, deadlineMs) => node.unary(Leader.transferLeader, request, deadlineMs),
-    });
+  /** Transfers the leadership, by default to the most up-to-date voter. */
+  transferLeader(target?: number, maxLag?: number): Promise<leader.TransferLeaderResponse> {
+    const attempt = unary(leader.LeaderServiceService.transferLeader, { target: target ?? 0, maxLag });
+    return callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl leader show' });
   }
 
-  /** Makes the leader a follower, after it has handed over where it can; it does not campaign for `cooldownMs` afterwards. */
-  stepDown(cooldownMs?: number): Promise<StepDownResponse> {
-    return callLeader(this.#context, {
-      effect: 'single',
-      unknownHint: 'raftctl leader show',
-      attempt: (node, deadlineMs) => node.unary(Leader.stepDown, { cooldownMs }, deadlineMs),
-    });
+  /** Makes the leader a follower, by a transfer if possible. It then does not campaign for `cooldownMs`. */
+  stepDown(cooldownMs?: number): Promise<leader.StepDownResponse> {
+    const attempt = unary(leader.LeaderServiceService.stepDown, { cooldownMs });
+    return callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl leader show' });
   }
 
-  /** Takes a node out of service without stopping it: it hands over, does not campaign, and answers when no call is running any more. */
-  drain(id: number): Promise<DrainResponse> {
-    return drain(this.#context, id);
+  /** Makes a node give up the leadership and stop campaigning. Resolves when it has no calls in flight. */
+  drain(id: number): Promise<nodes.DrainResponse> {
+    const attempt = unary(nodes.NodeServiceService.drain, { nodeId: id });
+    return callNode(this.#context, id, attempt, { idempotent: true, hint: `raftctl node drain ${id}` });
   }
 
-  /** Ends the draining of a node. */
-  undrain(id: number): Promise<UndrainResponse> {
-    return undrain(this.#context, id);
+  /** Returns a drained node to service. */
+  undrain(id: number): Promise<nodes.UndrainResponse> {
+    const attempt = unary(nodes.NodeServiceService.undrain, { nodeId: id });
+    return callNode(this.#context, id, attempt, { idempotent: true, hint: `raftctl node undrain ${id}` });
   }
 
-  /** Says whether a node may campaign; a leader that may not hands over first. */
-  setElections(id: number, paused: boolean): Promise<SetElectionsResponse> {
-    return setElections(this.#context, id, paused);
+  /** Pauses or resumes campaigning on a node. A leader transfers the leadership before it pauses. */
+  setElections(id: number, paused: boolean): Promise<nodes.SetElectionsResponse> {
+    const attempt = unary(nodes.NodeServiceService.setElections, { nodeId: id, paused });
+    const hint = `raftctl node election ${paused ? 'pause' : 'resume'} ${id}`;
+    return callNode(this.#context, id, attempt, { idempotent: true, hint });
   }
 
-  /** What the cluster remembers of what happened to it, oldest first. */
-  listEvents(request: ListEventsRequest): Promise<ListEventsResponse> {
+  /** The history of the cluster, oldest event first. */
+  listEvents(request: history.ListEventsRequest): Promise<history.ListEventsResponse> {
     return listEvents(this.#context, request);
   }
 
-  /** The same as it happens, until the signal is aborted; another node goes on when the one that tells it dies. */
-  watchEvents(options: WatchOptions, signal: AbortSignal): AsyncGenerator<HistoryEvent> {
+  /** Yields history events until the signal is aborted. Switches to another node if one fails. */
+  watchEvents(options: WatchOptions, signal: AbortSignal): AsyncGenerator<history.HistoryEvent> {
     return watchEvents(this.#context, options, signal);
   }
 
-  /** Has every node hash its state as of one index. @param at 0: the next one @param bytesPerSecond 0: as fast as it can */
-  beginStateHash(at: number, bytesPerSecond: number): Promise<BeginStateHashResponse> {
-    return beginStateHash(this.#context, at, bytesPerSecond);
+  /** Makes every node hash its state at one index. @param at 0: the next index @param bytesPerSecond 0: no limit */
+  beginStateHash(at: number, bytesPerSecond: number): Promise<cluster.BeginStateHashResponse> {
+    const attempt = unary(cluster.ClusterServiceService.beginStateHash, { at, bytesPerSecond });
+    return callLeader(this.#context, attempt, {
+      idempotent: false,
+      hint: 'it is safe to repeat: raftctl cluster verify',
+    });
   }
 
-  /** What one node says of that hash, once there is no more to wait for or the deadline has passed. */
-  awaitStateHash(id: number, index: number, deadlineMs: number): Promise<GetStateHashResponse> {
-    return awaitStateHash(this.#context, id, index, deadlineMs);
+  /** Polls a node until its hash is done or missed, or until `performance.now()` reaches the deadline. */
+  async awaitStateHash(id: number, index: number, deadlineMs: number): Promise<cluster.GetStateHashResponse> {
+    for (let attempt = 1; ; attempt++) {
+      const response = await callNode(this.#context, id, unary(cluster.ClusterServiceService.getStateHash, { index }));
+      const { DONE, MISSED } = cluster.StateHashPhase;
+      if (response.phase === DONE || response.phase === MISSED || performance.now() >= deadlineMs) return response;
+      await backOff(this.#context, attempt, deadlineMs);
+    }
   }
 
   /** Takes a snapshot on one node. */
-  triggerSnapshot(id: number, keepEntries: number): Promise<TriggerSnapshotResponse> {
-    return callNode(this.#context, id, {
-      effect: 'single',
-      unknownHint: `raftctl snapshot list ${id}`,
-      attempt: (node, deadlineMs) => node.unary(Snapshots.triggerSnapshot, { keepEntries }, deadlineMs),
-    });
+  triggerSnapshot(id: number, keepEntries: number): Promise<snapshot.TriggerSnapshotResponse> {
+    const attempt = unary(snapshot.SnapshotServiceService.triggerSnapshot, { keepEntries });
+    return callNode(this.#context, id, attempt, { idempotent: false, hint: `raftctl snapshot list ${id}` });
   }
 
   /**
-   * A snapshot of one node, or of the leader: its facts first, then its bytes.
-   * @param stale without asking a quorum whether that is all; where nobody leads, of the node that is furthest
+   * Streams a snapshot of one node, by default the leader: first the metadata, then the bytes. There is no timeout.
+   * @param stale skip the quorum check; without a leader, use the most up-to-date node
    */
-  async saveSnapshot(stale: boolean, reason: string, id?: number): Promise<AsyncGenerator<SaveSnapshotResponse>> {
-    // It takes as long as it takes; a node that has gone is noticed by the connection.
-    const attempt = async (node: Connection) =>
-      node.serverStream(Snapshots.saveSnapshot, { stale, reason }, Number.POSITIVE_INFINITY);
-    if (stale && id === undefined) return callAny(this.#context, attempt);
-    return callNode(this.#context, id ?? (await this.leader()).leader.id, { effect: 'read', attempt });
+  async saveSnapshot(
+    stale: boolean,
+    reason: string,
+    id?: number,
+  ): Promise<AsyncGenerator<snapshot.SaveSnapshotResponse>> {
+    const method = snapshot.SnapshotServiceService.saveSnapshot;
+    const source = id ?? (stale ? undefined : (await this.leader()).leader.id);
+    return callAny(this.#context, async (node) => node.serverStream(method, { stale, reason }, Infinity), source);
   }
 
-  /** Snapshots that one node holds. */
-  listSnapshots(id: number): Promise<ListSnapshotsResponse> {
-    return callNode(this.#context, id, {
-      effect: 'read',
-      attempt: (node, deadlineMs) => node.unary(Snapshots.listSnapshots, {}, deadlineMs),
-    });
+  /** The snapshots that one node stores. */
+  listSnapshots(id: number): Promise<snapshot.ListSnapshotsResponse> {
+    return callNode(this.#context, id, unary(snapshot.SnapshotServiceService.listSnapshots, {}));
   }
 
-  /** The log of one node, or of the leader. */
-  logInfo(id?: number): Promise<GetLogInfoResponse> {
-    return this.#logOf(id, (node, deadlineMs) => node.unary(Log.getLogInfo, {}, deadlineMs));
+  /** A summary of the log of one node, by default the leader. */
+  logInfo(id?: number): Promise<log.GetLogInfoResponse> {
+    return callAny(this.#context, unary(log.LogServiceService.getLogInfo, {}), id);
   }
 
-  /** Entries of the log of one node, or of the leader, ascending. */
-  logEntries(request: ListEntriesRequest, id?: number): Promise<readonly ListEntriesResponse[]> {
-    return this.#logOf(id, (node, deadlineMs) => collectEntries(node, request, deadlineMs));
+  /** Log entries of one node, by default the leader, in order. @throws RaftctlError E_TOO_LARGE above 256 MiB */
+  logEntries(request: log.ListEntriesRequest, id?: number): Promise<readonly log.ListEntriesResponse[]> {
+    return callAny(this.#context, (node, deadlineMs) => collectEntries(node, request, deadlineMs, logBytesMax), id);
   }
 
-  /** Who this client is to the cluster. */
-  whoAmI(): Promise<WhoAmIResponse> {
-    return whoAmI(this.#context);
+  /** The identity and role of this client. */
+  whoAmI(): Promise<auth.WhoAmIResponse> {
+    return callAny(this.#context, unary(auth.AuthServiceService.whoAmI, {}));
   }
 
-  /** Which of these methods, as `raftctl.v1.KvService/Get`, this client may call; in the same order. */
-  canI(methods: readonly string[]): Promise<readonly MethodPermission[]> {
-    return canI(this.#context, methods);
+  /** For each method, such as `raftctl.v1.KvService/Get`, whether this client may call it. */
+  async canI(methods: readonly string[]): Promise<readonly auth.MethodPermission[]> {
+    return (await callAny(this.#context, unary(auth.AuthServiceService.canI, { methods: [...methods] }))).permissions;
   }
 
-  /** Gives the connections up; calls that run fail. */
+  /** Closes all connections. Calls in flight fail. */
   close(): void {
-    this.#context.connections.close();
+    this.#context.close();
   }
+}
 
-  #logOf<Result>(id: number | undefined, attempt: Parameters<typeof callAny<Result>>[1]): Promise<Result> {
-    return id === undefined
-      ? callAny(this.#context, attempt)
-      : callNode(this.#context, id, { effect: 'read', attempt });
+const logBytesMax = 256 * 1024 * 1024;
+const entryOverheadBytes = 256;
+
+/** Reads a stream of log entries into at most `bytesMax` of memory. */
+export async function collectEntries(
+  node: Connection,
+  request: log.ListEntriesRequest,
+  deadlineMs: number,
+  bytesMax: number,
+): Promise<readonly log.ListEntriesResponse[]> {
+  const entries: log.ListEntriesResponse[] = [];
+  let bytes = 0;
+  for await (const entry of node.serverStream(log.LogServiceService.listEntries, request, deadlineMs)) {
+    bytes += entryOverheadBytes + (entry.entry?.data.length ?? 0);
+    if (bytes > bytesMax) {
+      const hint = 'request a smaller range: --from INDEX --to INDEX';
+      throw new RaftctlError('E_TOO_LARGE', `${node.address} sent over ${bytesMax / 1024 ** 2} MiB of log`, { hint });
+    }
+    entries.push(entry);
   }
+  return entries;
 }

@@ -1,32 +1,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { deferred } from '../base/deferred.js';
 import { RaftctlError } from '../base/errors.js';
-import type { ConfState } from '../gen/raft/v1/raft.js';
+import { ConfState } from '../gen/raft/v1/raft.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
-import {
-  type Answer,
-  type ClientContext,
-  explainAbsence,
-  isAnswer,
-  isRunning,
-  type LedBy,
-  leaderIn,
-  newestFirst,
-  ofRunningNode,
-  type Probe,
-  probe,
-  survey,
-} from './survey.js';
+import type { ClientContext } from './routing/context.js';
+import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
+import type { Answer, LedBy, Probe } from './routing/survey.js';
+import { errorAt, isAnswer, isRunning, leaderIn, newestFirst, probe, survey } from './routing/survey.js';
 
 /** One node as this client sees it: its own status, or why there is none. */
 export interface NodeView {
   readonly id: number;
   readonly name: string;
   readonly address: string;
-  /** What the cluster knows of it; undefined for one that is no member. */
+  /** Undefined if the node is not a member. */
   readonly member: Member | undefined;
   readonly status: NodeStatus | undefined;
-  /** Whether it runs as far as is known, although it may not answer this client. */
+  /** Whether the node is known to run, even if it does not answer this client. */
   readonly isRunning: boolean;
   readonly rttMs: number | undefined;
   /** How far its wall clock is ahead of this machine's. */
@@ -34,7 +25,7 @@ export interface NodeView {
   readonly error: RaftctlError | undefined;
 }
 
-/** Who answers where a member or an endpoint is, and is no node of this cluster: of another one, or of none, as after a change of its disk. */
+/** A node that answers at a member's address or at an endpoint, but does not belong to this cluster. */
 export interface Stranger {
   readonly address: string;
   readonly id: number;
@@ -48,215 +39,127 @@ export interface ClusterView {
   readonly clusterId: string;
   readonly name: string;
   readonly incarnation: number;
-  /** Of the newest configuration that any node has applied. */
+  /** The index of the newest configuration that any node has applied. */
   readonly configIndex: number;
   readonly confState: ConfState;
   /** The leader, as the nodes that answer name it. */
   readonly ledBy: LedBy | undefined;
   /** The leader's own status; undefined if it does not answer this client. */
   readonly leader: NodeStatus | undefined;
-  /** Every configured member, and nodes beyond that answered; by id. */
+  /** All configured members and any other nodes of the cluster that answered, sorted by id. */
   readonly nodes: readonly NodeView[];
   /** Why there is no leader, or why it does not answer this client; undefined if it does. */
   readonly absence: RaftctlError | undefined;
   readonly strangers: readonly Stranger[];
 }
 
-/**
- * Asks all nodes at once for their own view. Needs neither a leader nor a quorum.
- * @throws RaftctlError where no node answers, or none of those that do belongs to a cluster
- */
+/** The view, or the reason why there is none at the moment. */
+export type ClusterSight = ClusterView | RaftctlError;
+
+/** The interval between probes of a node that is down. */
+const retryMs = 500;
+
+/** @throws RaftctlError if no member of the cluster answers */
 export async function viewCluster(context: ClientContext): Promise<ClusterView> {
-  const { settings } = context;
-  return viewOf(await survey(context, performance.now() + settings.timeoutMs), settings.discover);
+  const sight = sightOf(await survey(context, context.deadline()), context.settings.discover);
+  if (sight instanceof RaftctlError) throw sight;
+  return sight;
 }
 
-/**
- * What the answers of all nodes come to.
- * @param discover whether every member was asked
- * @throws RaftctlError where no node answers, or none of those that do belongs to a cluster
- */
-export function viewOf(probes: readonly Probe[], discover: boolean): ClusterView {
-  const [newest] = newestFirst(probes);
-  if (newest === undefined || newest.status.clusterId === '') throw explainAbsence(probes, discover).error;
-  const answers = probes.filter(isAnswer).filter((answer) => isKin(answer.status, newest.status));
+/** Yields the view now and after each change of a node's status, until the signal is aborted. */
+export async function* watchCluster(context: ClientContext, signal: AbortSignal): AsyncGenerator<ClusterSight> {
+  const finished = new AbortController();
+  const stop = AbortSignal.any([signal, finished.signal]);
+  const probes = new Map((await survey(context, context.deadline())).map((result) => [result.address, result]));
+  const watched = new Set<string>();
+  let changed = deferred<void>();
+
+  const watch = async (address: string) => {
+    watched.add(address);
+    for await (const result of watchNode(context, address, probes.get(address), stop)) {
+      probes.set(address, result);
+      watchNewNodes();
+      changed.resolve();
+    }
+  };
+  const watchNewNodes = () => {
+    for (const address of context.directory.addresses()) if (!watched.has(address)) void watch(address);
+  };
+
+  stop.addEventListener('abort', () => changed.resolve(), { once: true });
+  try {
+    watchNewNodes();
+    while (!stop.aborted) {
+      changed = deferred();
+      yield sightOf([...probes.values()], context.settings.discover);
+      await changed.promise;
+    }
+  } finally {
+    finished.abort();
+  }
+}
+
+/** Streams the status of a node while it is up, and polls it while it is down. */
+async function* watchNode(context: ClientContext, address: string, first: Probe | undefined, signal: AbortSignal) {
+  const ask = () => probe(context, address, context.dialDeadline(), signal);
+  for (let known = first; !signal.aborted; known = undefined) {
+    const result = known ?? (await ask());
+    if (known === undefined) yield result;
+    if (isAnswer(result) && !signal.aborted) {
+      try {
+        const updates = context.connect(address).serverStream(Cluster.watchStatus, {}, Infinity, signal);
+        for await (const { status } of updates) {
+          if (status !== undefined) yield { ...result, status, isForeign: !context.directory.learn(address, status) };
+        }
+      } catch (thrown) {
+        if (!(thrown instanceof RaftctlError)) throw thrown;
+      }
+      // Report at once whether the node is still up.
+      if (!signal.aborted) yield await ask();
+    }
+    await sleep(retryMs, undefined, { signal }).catch(() => {});
+  }
+}
+
+function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSight {
+  const newest = newestFirst(probes)[0]?.status;
+  if (newest === undefined || newest.clusterId === '') return explainAbsence(probes, everyVoterAsked);
+  const { clusterId, incarnation } = newest;
+  const belongs = ({ status }: Answer) => status.clusterId === clusterId && status.incarnation === incarnation;
+  const answers = probes.filter(isAnswer).filter(belongs);
+  const strangers = probes.filter(isAnswer).filter((answer) => !belongs(answer));
+
   const ledBy = leaderIn(probes);
   const leader = answers.find(({ status }) => status.id === ledBy?.id)?.status;
-  const source = leader !== undefined && leader.configIndex >= newest.status.configIndex ? leader : newest.status;
+  const source = leader !== undefined && leader.configIndex >= newest.configIndex ? leader : newest;
   const members = new Map(source.members.map((member) => [member.id, member]));
-  const confState = source.confState ?? emptyConfState;
+  const confState = source.confState ?? ConfState.create();
   const configured = [confState.voters, confState.votersOutgoing, confState.learners, confState.learnersNext].flat();
   const ids = new Set([...configured, ...answers.map(({ status }) => status.id)]);
   return {
-    clusterId: source.clusterId,
+    clusterId,
     name: source.clusterName,
-    incarnation: source.incarnation,
+    incarnation,
     configIndex: source.configIndex,
     confState,
     ledBy,
     leader,
     nodes: [...ids].sort((a, b) => a - b).map((id) => nodeView(id, members.get(id), probes, answers)),
-    absence: leader === undefined ? explainAbsence(probes, discover).error : undefined,
-    strangers: probes.filter(isAnswer).flatMap(({ address, status }) => {
-      const { id, clusterId, incarnation } = status;
-      return isKin(status, newest.status) ? [] : [{ address, id, clusterId, incarnation }];
-    }),
+    absence: leader === undefined ? explainAbsence(probes, everyVoterAsked) : undefined,
+    strangers: strangers.map(toStranger),
   };
 }
 
-function isKin(status: NodeStatus, other: NodeStatus): boolean {
-  return status.clusterId === other.clusterId && status.incarnation === other.incarnation;
+function toStranger({ address, status: { id, clusterId, incarnation } }: Answer): Stranger {
+  return { address, id, clusterId, incarnation };
 }
 
-const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-
-function nodeView(
-  id: number,
-  member: Member | undefined,
-  probes: readonly Probe[],
-  answers: readonly Answer[],
-): NodeView {
-  const answer = answers.find(({ status }) => status.id === id);
-  const address = member?.address ?? answer?.status.address ?? '';
-  const name = member?.name || answer?.status.name || `n${id}`;
-  const asked = probes.find((probe) => probe.address === address);
-  const error = answer !== undefined || asked === undefined || isAnswer(asked) ? undefined : asked.error;
+function nodeView(id: number, member: Member | undefined, probes: readonly Probe[], answers: Answer[]): NodeView {
+  const { status, rttMs, clockAheadMs } = answers.find((answer) => answer.status.id === id) ?? {};
+  const address = member?.address ?? status?.address ?? '';
+  const name = member?.name || status?.name || `n${id}`;
   const runs = isRunning(id, address, probes);
-  return {
-    id,
-    name,
-    address,
-    member,
-    status: answer?.status,
-    isRunning: runs,
-    rttMs: answer?.rttMs,
-    clockAheadMs: answer?.clockAheadMs,
-    error: error && runs ? ofRunningNode(name, error) : error,
-  };
-}
-
-/** Pause between two attempts at a node that has no stream: dead ones say nothing when they come back. */
-const retryMs = 500;
-
-/** A look at the cluster: the view, or why there is none just now. */
-export type ClusterSight = ClusterView | RaftctlError;
-
-/**
- * The view of the whole cluster, and again whenever a node says that its own changed, until the signal is aborted. Every node is asked
- * once and followed by one stream from then on; one that does not answer is asked again and again.
- */
-export async function* watchCluster(context: ClientContext, signal: AbortSignal): AsyncGenerator<ClusterSight> {
-  const left = new AbortController();
-  const watch = new ClusterWatch(context, AbortSignal.any([signal, left.signal]));
-  try {
-    await watch.begin();
-    while (!signal.aborted) {
-      yield watch.sight();
-      await watch.changed();
-    }
-  } finally {
-    left.abort();
-  }
-}
-
-/** What is known of each address, and who tells when that changes. */
-class ClusterWatch {
-  readonly #probes = new Map<string, Probe>();
-  readonly #attended = new Set<string>();
-  #isChanged = false;
-  #wake = () => {};
-
-  constructor(
-    private readonly context: ClientContext,
-    private readonly signal: AbortSignal,
-  ) {
-    signal.addEventListener('abort', () => this.#tell(), { once: true });
-  }
-
-  async begin(): Promise<void> {
-    const { context } = this;
-    const found = await survey(context, performance.now() + context.settings.timeoutMs);
-    for (const probe of found) this.#probes.set(probe.address, probe);
-    this.#attendAll();
-  }
-
-  sight(): ClusterSight {
-    this.#isChanged = false;
-    try {
-      return viewOf([...this.#probes.values()], this.context.settings.discover);
-    } catch (thrown) {
-      if (thrown instanceof RaftctlError) return thrown;
-      throw thrown;
-    }
-  }
-
-  /** Resolves when another sight may be had. */
-  async changed(): Promise<void> {
-    while (!this.#isChanged) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-  }
-
-  #attendAll(): void {
-    for (const address of this.context.directory.addresses()) {
-      if (this.#attended.has(address)) continue;
-      this.#attended.add(address);
-      void this.#attend(address);
-    }
-  }
-
-  /** Follows a node as long as it answers, and asks it again and again where it does not, whatever the others have to tell meanwhile. */
-  async #attend(address: string): Promise<void> {
-    const first = this.#probes.get(address) ?? (await this.#ask(address));
-    for (let found = first; ; found = await this.#ask(address)) {
-      if (isAnswer(found)) await this.#follow(found);
-      if (this.signal.aborted) return;
-      // Whether a node that was followed is still there is told at once.
-      if (isAnswer(found)) await this.#ask(address);
-      await sleep(retryMs, undefined, { signal: this.signal }).catch(() => undefined);
-      if (this.signal.aborted) return;
-    }
-  }
-
-  async #ask(address: string): Promise<Probe> {
-    const found = await probe(
-      this.context,
-      address,
-      performance.now() + this.context.settings.dialTimeoutMs,
-      this.signal,
-    );
-    this.#keep(found);
-    return found;
-  }
-
-  #keep(found: Probe): void {
-    this.#probes.set(found.address, found);
-    this.#attendAll();
-    this.#tell();
-  }
-
-  /** Resolves when the stream of the node's status has ended. */
-  async #follow(first: Answer): Promise<void> {
-    const { connections, directory } = this.context;
-    const { address } = first;
-    try {
-      const events = connections
-        .to(address)
-        .serverStream(Cluster.watchStatus, {}, Number.POSITIVE_INFINITY, this.signal);
-      for await (const { status } of events) {
-        if (status === undefined) continue;
-        const isForeign = !directory.learn(address, status);
-        this.#keep({ ...first, status, isForeign });
-      }
-    } catch (thrown) {
-      if (!(thrown instanceof RaftctlError)) throw thrown;
-    }
-  }
-
-  #tell(): void {
-    this.#isChanged = true;
-    this.#wake();
-  }
+  const failure = status === undefined ? errorAt(address, probes) : undefined;
+  const error = failure && runs ? ofRunningNode(name, failure) : failure;
+  return { id, name, address, member, status, isRunning: runs, rttMs, clockAheadMs, error };
 }

@@ -1,33 +1,29 @@
 import { RaftctlError } from '../base/errors.js';
-import {
-  type EventType,
-  HistoryServiceService as History,
-  type HistoryEvent,
-  type ListEventsRequest,
-  type ListEventsResponse,
-} from '../gen/raftctl/v1/history.js';
-import { callAny, pauseBefore } from './calls.js';
-import { answersOf, type ClientContext, explainAbsence, survey } from './survey.js';
+import type { EventType, HistoryEvent, ListEventsRequest, ListEventsResponse } from '../gen/raftctl/v1/history.js';
+import { HistoryServiceService as History } from '../gen/raftctl/v1/history.js';
+import { backOff, callAny, unary } from './routing/calls.js';
+import type { ClientContext } from './routing/context.js';
+import { explainAbsence } from './routing/no-leader.js';
+import { type Answer, answersOf, survey } from './routing/survey.js';
 
 /** Which events to watch. */
 export interface WatchOptions {
-  /** Only those after this sequence number; left out, what happens from now on. */
+  /** Start after this sequence number. Default: only future events. */
   readonly since?: number;
-  /** Empty or left out: all but audit records. */
+  /** If empty or absent: all types except audit records. */
   readonly types?: readonly EventType[];
-  /** Told when another node goes on, with its address and why the one before ended. */
+  /** Called when the watch switches to another node. */
   readonly onMove?: (address: string, reason: RaftctlError) => void;
 }
 
-/** Events that the cluster remembers, oldest first, from the leader where there is one. */
+/** Lists events, oldest first. Prefers the leader. */
 export function listEvents(context: ClientContext, request: ListEventsRequest): Promise<ListEventsResponse> {
-  return callAny(context, (node, deadlineMs) => node.unary(History.listEvents, request, deadlineMs));
+  return callAny(context, unary(History.listEvents, request));
 }
 
 /**
- * Events as they happen, until the signal is aborted. Sequence numbers are the same on all nodes: when the node that tells them dies,
- * another one goes on where it stopped, and nothing is told twice.
- * @throws RaftctlError when no node has answered for `timeoutMs`
+ * Yields each event once. Sequence numbers are the same on all nodes, so the watch can resume on any node.
+ * @throws RaftctlError if no node answers for `timeoutMs`
  */
 export async function* watchEvents(
   context: ClientContext,
@@ -35,14 +31,13 @@ export async function* watchEvents(
   signal: AbortSignal,
 ): AsyncGenerator<HistoryEvent> {
   const types = [...(options.types ?? [])];
-  let since = options.since ?? (await lastSeq(context, types));
-  let lost: Lost | undefined;
+  let since = options.since ?? (await listEvents(context, { since: 0, types, limit: 1 })).events.at(-1)?.seq ?? 0;
+  let lost: { address: string; reason: RaftctlError } | undefined;
   for (let attempt = 1; !signal.aborted; attempt++) {
-    const address = await anyNode(context, lost);
+    const address = await anyNode(context, lost?.address);
     if (lost !== undefined && address !== lost.address) options.onMove?.(address, lost.reason);
     try {
-      const connection = context.connections.to(address);
-      const events = connection.serverStream(History.watchEvents, { since, types }, Number.POSITIVE_INFINITY, signal);
+      const events = context.connect(address).serverStream(History.watchEvents, { since, types }, Infinity, signal);
       for await (const { event } of events) {
         if (event === undefined || event.seq <= since) continue;
         since = event.seq;
@@ -54,34 +49,19 @@ export async function* watchEvents(
       if (!(thrown instanceof RaftctlError) || !thrown.retryable) throw thrown;
       lost = { address, reason: thrown };
     }
-    if (!signal.aborted) await pauseBefore(attempt, context.settings.random, Number.POSITIVE_INFINITY);
+    if (!signal.aborted) await backOff(context, attempt);
   }
 }
 
-/** The node that told the events last, and why it does not any more. */
-interface Lost {
-  readonly address: string;
-  readonly reason: RaftctlError;
-}
-
-async function lastSeq(context: ClientContext, types: EventType[]): Promise<number> {
-  const { events } = await listEvents(context, { since: 0, types, limit: 1 });
-  return events.at(-1)?.seq ?? 0;
-}
-
-/** A node that answers, by preference another one than the one that was lost. @throws RaftctlError when nobody does for `timeoutMs` */
-async function anyNode(context: ClientContext, lost: Lost | undefined): Promise<string> {
-  const { settings } = context;
-  const deadlineMs = performance.now() + settings.timeoutMs;
-  const isBetter = (address: string) => address !== lost?.address;
+/** The address of a node that answers, preferably not `avoided`. */
+async function anyNode(context: ClientContext, avoided: string | undefined): Promise<string> {
+  const deadlineMs = context.deadline();
+  const isPreferred = ({ address }: Answer) => address !== avoided;
   for (let attempt = 1; ; attempt++) {
-    const probes = await survey(context, deadlineMs, (seen) =>
-      answersOf(seen).some(({ address }) => isBetter(address)),
-    );
-    const answers = answersOf(probes).map(({ address }) => address);
-    const found = answers.find(isBetter) ?? answers[0];
-    if (found !== undefined) return found;
-    if (performance.now() >= deadlineMs) throw explainAbsence(probes, settings.discover).error;
-    await pauseBefore(attempt, settings.random, deadlineMs);
+    const probes = await survey(context, deadlineMs, (seen) => answersOf(seen).some(isPreferred));
+    const found = answersOf(probes).find(isPreferred) ?? answersOf(probes)[0];
+    if (found !== undefined) return found.address;
+    if (performance.now() >= deadlineMs) throw explainAbsence(probes, context.settings.discover);
+    await backOff(context, attempt, deadlineMs);
   }
 }

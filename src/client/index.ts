@@ -1,23 +1,17 @@
 /**
- * The client: the only place in the product that looks for a leader, waits, and tries again.
- *
- *     createClient ─► Client ─► calls.ts ─► survey.ts       who is there, who leads
- *                                   │  └──► no-leader.ts    why there is none
- *                                   └─────► connection.ts ═ gRPC ═► a node
- *                                                └─ status-error.ts: every failure as one RaftctlError
- *
- * What lasts longer than a leader, such as a change of the members, is followed from one to the next: `leader-stream.ts`.
- *
- * A change is never sent twice unless the cluster can tell: it carries a session (`sessions.ts`) or a request id. What was sent and never
- * answered ends as E_OUTCOME_UNKNOWN, not as success and not as failure.
- *
- * What must never happen here: a rule of the cluster (the nodes decide), output, and anything at import time beyond loading gRPC.
+ * The client library. Only this folder finds leaders and retries calls. It enforces no cluster rules and prints
+ * nothing.
  *
  *     const client = createClient({ endpoints: ['127.0.0.1:7401'] });
  *     await client.kv.put('greeting', '"hello"');
  *     client.close();
  *
- * Read next: `client.ts` for what can be asked, `calls.ts` for how a call finds its node.
+ * The files in this folder are the API: start at `client.ts`. `routing/` delivers each call:
+ *
+ *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain why there is none
+ *        └──────► connection.ts, status-error.ts   send the request, and convert its error
+ *
+ * A write is resent only if it is idempotent, usually through a session (`routing/sessions.ts`) or a request id.
  */
 export { type ErrorCode, ExitCode } from '../base/error-codes.js';
 export { RaftctlError } from '../base/errors.js';
@@ -73,9 +67,10 @@ export type { BootstrapNode, BootstrapPlan, BootstrapResult } from './bootstrap.
 export type { AbortOutcome, ChangesClient } from './changes-client.js';
 export { Client, createClient, type LeaderSight } from './client.js';
 export type { ClusterSight, ClusterView, NodeView, Stranger } from './cluster-view.js';
-export { type ClientOptions, defaultDialTimeoutMs, defaultTimeoutMs, type TlsOptions } from './connection.js';
-export type { KnownLeader } from './directory.js';
 export type { WatchOptions } from './events.js';
 export type { KvClient, KvListOptions, KvPutOptions, ReadConsistency, RegisterClient } from './kv-client.js';
 export type { BatchItem, BatchOutcome } from './propose-stream.js';
-export type { LedBy, UnansweredChange } from './survey.js';
+export type { UnansweredChange } from './routing/context.js';
+export type { KnownLeader } from './routing/directory.js';
+export { type ClientOptions, defaultDialTimeoutMs, defaultTimeoutMs, type TlsOptions } from './routing/options.js';
+export type { LedBy } from './routing/survey.js';

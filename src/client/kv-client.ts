@@ -1,147 +1,110 @@
-import {
-  type CompareAndSetResponse,
-  type DeleteResponse,
-  type GetResponse,
-  KvServiceService as Kv,
-  type KvExpectation,
-  type ListResponse,
-  type PutResponse,
-} from '../gen/raftctl/v1/kv.js';
+import type * as kv from '../gen/raftctl/v1/kv.js';
+import { KvServiceService as Kv } from '../gen/raftctl/v1/kv.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
-import {
-  type CompareAndWriteResponse,
-  type ReadResponse,
-  RegisterServiceService as Register,
-  type RegisterExpectation,
-  type WriteResponse,
-} from '../gen/raftctl/v1/register.js';
-import { type Attempt, callAny, callLeader } from './calls.js';
-import type { Method } from './connection.js';
-import type { Sessions } from './sessions.js';
-import type { ClientContext } from './survey.js';
+import type * as register from '../gen/raftctl/v1/register.js';
+import { RegisterServiceService as Register } from '../gen/raftctl/v1/register.js';
+import { callAny, callLeader, unary } from './routing/calls.js';
+import type { Method } from './routing/connection.js';
+import type { ClientContext } from './routing/context.js';
 
-/** Which part of the keys to list. */
+/** `quorum` is linearizable, `leader` relies on the leader's lease, and `local` may be stale. */
+export type ReadConsistency = 'quorum' | 'leader' | 'local';
+
+/** Selects the keys to list. */
 export interface KvListOptions {
   readonly prefix?: string;
   /** 0: the node's limit. */
   readonly limit?: number;
-  /** Keys after this one. */
+  /** List only keys after this one. */
   readonly after?: string;
   readonly consistency?: ReadConsistency;
 }
 
-/** What a caller can do without. */
+/** The options of `KvClient.put`. */
 export interface KvPutOptions {
-  /** The answer does not say what the key held before (`prev`), which makes it cheaper. */
+  /** Omit the previous value (`prev`) from the response, which is faster. */
   readonly omitPrev?: boolean;
 }
 
-/** The replicated hash table: string keys, values that are JSON text. */
+/** The replicated hash table. Keys are strings, and values are JSON text. */
 export class KvClient {
-  constructor(
-    private readonly context: ClientContext,
-    private readonly sessions: Sessions,
-  ) {}
+  constructor(private readonly context: ClientContext) {}
 
-  /** `pair` is absent where there is no such key. */
-  get(key: string, consistency: ReadConsistency = 'quorum'): Promise<GetResponse> {
-    const request = { key, consistency: wireConsistency[consistency] };
-    return readAt(this.context, consistency, (node, deadlineMs) => node.unary(Kv.get, request, deadlineMs));
+  /** `pair` is absent if the key does not exist. */
+  get(key: string, consistency: ReadConsistency = 'quorum'): Promise<kv.GetResponse> {
+    return read(this.context, Kv.get, { key }, consistency);
   }
 
-  /**
-   * Puts a value under a key, whatever was there.
-   * @param value JSON text
-   */
-  put(key: string, value: string, { omitPrev }: KvPutOptions = {}): Promise<PutResponse> {
-    return proposeOnce(this.context, this.sessions, Kv.put, (session) => ({ key, value, session, omitPrev }));
+  /** Sets a key unconditionally. @param value JSON text */
+  put(key: string, value: string, { omitPrev }: KvPutOptions = {}): Promise<kv.PutResponse> {
+    return proposeOnce(this.context, Kv.put, { key, value, omitPrev });
   }
 
-  /** Takes a key away, if it is there. */
-  delete(key: string): Promise<DeleteResponse> {
-    return proposeOnce(this.context, this.sessions, Kv.delete, (session) => ({ key, session }));
+  /** Deletes a key if it exists. */
+  delete(key: string): Promise<kv.DeleteResponse> {
+    return proposeOnce(this.context, Kv.delete, { key });
   }
 
-  /** Writes where the key is as expected. Another state is an answer (`swapped` is false), not an error. */
-  compareAndSet(key: string, expect: KvExpectation, value: string): Promise<CompareAndSetResponse> {
-    return proposeOnce(this.context, this.sessions, Kv.compareAndSet, (session) => ({ key, expect, value, session }));
+  /** Sets a key if it matches `expect`. A mismatch is not an error: `swapped` is false. */
+  compareAndSet(key: string, expect: kv.KvExpectation, value: string): Promise<kv.CompareAndSetResponse> {
+    return proposeOnce(this.context, Kv.compareAndSet, { key, expect, value });
   }
 
-  /** One page in the order of the keys. */
-  list({ prefix = '', limit = 0, after = '', consistency = 'quorum' }: KvListOptions = {}): Promise<ListResponse> {
-    const request = { prefix, limit, after, consistency: wireConsistency[consistency] };
-    return readAt(this.context, consistency, (node, deadlineMs) => node.unary(Kv.list, request, deadlineMs));
+  /** Returns one page, in key order. */
+  list({ prefix = '', limit = 0, after = '', consistency = 'quorum' }: KvListOptions = {}): Promise<kv.ListResponse> {
+    return read(this.context, Kv.list, { prefix, limit, after }, consistency);
   }
 }
 
-/** The one replicated buffer. */
+/** The replicated register: a single byte string. */
 export class RegisterClient {
-  constructor(
-    private readonly context: ClientContext,
-    private readonly sessions: Sessions,
-  ) {}
+  constructor(private readonly context: ClientContext) {}
 
-  /** Version 0 says that it was never written. */
-  read(consistency: ReadConsistency = 'quorum'): Promise<ReadResponse> {
-    const request = { consistency: wireConsistency[consistency] };
-    return readAt(this.context, consistency, (node, deadlineMs) => node.unary(Register.read, request, deadlineMs));
+  /** The version is 0 if the register was never written. */
+  read(consistency: ReadConsistency = 'quorum'): Promise<register.ReadResponse> {
+    return read(this.context, Register.read, {}, consistency);
   }
 
-  /** Replaces the value, whatever it was. */
-  write(value: Uint8Array): Promise<WriteResponse> {
-    return proposeOnce(this.context, this.sessions, Register.write, (session) => ({ value, session }));
+  /** Replaces the value unconditionally. */
+  write(value: Uint8Array): Promise<register.WriteResponse> {
+    return proposeOnce(this.context, Register.write, { value });
   }
 
-  /** Writes where the register is as expected. Another state is an answer (`swapped` is false), not an error. */
-  compareAndWrite(expect: RegisterExpectation, value: Uint8Array): Promise<CompareAndWriteResponse> {
-    return proposeOnce(this.context, this.sessions, Register.compareAndWrite, (session) => ({
-      expect,
-      value,
-      session,
-    }));
+  /** Replaces the value if it matches `expect`. A mismatch is not an error: `swapped` is false. */
+  compareAndWrite(expect: register.RegisterExpectation, value: Uint8Array): Promise<register.CompareAndWriteResponse> {
+    return proposeOnce(this.context, Register.compareAndWrite, { expect, value });
   }
 }
 
-/** Makes a change with a session of its own, so that however often it is sent it is applied once. */
-export async function proposeOnce<Request, Response>(
+/** Sends a write with a session, so that the cluster applies it at most once despite retries. */
+export async function proposeOnce<Fields, Response>(
   context: ClientContext,
-  sessions: Sessions,
-  method: Method<Request, Response>,
-  toRequest: (session: Session | undefined) => Request,
+  method: Method<NoInfer<Fields> & { session: Session | undefined }, Response>,
+  fields: Fields,
 ): Promise<Response> {
+  const { sessions } = context;
   const session = sessions.open(() =>
-    Buffer.concat([Buffer.from(method.path), method.requestSerialize(toRequest(undefined))]),
+    Buffer.concat([Buffer.from(method.path), method.requestSerialize({ session: undefined, ...fields })]),
   );
-  const request = toRequest(session);
-  let applied = false;
+  let response: Response | undefined;
   try {
-    const response = await callLeader(context, {
-      effect: 'recognised',
-      requestId: sessions.clientId,
-      attempt: (connection, deadlineMs) => connection.unary(method, request, deadlineMs),
-    });
-    applied = true;
+    const write = { idempotent: true, requestId: sessions.clientId };
+    response = await callLeader(context, unary(method, { session, ...fields }), write);
     return response;
   } finally {
-    sessions.done(session, applied);
+    sessions.done(session, response !== undefined);
   }
 }
 
-/** How fresh a read must be: confirmed by a quorum, trusted to the leader's lease, or whatever the asked node has. */
-export type ReadConsistency = 'quorum' | 'leader' | 'local';
+const wireConsistency = { quorum: Consistency.LINEARIZABLE, leader: Consistency.LEASE, local: Consistency.LOCAL };
 
-/** The same on the wire. */
-export const wireConsistency: Record<ReadConsistency, Consistency> = {
-  quorum: Consistency.LINEARIZABLE,
-  leader: Consistency.LEASE,
-  local: Consistency.LOCAL,
-};
-
-/** Reads where the consistency can be had: on the leader, or for `local` on any node that answers. */
-export function readAt<Result>(
+/** Sends a `local` read to any node, and other reads to the leader. */
+export function read<Fields, Response>(
   context: ClientContext,
+  method: Method<NoInfer<Fields> & { consistency: Consistency }, Response>,
+  fields: Fields,
   consistency: ReadConsistency,
-  attempt: Attempt<Result>,
-): Promise<Result> {
-  return consistency === 'local' ? callAny(context, attempt) : callLeader(context, { effect: 'read', attempt });
+): Promise<Response> {
+  const attempt = unary(method, { consistency: wireConsistency[consistency], ...fields });
+  return consistency === 'local' ? callAny(context, attempt) : callLeader(context, attempt);
 }

@@ -1,20 +1,15 @@
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
-import { RaftctlError } from '../base/errors.js';
+import { deferred } from '../base/deferred.js';
+import type { RaftctlError } from '../base/errors.js';
 import { RenewedMap } from '../base/renewed-map.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
-import {
-  Command,
-  type CommandKind,
-  ProposalServiceService as Proposals,
-  type ProposeResponse,
-  type ProposeStreamRequest,
-  type ProposeStreamResponse,
-} from '../gen/raftctl/v1/proposal.js';
-import { type CallSpec, callLeader } from './calls.js';
-import type { Connection } from './connection.js';
-import type { Sessions } from './sessions.js';
-import { toError } from './status-error.js';
-import type { ClientContext } from './survey.js';
+import type { ProposeResponse, ProposeStreamRequest, ProposeStreamResponse } from '../gen/raftctl/v1/proposal.js';
+import { Command, type CommandKind, ProposalServiceService as Proposals } from '../gen/raftctl/v1/proposal.js';
+import { callLeader, isTransient } from './routing/calls.js';
+import type { Connection } from './routing/connection.js';
+import type { ClientContext } from './routing/context.js';
+import type { Sessions } from './routing/sessions.js';
+import { disconnectError, fromDetail, timeoutError } from './routing/status-error.js';
 
 /** One proposal of a batch. */
 export interface BatchItem {
@@ -22,65 +17,67 @@ export interface BatchItem {
   readonly payload: Uint8Array;
 }
 
-/** What became of one proposal of a batch; `position` counts from 0 in the order in which they were given. */
+/** The outcome of one proposal. `position` is its index in the input. */
 export type BatchOutcome =
   | { readonly position: number; readonly ok: ProposeResponse }
   | { readonly position: number; readonly failed: RaftctlError };
 
-/**
- * From the first proposal that waits for its answer to the last one that is sent: a cluster remembers as many results of a session, so that each
- * may be sent again.
- */
+/** The window size. The cluster keeps this many results per session, so the whole window can be resent. */
 const windowMax = 1024;
-/** Bytes of the proposals that wait for their answers. */
+/** The maximum payload in flight. */
 const windowBytesMax = 4 * 1024 * 1024;
-/** Bytes of one message, if there is more than one proposal in it. */
+/** The maximum payload of a message with several proposals. */
 const messageBytesMax = 256 * 1024;
 
 /**
- * Proposes many things over one stream without waiting for each; the outcomes come in the order in which they are known. Where the stream
- * breaks or the leader changes, all that is not answered is sent again with the same sessions, so nothing is applied twice.
- * @throws RaftctlError where the batch cannot go on; what was sent and not answered is then of unknown outcome
+ * Pipelines proposals over one stream, and yields outcomes as they arrive. If the stream breaks or the leader changes,
+ * it resends the unanswered proposals with the same sessions, so none is applied twice.
+ * @throws RaftctlError if it cannot continue; the outcome of unanswered proposals is then unknown
  */
 export async function* proposeStream(
   context: ClientContext,
-  sessions: Sessions,
   items: Iterable<BatchItem> | AsyncIterable<BatchItem>,
 ): AsyncGenerator<BatchOutcome> {
-  const batch = new Batch(sessions);
-  const spec: CallSpec<readonly BatchOutcome[]> = {
-    effect: 'recognised',
-    requestId: sessions.clientId,
-    attempt: (connection, deadlineMs) => batch.turn(connection, deadlineMs),
-  };
+  const batch = new Batch(context.sessions);
+  const write = { idempotent: true, requestId: context.sessions.clientId };
   const filled = batch.fill(items);
-  // Whoever gives the items hears of his failure below, once those before it are answered.
+  // An error of the input is thrown below, after the outcomes of the earlier items.
   filled.catch(() => {});
   try {
-    while (!batch.finished) yield* await callLeader(context, spec);
+    while (!batch.finished) yield* await callLeader(context, (node, deadlineMs) => batch.poll(node, deadlineMs), write);
     await filled;
   } finally {
     batch.close();
   }
 }
 
-/** The state of a batch between the streams that carry it. */
+/** One `ProposeStream` call. */
+interface OpenStream {
+  readonly node: Connection;
+  readonly call: ClientDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
+  /** Received, but not processed yet. */
+  readonly responses: ProposeStreamResponse[];
+  /** Why the stream has ended. */
+  failure?: RaftctlError;
+  /** A transient error of a proposal, which requires a new stream. */
+  refusal?: RaftctlError;
+}
+
+/** A sliding window of proposals. It outlives the streams that carry them. */
 class Batch {
-  /** Proposals without an answer by their positions, which are their tags as well. */
+  /** Unanswered proposals by position. The position is also the tag on the wire. */
   readonly #waiting = new RenewedMap<number, Command>();
   #waitingBytes = 0;
-  /** All before these positions are answered; are sent on the present stream; are taken from the caller. */
+  /** The first positions that are not yet answered, sent on the current stream, and read from the input. */
   #answered = 0;
   #sent = 0;
   #taken = 0;
   #isExhausted = false;
   #isClosed = false;
   #willSend = false;
-  #call: ProposalCall | undefined;
-  /** Why something has to be sent again, once the other outcomes are told. */
-  #refusal: RaftctlError | undefined;
-  #onRoom = () => {};
-  #onNews = () => {};
+  #stream: OpenStream | undefined;
+  #capacity = deferred<void>();
+  #onActivity = () => {};
 
   constructor(private readonly sessions: Sessions) {}
 
@@ -88,37 +85,35 @@ class Batch {
     return this.#isExhausted && this.#waiting.size === 0;
   }
 
-  /** Takes the proposals in as there is room. Those that come within one turn of the event loop are sent together. */
+  /** Reads the input as the window allows. Proposals from one turn of the event loop are sent together. */
   async fill(items: Iterable<BatchItem> | AsyncIterable<BatchItem>): Promise<void> {
     try {
       for await (const item of items) {
-        while (!this.#hasRoom && !this.#isClosed) {
-          await new Promise<void>((resolve) => {
-            this.#onRoom = resolve;
-          });
+        while (!this.#hasCapacity && !this.#isClosed) {
+          this.#capacity = deferred();
+          await this.#capacity.promise;
         }
         if (this.#isClosed) return;
         this.#add(item);
       }
     } finally {
       this.#isExhausted = true;
-      this.#onNews();
+      this.#onActivity();
     }
   }
 
-  /** Waits for some outcomes. Throws the reason where the stream broke: the next turn sends again. */
-  async turn(connection: Connection, deadlineMs: number): Promise<readonly BatchOutcome[]> {
+  /** Waits for the next outcomes. Throws if the stream fails; the next poll then resends on a new stream. */
+  async poll(node: Connection, deadlineMs: number): Promise<readonly BatchOutcome[]> {
     try {
       for (;;) {
-        if (this.#refusal !== undefined) throw this.#refusal;
-        const outcomes = this.#settle(this.#callTo(connection).take());
+        if (this.#stream?.refusal) throw this.#stream.refusal;
+        const stream = this.#stream?.node === node ? this.#stream : this.#open(node);
+        if (stream.responses.length === 0 && stream.failure) throw stream.failure;
+        const outcomes = this.#settle(stream);
         if (outcomes.length > 0 || this.finished) return outcomes;
-        if (this.#refusal !== undefined || (await this.#newsBefore(deadlineMs))) continue;
+        if (stream.refusal || (await this.#waitForActivity(deadlineMs))) continue;
         if (this.#waiting.size === 0) return [];
-        throw new RaftctlError('E_CONN_TIMEOUT', `no answer from ${connection.address} in time`, {
-          changed: 'unknown',
-          retryable: true,
-        });
+        throw timeoutError(node.address, 'unknown');
       }
     } catch (thrown) {
       this.#abandon();
@@ -128,12 +123,12 @@ class Batch {
 
   close(): void {
     this.#isClosed = true;
-    this.#onRoom();
+    this.#capacity.resolve();
     if (this.#waiting.size > 0) this.#abandon();
-    else this.#call?.end();
+    else this.#stream?.call.end();
   }
 
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     return this.#taken - this.#answered < windowMax && this.#waitingBytes < windowBytesMax;
   }
 
@@ -149,75 +144,77 @@ class Batch {
     });
   }
 
-  #callTo(connection: Connection): ProposalCall {
-    if (this.#call?.connection === connection) return this.#call;
+  #open(node: Connection): OpenStream {
     this.#abandon();
-    this.#call = new ProposalCall(connection, () => this.#onNews());
+    const stream: OpenStream = { node, call: node.duplex(Proposals.proposeStream), responses: [] };
+    stream.call.on('data', (response: ProposeStreamResponse) => {
+      stream.responses.push(response);
+      this.#onActivity();
+    });
+    stream.call.on('error', (error: ServiceError) => {
+      stream.failure = node.failure(error, Proposals.proposeStream.path);
+      this.#onActivity();
+    });
+    stream.call.on('end', () => {
+      stream.failure ??= disconnectError(`${node.address} ended the stream`);
+      this.#onActivity();
+    });
+    this.#stream = stream;
     this.#sent = this.#answered;
     this.#send();
-    return this.#call;
+    return stream;
   }
 
   #abandon(): void {
-    this.#call?.abandon();
-    this.#call = undefined;
-    this.#refusal = undefined;
+    this.#stream?.call.cancel();
+    this.#stream = undefined;
   }
 
-  /** Sends what waits and is not sent yet. Tags count on within a message, so that one that is answered begins a new one. */
+  /** Sends all unsent proposals. The tags of a message are consecutive, so a gap starts a new message. */
   #send(): void {
-    let message: { firstTag: number; commands: Command[] } | undefined;
-    let bytes = 0;
-    if (this.#call === undefined) return;
-    for (; this.#sent < this.#taken; this.#sent++) {
-      const command = this.#waiting.get(this.#sent);
-      bytes += command?.payload.length ?? 0;
-      if (message !== undefined && (command === undefined || bytes > messageBytesMax)) {
-        this.#call.send(message);
-        message = undefined;
+    while (this.#stream && !this.#stream.failure && this.#sent < this.#taken) {
+      const firstTag = this.#sent;
+      const commands: Command[] = [];
+      let bytes = 0;
+      for (let next = this.#waiting.get(firstTag); next; next = this.#waiting.get(firstTag + commands.length)) {
+        bytes += next.payload.length;
+        if (commands.length > 0 && bytes > messageBytesMax) break;
+        commands.push(next);
       }
-      if (command === undefined) continue;
-      if (message === undefined) {
-        message = { firstTag: this.#sent, commands: [] };
-        bytes = command.payload.length;
-      }
-      message.commands.push(command);
+      this.#sent += Math.max(1, commands.length);
+      if (commands.length > 0) this.#stream.call.write({ firstTag, commands });
     }
-    if (message !== undefined) this.#call.send(message);
   }
 
-  /** Takes answers off the waiting ones; where one asks for a repetition, its proposal stays there. */
-  #settle(responses: readonly ProposeStreamResponse[]): readonly BatchOutcome[] {
+  /** Turns responses into outcomes. A proposal with a transient error stays in the window. */
+  #settle(stream: OpenStream): readonly BatchOutcome[] {
     const outcomes: BatchOutcome[] = [];
-    for (const { applied, failed } of responses) {
+    for (const { applied, failed } of stream.responses.splice(0)) {
       for (const { firstTag, firstIndex, term, results, duplicate, oneEntry } of applied) {
         for (const [at, result] of results.entries()) {
           const position = firstTag + at;
-          if (!this.#end(position, true)) continue;
-          outcomes.push({
-            position,
-            ok: { index: oneEntry === true ? firstIndex : firstIndex + at, term, result, duplicate },
-          });
+          const index = oneEntry ? firstIndex : firstIndex + at;
+          if (this.#complete(position, true)) outcomes.push({ position, ok: { index, term, result, duplicate } });
         }
       }
       for (const { firstTag, count, error } of failed) {
-        const failure = toError(error ?? ErrorDetail.create());
-        if (failure.retryable || failure.code === 'E_NOT_LEADER' || failure.code === 'E_OUTCOME_UNKNOWN') {
-          this.#refusal = failure;
+        const failure = fromDetail(error ?? ErrorDetail.create());
+        if (isTransient(failure)) {
+          stream.refusal = failure;
           continue;
         }
         const end = Math.min(firstTag + count, this.#taken);
         for (let position = firstTag; position < end; position++) {
-          if (this.#end(position, false)) outcomes.push({ position, failed: failure });
+          if (this.#complete(position, false)) outcomes.push({ position, failed: failure });
         }
       }
     }
-    if (this.#hasRoom) this.#onRoom();
+    if (this.#hasCapacity) this.#capacity.resolve();
     return outcomes;
   }
 
-  /** False for one that does not wait. */
-  #end(position: number, isApplied: boolean): boolean {
+  /** Removes a proposal from the window. Returns false if it was not there. */
+  #complete(position: number, isApplied: boolean): boolean {
     const command = this.#waiting.get(position);
     if (command === undefined) return false;
     this.#waiting.delete(position);
@@ -227,66 +224,14 @@ class Batch {
     return true;
   }
 
-  /** False where there was none. */
-  #newsBefore(deadlineMs: number): Promise<boolean> {
+  /** Resolves to false at the deadline. */
+  #waitForActivity(deadlineMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve(false), deadlineMs - performance.now());
-      this.#onNews = () => {
+      this.#onActivity = () => {
         clearTimeout(timer);
         resolve(true);
       };
     });
-  }
-}
-
-/** One open call of `ProposeStream`: answers are collected until they are asked for. */
-export class ProposalCall {
-  readonly #call: ClientDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
-  #answers: ProposeStreamResponse[] = [];
-  #failure: RaftctlError | undefined;
-
-  /** @param wake called when there is something to `take` */
-  constructor(
-    readonly connection: Connection,
-    wake: () => void,
-  ) {
-    this.#call = connection.duplex(Proposals.proposeStream);
-    this.#call.on('data', (answer: ProposeStreamResponse) => {
-      this.#answers.push(answer);
-      wake();
-    });
-    this.#call.on('error', (error: ServiceError) => {
-      this.#failure = connection.failure(error, Proposals.proposeStream.path);
-      wake();
-    });
-    this.#call.on('end', () => {
-      this.#failure ??= new RaftctlError('E_CONN_REFUSED', `${connection.address} ended the stream`, {
-        changed: 'unknown',
-        retryable: true,
-      });
-      wake();
-    });
-  }
-
-  /** Does not wait for room: who sends bounds by himself what is not answered yet. */
-  send(request: ProposeStreamRequest): void {
-    if (this.#failure === undefined) this.#call.write(request);
-  }
-
-  /** The answers that are there. @throws RaftctlError where there are none, and none will come */
-  take(): readonly ProposeStreamResponse[] {
-    const answers = this.#answers;
-    this.#answers = [];
-    if (answers.length === 0 && this.#failure !== undefined) throw this.#failure;
-    return answers;
-  }
-
-  end(): void {
-    this.#call.end();
-  }
-
-  abandon(): void {
-    this.#call.on('error', () => {});
-    this.#call.cancel();
   }
 }

@@ -1,10 +1,11 @@
 import { Metadata, Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
-import { Connection, toSettings } from '../../src/client/connection.js';
-import { Directory } from '../../src/client/directory.js';
+import { collectEntries } from '../../src/client/client.js';
 import { type Client, createClient } from '../../src/client/index.js';
-import { collectEntries } from '../../src/client/node-calls.js';
+import { Connection } from '../../src/client/routing/connection.js';
+import { Directory } from '../../src/client/routing/directory.js';
+import { toSettings } from '../../src/client/routing/options.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { type Changed, ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { ListEntriesResponse, LogServiceService } from '../../src/gen/raftctl/v1/log.js';

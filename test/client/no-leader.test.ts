@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explainAbsence } from '../../src/client/survey.js';
+import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -15,7 +15,7 @@ function answer(id: number, clusterId: string, incarnation: number) {
 
 test('a voter that answers, and does not count, is said to be up, with the reason', () => {
   const probes = [answer(1, 'ours', 2), answer(2, 'ours', 1), answer(3, 'theirs', 1)];
-  expect(explainAbsence(probes, true).error).toMatchObject({
+  expect(explainAbsence(probes, true)).toMatchObject({
     code: 'E_NO_QUORUM',
     facts: [
       'n1  10.0.0.1:7400  up, term 0, pre-candidate',

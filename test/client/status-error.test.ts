@@ -1,6 +1,6 @@
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
-import { fromStatus } from '../../src/client/status-error.js';
+import { fromStatus } from '../../src/client/routing/status-error.js';
 
 const call = { address: '127.0.0.1:7401', path: '/raftctl.v1.KvService/Put', secured: true };
 

@@ -1,8 +1,6 @@
 import { normalizeAddress } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
 
-export { normalizeAddress };
-
 /** The id and the address of a node. */
 export interface MemberAddress {
   readonly id: number;

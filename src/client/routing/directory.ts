@@ -1,63 +1,60 @@
-import { isEndpoint, normalizeAddress } from '../base/address.js';
-import { RaftctlError } from '../base/errors.js';
-import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
-import type { Settings } from './connection.js';
+import { isEndpoint, normalizeAddress } from '../../base/address.js';
+import { RaftctlError } from '../../base/errors.js';
+import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
+import type { Settings } from './options.js';
 
-/** Where the leader was when last heard of. */
+/** The last known leader. */
 export interface KnownLeader {
   readonly id: number;
   readonly address: string;
-  /** 0 where only a hint named it. */
+  /** 0 if unknown. */
   readonly term: number;
 }
 
-/** Nodes that a client keeps in mind: what answers may name any number, and each is dialled. */
+/** The client dials every known address, so a hostile server must not be able to add any number. */
 const addressesMax = 1024;
 
-/** What a client knows of its cluster: hints all of it, corrected by every answer. */
+/** A cache of the cluster's identity, leader and node addresses. Every status response updates it. */
 export class Directory {
   leader: KnownLeader | undefined;
-  readonly #seeds: readonly string[];
+  readonly #endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
-  /** The cluster that is meant: the one that was asked for, or else that of the first endpoint that answered. */
+  /** The client's cluster: the configured one, or else that of the first endpoint that answered. */
   #clusterId: string | undefined;
-  /** Cluster of the first node that has shown its certificate. */
+  /** The cluster in the first node certificate that the client saw. */
   #certifiedId: string | undefined;
-  /** The latest incarnation of it that is known to have a leader. */
+  /** The latest incarnation that is known to have a leader. */
   #incarnation = 0;
 
-  /** @throws RaftctlError E_USAGE for an endpoint that is no address, or none at all */
+  /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
     this.#clusterId = settings.clusterId;
-    this.#seeds = [...new Set(settings.endpoints.map(normalizeAddress))];
-    if (this.#seeds.length === 0) {
+    this.#endpoints = [...new Set(settings.endpoints.map(normalizeAddress))];
+    if (this.#endpoints.length === 0) {
       throw new RaftctlError('E_USAGE', 'no endpoints are given', {
         hint: 'give -e HOST:PORT,…, or set RAFTCTL_ENDPOINTS',
       });
     }
   }
 
-  /** Every address worth asking: the endpoints, and where allowed the members that answers named. */
+  /** The endpoints, and the members' addresses if discovery is on. */
   addresses(): string[] {
     const members = this.settings.discover ? this.#addressOf.values() : [];
-    return [...new Set([...this.#seeds, ...members])];
+    return [...new Set([...this.#endpoints, ...members])];
   }
 
   /** Endpoints at which no node of the cluster is known. */
-  strangeEndpoints(): string[] {
+  unknownEndpoints(): string[] {
     const known = new Set(this.#addressOf.values());
-    return this.#seeds.filter((seed) => !known.has(seed));
+    return this.#endpoints.filter((endpoint) => !known.has(endpoint));
   }
 
-  /** Where a node is dialled. A node that answered at an endpoint is dialled there, whatever address it goes by among the others. */
+  /** The address at which the node answered, or else its address in the member list. */
   addressOf(id: number): string | undefined {
     return this.#addressOf.get(id);
   }
 
-  /**
-   * Why a node that its certificate names is not the one that is meant at an address; undefined if it may be. The first certificate says which cluster is meant, unless
-   * that is known.
-   */
+  /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
   objectionTo(address: string, { clusterId, nodeId }: { clusterId: string; nodeId: number }): string | undefined {
     this.#certifiedId ??= clusterId;
     if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it is of another cluster, ${clusterId}`;
@@ -67,10 +64,9 @@ export class Directory {
   }
 
   /**
-   * Takes in what a node says of itself and of the others. Nothing is learned from a node of another cluster, or of an earlier
-   * incarnation: behind the address of a member may stand one, with a leader of its own.
-   * @returns whether the node is of the cluster that is meant, or of none yet
-   * @throws RaftctlError E_WRONG_CLUSTER where the cluster was asked for by its id, and the node belongs to another one
+   * Records the addresses in a node's status. Ignores other clusters and old incarnations, which have their own leader.
+   * @returns whether the node belongs to the client's cluster, or to none yet
+   * @throws RaftctlError E_WRONG_CLUSTER if the node contradicts the `clusterId` option
    */
   learn(address: string, status: NodeStatus): boolean {
     const { clusterId } = this.settings;
@@ -79,7 +75,7 @@ export class Directory {
         facts: [`wanted ${clusterId}`, `found  ${status.clusterId}`],
       });
     }
-    if (status.clusterId !== '' && this.#seeds.includes(address)) this.#clusterId ??= status.clusterId;
+    if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
     if (status.clusterId !== '' && status.clusterId !== this.#clusterId) return false;
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (status.leader !== 0) this.#incarnation = Math.max(this.#incarnation, status.incarnation);

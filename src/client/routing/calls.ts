@@ -1,0 +1,228 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ExitCode } from '../../base/error-codes.js';
+import { RaftctlError } from '../../base/errors.js';
+import type { Connection, Method } from './connection.js';
+import type { ClientContext, UnansweredChange } from './context.js';
+import type { KnownLeader } from './directory.js';
+import { explainAbsence, isUnconnected, unreachableLeader } from './no-leader.js';
+import { isAnswer, lookForLeader, namedLeader, newestFirst, type Probe, requireOneCluster, survey } from './survey.js';
+
+/** One attempt of a call, on one node. */
+export type Attempt<Result> = (node: Connection, deadlineMs: number) => Promise<Result>;
+
+/** Describes a call that changes the cluster. A call without it is a read. */
+export interface Write {
+  /** Whether a retry is safe even if an earlier attempt was applied. */
+  readonly idempotent: boolean;
+  /** The hint for E_OUTCOME_UNKNOWN. Default: retry with `requestId`. */
+  readonly hint?: string;
+  readonly requestId?: string;
+}
+
+/** The number of leader hints to follow before the next survey. */
+const hopsMax = 3;
+/** How long to retry an error that is unlikely to pass. Such a call still gets two rounds. */
+const shortTimeoutMs = 1500;
+/** The minimum time that must remain to retry a write. */
+const roundMinMs = 100;
+const backOffMinMs = 50;
+const backOffMaxMs = 800;
+
+export function unary<Request, Response>(method: Method<Request, Response>, request: Request): Attempt<Response> {
+  return (node, deadlineMs) => node.unary(method, request, deadlineMs);
+}
+
+/** Calls the leader. Follows leader hints and waits for elections. Gives up early if no quorum is reachable. */
+export function callLeader<Result>(context: ClientContext, attempt: Attempt<Result>, write?: Write): Promise<Result> {
+  const { node } = context.settings;
+  const call = new Call(context, attempt, write);
+  return call.retry(() => (node === undefined ? call.tryLeader() : call.tryNode(node)));
+}
+
+/** Calls one node. @throws RaftctlError E_NOT_FOUND for an unknown id */
+export function callNode<T>(context: ClientContext, id: number, attempt: Attempt<T>, write?: Write): Promise<T> {
+  const call = new Call(context, attempt, write);
+  return call.retry(() => call.tryNode(id));
+}
+
+/** Reads from `node`, or else from any node: the leader first, then the most up-to-date one. */
+export function callAny<T>(context: ClientContext, attempt: Attempt<T>, node = context.settings.node): Promise<T> {
+  const call = new Call(context, attempt, undefined);
+  return call.retry(() => (node === undefined ? call.tryAny() : call.tryNode(node)));
+}
+
+/** Whether an idempotent request may succeed if it is sent again, possibly to another node. */
+export function isTransient({ retryable, code }: RaftctlError): boolean {
+  return retryable || code === 'E_NOT_LEADER' || code === 'E_OUTCOME_UNKNOWN';
+}
+
+/** One call with its retries. It proceeds in rounds: each `try` method finds a node and sends the request. */
+class Call<Result> implements UnansweredChange {
+  readonly hint: string | undefined;
+  readonly #deadlineMs: number;
+  /** Whether the error of this round may pass, so that retrying until the deadline is useful. */
+  #mayPass = true;
+  /** The last node that may have applied the write without responding. */
+  #lostAt: string | undefined;
+
+  constructor(
+    private readonly context: ClientContext,
+    private readonly attempt: Attempt<Result>,
+    private readonly write: Write | undefined,
+  ) {
+    const id = write?.requestId;
+    this.hint = write?.hint ?? (id && `re-run the same command with --request-id ${id} (it is not applied twice)`);
+    this.#deadlineMs = context.deadline();
+  }
+
+  /** Runs rounds until one succeeds, or another one would be unsafe or useless. */
+  retry(round: () => Promise<Result>): Promise<Result> {
+    return this.#runRounds(round).finally(() => this.context.unanswered.delete(this));
+  }
+
+  async tryLeader(): Promise<Result> {
+    const { directory } = this.context;
+    const cached = directory.leader;
+    let leader = cached ?? (await this.#findLeader());
+    for (let hop = 0; ; hop++) {
+      try {
+        const result = await this.#send(leader.address);
+        directory.leader = leader;
+        return result;
+      } catch (thrown) {
+        directory.leader = undefined;
+        if (!(thrown instanceof RaftctlError)) throw thrown;
+        // Other nodes have just named this leader, so the fault lies between it and this client.
+        if (!cached && hop === 0 && isUnconnected(thrown)) throw unreachableLeader(`node ${leader.id}`, thrown);
+        const hint = thrown.leaderHint;
+        if (!hint?.address || hint.address === leader.address || hop === hopsMax) throw thrown;
+        leader = hint;
+      }
+    }
+  }
+
+  async tryNode(id: number): Promise<Result> {
+    const address = this.context.directory.addressOf(id) ?? (await this.#findNode(id));
+    // The caller chose this node, so waiting for an election does not help.
+    this.#mayPass = false;
+    return this.#send(address);
+  }
+
+  async tryAny(): Promise<Result> {
+    const { directory } = this.context;
+    const probes = await survey(this.context, this.#deadlineMs, (seen) => namedLeader(seen, directory) !== undefined);
+    const nodes = [namedLeader(probes, directory), ...newestFirst(probes)];
+    let failure: RaftctlError | undefined;
+    for (const address of new Set(nodes.flatMap((node) => node?.address ?? []))) {
+      try {
+        return await this.#send(address);
+      } catch (thrown) {
+        if (!(thrown instanceof RaftctlError)) throw thrown;
+        if (thrown.exitCode !== ExitCode.unreachable && thrown.code !== 'E_OVERLOADED') throw thrown;
+        failure = thrown;
+      }
+    }
+    throw failure ?? this.#explain(probes);
+  }
+
+  async #runRounds(round: () => Promise<Result>): Promise<Result> {
+    const { context } = this;
+    const startMs = performance.now();
+    let previous: RaftctlError | undefined;
+    for (let count = 1; ; count++) {
+      this.#mayPass = true;
+      const roundStartMs = performance.now();
+      try {
+        return await round();
+      } catch (thrown) {
+        if (!(thrown instanceof RaftctlError)) throw thrown;
+        const nowMs = performance.now();
+        // If the deadline only interrupted this round, the previous round has the real cause.
+        const cause = thrown.code === 'E_CONN_TIMEOUT' ? (previous ?? thrown) : thrown;
+        if (nowMs >= this.#deadlineMs) throw this.#finalError(cause);
+        if (!this.#shouldRetry(thrown, count === 1 || nowMs - startMs < shortTimeoutMs)) throw this.#finalError(thrown);
+        previous = thrown;
+        context.settings.onRetry?.(thrown);
+
+        if (thrown.code === 'E_OVERLOADED') await backOff(context, count, this.#deadlineMs);
+        // Pausing for an eighth of the elapsed time finds a new leader soon, and polls rarely in a long outage.
+        else await pause(context, Math.max(backOffMinMs, (nowMs - startMs) / 8), this.#deadlineMs);
+
+        // A write that hits the deadline would turn a definite refusal into an unknown outcome.
+        const isTooLate = this.#deadlineMs - performance.now() < Math.max(roundMinMs, 2 * (nowMs - roundStartMs));
+        if (isTooLate && this.write !== undefined && this.#lostAt === undefined) throw thrown;
+      }
+    }
+  }
+
+  /** @param isEarly whether the call is still within the short timeout */
+  #shouldRetry({ code, retryable }: RaftctlError, isEarly: boolean): boolean {
+    const isIdempotent = this.write?.idempotent === true;
+    const isWorthWaiting = isEarly || (this.#mayPass && code !== 'E_NO_SPACE');
+    if (this.#lostAt === undefined ? !isWorthWaiting : !isIdempotent) return false;
+    if (code === 'E_NOT_LEADER') return this.#mayPass;
+    return retryable || (code === 'E_OUTCOME_UNKNOWN' && isIdempotent);
+  }
+
+  async #send(address: string): Promise<Result> {
+    const { context, write } = this;
+    if (write) await requireOneCluster(context, this.#deadlineMs);
+    const connection = context.connect(address);
+    await connection.settle(context.dialDeadline(this.#deadlineMs));
+    if (write) context.unanswered.add(this);
+    try {
+      return await this.attempt(connection, this.#deadlineMs);
+    } catch (thrown) {
+      if (write && thrown instanceof RaftctlError && thrown.changed === 'unknown') this.#lostAt = address;
+      if (this.#lostAt === undefined) context.unanswered.delete(this);
+      throw thrown;
+    }
+  }
+
+  /** Once a response is lost, the outcome stays unknown even if a later attempt is refused. */
+  #finalError(cause: RaftctlError): RaftctlError {
+    if (this.#lostAt === undefined || cause.code === 'E_INTERNAL') return cause;
+    if (!cause.retryable && cause.changed !== 'unknown') {
+      const facts = [...cause.facts, `an attempt before it was sent to ${this.#lostAt}, and its answer was lost`];
+      return cause.changed === 'yes' ? cause : cause.with({ facts, changed: 'unknown', cause });
+    }
+    const request = this.write?.requestId === undefined ? [] : [`request ${this.write.requestId}`];
+    const facts = [...request, `sent to ${this.#lostAt}`, `then: ${cause.message}`, ...cause.facts];
+    const message = 'sent the change, then lost the answer — it may or may not have been applied';
+    return new RaftctlError('E_OUTCOME_UNKNOWN', message, { facts, changed: 'unknown', hint: this.hint, cause });
+  }
+
+  async #findLeader(): Promise<KnownLeader> {
+    const probes = await lookForLeader(this.context, this.#deadlineMs);
+    const leader = namedLeader(probes, this.context.directory);
+    if (leader === undefined) throw this.#explain(probes);
+    return leader;
+  }
+
+  async #findNode(id: number): Promise<string> {
+    const { directory } = this.context;
+    const probes = await survey(this.context, this.#deadlineMs, () => directory.addressOf(id) !== undefined);
+    const address = directory.addressOf(id);
+    if (address !== undefined) return address;
+    if (!probes.some(isAnswer)) throw this.#explain(probes);
+    const hint = 'raftctl member list';
+    throw new RaftctlError('E_NOT_FOUND', `no node ${id} is known at ${directory.addresses().join(', ')}`, { hint });
+  }
+
+  #explain(probes: readonly Probe[]): RaftctlError {
+    const error = explainAbsence(probes, this.context.settings.discover);
+    // A long wait is of little use if no node answers, or too few to elect a leader.
+    this.#mayPass = error.retryable && error.code !== 'E_NO_QUORUM' && probes.some(isAnswer);
+    return error;
+  }
+}
+
+/** Exponential backoff with jitter. @param attempt counts from 1 */
+export function backOff(context: ClientContext, attempt: number, deadlineMs = Infinity): Promise<void> {
+  return pause(context, backOffMinMs * 2 ** attempt, deadlineMs);
+}
+
+function pause({ settings }: ClientContext, longestMs: number, deadlineMs: number): Promise<void> {
+  const jitteredMs = (Math.min(backOffMaxMs, longestMs) * (1 + settings.random())) / 2;
+  return sleep(Math.max(0, Math.min(jitteredMs, deadlineMs - performance.now())));
+}

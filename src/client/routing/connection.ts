@@ -1,0 +1,167 @@
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import type { ChannelCredentials, ChannelOptions, ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
+import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
+import { isLocalAddress } from '../../base/address.js';
+import { identityIn } from '../../base/certificate-identity.js';
+import { RaftctlError } from '../../base/errors.js';
+import type { Directory } from './directory.js';
+import type { Settings } from './options.js';
+import { fromStatus, timeoutError, tokenWithheld } from './status-error.js';
+
+/** A gRPC method, as the generated code defines it. */
+export interface Method<Request, Response> {
+  readonly path: string;
+  readonly requestSerialize: (request: Request) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Response;
+}
+
+const messageBytesMax = 16 * 1024 * 1024;
+
+/** Reconnects within 0.5 s after a node restarts, and detects a hung node within 6 s. */
+const channelOptions: ChannelOptions = {
+  'grpc.keepalive_time_ms': 2000,
+  'grpc.keepalive_timeout_ms': 4000,
+  'grpc.initial_reconnect_backoff_ms': 100,
+  'grpc.min_reconnect_backoff_ms': 100,
+  'grpc.max_reconnect_backoff_ms': 500,
+  'grpc.max_receive_message_length': messageBytesMax,
+  'grpc.max_send_message_length': messageBytesMax,
+  // Only calls.ts knows which calls are safe to retry.
+  'grpc.enable_retries': 0,
+  'grpc.enable_http_proxy': 0,
+  'grpc.enable_channelz': 0,
+};
+
+/** The gRPC channel to one node. Converts every failure to a `RaftctlError`. */
+export class Connection {
+  readonly #client: Client;
+  readonly #secured: boolean;
+  readonly #metadata = new Metadata();
+
+  constructor(
+    readonly address: string,
+    settings: Settings,
+    directory: Directory,
+  ) {
+    const { tls, insecure, token } = settings;
+    this.#secured = !insecure && (tls !== undefined || !isLocalAddress(address));
+    if (token !== undefined) {
+      if (!this.#secured) checkPlainTextToken(address, settings);
+      this.#metadata.set('authorization', `Bearer ${token}`);
+    }
+    const security = this.#secured ? tlsCredentials(address, settings, directory) : credentials.createInsecure();
+    const name = tls?.serverName;
+    this.#client = new Client(address, security, {
+      ...channelOptions,
+      ...(settings.shareConnections ? {} : { 'grpc.use_local_subchannel_pool': 1 }),
+      ...(name === undefined ? {} : { 'grpc.ssl_target_name_override': name, 'grpc.default_authority': name }),
+    });
+  }
+
+  /**
+   * Waits until the channel has connected or failed. Otherwise a silent machine would use up the whole call timeout.
+   * @throws RaftctlError E_CONN_TIMEOUT; nothing was sent
+   */
+  async settle(deadlineMs: number): Promise<void> {
+    const channel = this.#client.getChannel();
+    for (;;) {
+      const state = channel.getConnectivityState(true);
+      if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return;
+      const expired = await new Promise((done) => channel.watchConnectivityState(state, toWallClock(deadlineMs), done));
+      if (expired) throw timeoutError(this.address, 'no');
+    }
+  }
+
+  unary<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    deadlineMs: number,
+    signal?: AbortSignal,
+  ): Promise<Response> {
+    const options = { deadline: toWallClock(deadlineMs) };
+    return new Promise((resolve, reject) => {
+      const call = this.#client.makeUnaryRequest(
+        ...codecOf(method),
+        request,
+        this.#metadata,
+        options,
+        (error, response) => {
+          signal?.removeEventListener('abort', cancel);
+          if (error !== null) reject(this.failure(error, method.path));
+          else resolve(response as Response);
+        },
+      );
+      const cancel = () => call.cancel();
+      signal?.addEventListener('abort', cancel, { once: true });
+      if (signal?.aborted) cancel();
+    });
+  }
+
+  /** Ends without an error if the signal is aborted. */
+  async *serverStream<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    deadlineMs: number,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Response> {
+    const options = { deadline: toWallClock(deadlineMs) };
+    const call = this.#client.makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
+    const cancel = () => call.cancel();
+    signal?.addEventListener('abort', cancel, { once: true });
+    try {
+      for await (const response of call) yield response as Response;
+    } catch (error) {
+      if (!signal?.aborted) throw this.failure(error as ServiceError, method.path);
+    } finally {
+      signal?.removeEventListener('abort', cancel);
+      call.cancel();
+    }
+  }
+
+  /** The caller converts the stream's `error` events with `failure`. */
+  duplex<Request, Response>(method: Method<Request, Response>): ClientDuplexStream<Request, Response> {
+    return this.#client.makeBidiStreamRequest(...codecOf(method), this.#metadata, {});
+  }
+
+  failure(error: ServiceError, path: string): RaftctlError {
+    return fromStatus(error, { address: this.address, path, secured: this.#secured });
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+}
+
+function codecOf<Request, Response>(method: Method<Request, Response>) {
+  return [method.path, method.requestSerialize, method.responseDeserialize] as const;
+}
+
+/** gRPC takes wall-clock deadlines, but starts its timer at once. Converting per call makes clock jumps harmless. */
+function toWallClock(deadlineMs: number): number {
+  return Date.now() + deadlineMs - performance.now();
+}
+
+/**
+ * A token is sent only to a server whose certificate names the expected node. The same authority also certifies
+ * clients, removed nodes and other clusters, and any of them could listen at the address.
+ */
+function tlsCredentials(address: string, { tls, token }: Settings, directory: Directory): ChannelCredentials {
+  const checkNode = (host: string, certificate: PeerCertificate) => {
+    const mismatch = checkServerIdentity(host, certificate);
+    if (mismatch !== undefined) return mismatch;
+    const holder = identityIn(certificate.subjectaltname);
+    const reason = holder?.kind === 'node' ? directory.objectionTo(address, holder) : 'its certificate names no node';
+    return reason === undefined ? undefined : new Error(`${tokenWithheld} ${reason}`);
+  };
+  const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
+  return credentials.createSsl(ca, key, cert, token === undefined ? undefined : { checkServerIdentity: checkNode });
+}
+
+/** Even a local address needs `insecure`: another user could listen on the port of a stopped node. */
+function checkPlainTextToken(address: string, { insecure }: Settings): void {
+  if (insecure && isLocalAddress(address)) return;
+  const override = isLocalAddress(address) ? '; --insecure sends it all the same' : '';
+  throw new RaftctlError('E_TLS_REQUIRED', `a token is not sent to ${address} in plain text`, {
+    hint: `secure the connection with --cacert FILE${override}`,
+  });
+}

@@ -1,0 +1,165 @@
+import { RaftctlError } from '../../base/errors.js';
+import { majority } from '../../base/majority.js';
+import { describeLoss } from '../../base/peer-facts.js';
+import type { ConfState } from '../../gen/raft/v1/raft.js';
+import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
+import { startHint } from './status-error.js';
+import { answersOf, errorAt, isAnswer, isRunning, leaderIn, newestFirst, type Probe } from './survey.js';
+
+/** Explains why no leader answered a survey. */
+export function explainAbsence(probes: readonly Probe[], everyVoterAsked: boolean): RaftctlError {
+  const known = newestFirst(probes)[0]?.status;
+  if (known === undefined) return noMemberAnswers(probes);
+  const { confState } = known;
+  if (confState === undefined || confState.voters.length === 0) {
+    const nodes = answersOf(probes).map(({ status, address }) => `node ${status.id} at ${address}`);
+    const hint = 'raftctl cluster bootstrap --help';
+    return new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`, { hint });
+  }
+  const leader = leaderIn(probes);
+  if (leader === undefined) return noLeader(probes, known, confState, everyVoterAsked);
+
+  const { name, address = '' } = memberOf(leader.id, known);
+  const error = errorAt(address, probes);
+  if (error !== undefined) return unreachableLeader(name, error).with({ facts: voterFacts(confState, known, probes) });
+  return new RaftctlError('E_NOT_LEADER', `${name} leads, and was not asked`, {
+    leaderHint: { ...leader, address },
+    hint: `name it among the endpoints: --endpoints ${address}`,
+  });
+}
+
+/** Whether the client failed to connect. */
+export function isUnconnected({ code, changed }: RaftctlError): boolean {
+  return changed === 'no' && (code === 'E_CONN_REFUSED' || code === 'E_CONN_TIMEOUT' || code === 'E_DNS');
+}
+
+/** Adapts the hint for a node that is known to run: the fault lies between the node and this client. */
+export function ofRunningNode(name: string, error: RaftctlError): RaftctlError {
+  if (isUnconnected(error) && (error.hint === undefined || error.hint === startHint)) {
+    return error.with({ hint: `other nodes reach ${name}: run the command on a machine that does too` });
+  }
+  if (error.code !== 'E_PERMISSION' || error.hint !== undefined) return error;
+  return error.with({ hint: `if other nodes take the same credentials, compare the files of ${name} with theirs` });
+}
+
+/** The error for a leader that other nodes follow, but that does not serve this client. */
+export function unreachableLeader(name: string, cause: RaftctlError): RaftctlError {
+  const details = { ...ofRunningNode(name, cause), leaderHint: undefined, cause };
+  return new RaftctlError(cause.code, `${name} leads, but does not serve this client: ${cause.message}`, details);
+}
+
+function noMemberAnswers(probes: readonly Probe[]): RaftctlError {
+  const errors = probes.flatMap((probe) => (isAnswer(probe) ? [] : probe.error));
+  const worst = errors.find((error) => !error.retryable) ?? errors[0];
+  if (worst === undefined) {
+    const answers = probes.filter(isAnswer);
+    return new RaftctlError('E_WRONG_CLUSTER', 'all nodes that answer belong to another cluster than before', {
+      facts: answers.map(({ address, status }) => `node ${status.id} at ${address} is of ${status.clusterId}`),
+    });
+  }
+  const others = errors.filter((error) => error !== worst).map(({ message }) => message);
+  if (others.length === 0 || !worst.retryable) return worst.with({ facts: [...worst.facts, ...others] });
+  const details = { facts: [worst.message, ...others], retryable: true, hint: worst.hint };
+  return new RaftctlError(worst.code, `none of the ${errors.length} addresses answers`, details);
+}
+
+function noLeader(
+  probes: readonly Probe[],
+  known: NodeStatus,
+  conf: ConfState,
+  everyVoterAsked: boolean,
+): RaftctlError {
+  const statuses = answersOf(probes).map(({ status }) => status);
+  const fenced = statuses.filter((node) => node.supersededBy !== undefined || node.lost).map(({ id }) => id);
+  const moved = movedNodes(statuses);
+  const facts = [...voterFacts(conf, known, probes), ...moved.map(movedText)];
+  const hint = fenced.length > 0 ? 'raftctl doctor' : moved[0] && joinHint(moved[0]);
+
+  const sets = [conf.voters, conf.votersOutgoing].filter((set) => set.length > 0);
+  for (const set of sets) {
+    const missing = set.filter((id) => fenced.includes(id) || !isRunning(id, memberOf(id, known).address, probes));
+    const up = set.length - missing.length;
+    const needed = majority(set.length);
+    if (up >= needed || !everyVoterAsked) continue;
+    const voters = `${up} of ${set.length} voters${sets.length === 1 ? '' : ` of {${set.join(',')}}`}`;
+    const message = `no leader — ${voters} ${up === 1 ? 'is' : 'are'} reachable, ${needed} are needed`;
+    const start = `start ${missing.map((id) => memberOf(id, known).name).join(' or ')}`;
+    return new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint: hint ?? start });
+  }
+  const details = { facts, retryable: true, hint: hint ?? 'raftctl wait leader --timeout 30s' };
+  return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);
+}
+
+function memberOf(id: number, { members }: NodeStatus) {
+  const member = members.find((candidate) => candidate.id === id);
+  return { name: member?.name || `n${id}`, address: member?.address };
+}
+
+/** One line per voter, such as `n1  10.0.0.1:7400  up, term 9, candidate`. */
+function voterFacts({ voters, votersOutgoing }: ConfState, known: NodeStatus, probes: readonly Probe[]): string[] {
+  const ids = [...new Set([...voters, ...votersOutgoing])].sort((a, b) => a - b);
+  return ids.map((id) => {
+    const { name, address = '?' } = memberOf(id, known);
+    const answer = answersOf(probes).find(({ status }) => status.id === id);
+    if (answer !== undefined) return `${name}  ${answer.address}  up, ${stateText(answer.status)}`;
+    const probe = probes.find((candidate) => candidate.address === address);
+    return `${name}  ${address}  ${probe === undefined ? 'not asked' : whyMissing(probe, known)}`;
+  });
+}
+
+const roleText: Record<Role, string> = {
+  [Role.UNSPECIFIED]: 'in an unknown role',
+  [Role.FOLLOWER]: 'follower',
+  [Role.PRE_CANDIDATE]: 'pre-candidate',
+  [Role.CANDIDATE]: 'candidate',
+  [Role.LEADER]: 'leader',
+  [Role.LEARNER]: 'learner',
+  [Role.NONE]: 'not a member',
+};
+
+function stateText({ supersededBy, lost, hardState, role }: NodeStatus): string {
+  if (supersededBy !== undefined) return `fenced off: it has heard that the cluster is at incarnation ${supersededBy}`;
+  return lost === undefined ? `term ${hardState?.term ?? 0}, ${roleText[role]}` : `but ${describeLoss('it', lost)}`;
+}
+
+/** Why the probe of a voter's address did not find that voter. */
+function whyMissing(probe: Probe, known: NodeStatus): string {
+  if (!isAnswer(probe)) {
+    if (probe.error.code === 'E_CONN_REFUSED') return 'connection refused';
+    return probe.error.code === 'E_CONN_TIMEOUT' ? 'no answer in time' : probe.error.message;
+  }
+  const { id, clusterId, incarnation } = probe.status;
+  if (clusterId === '') return `up as node ${id}, of no cluster yet`;
+  if (clusterId !== known.clusterId) return `up as node ${id}, of cluster ${clusterId}`;
+  if (incarnation === known.incarnation) return `up as node ${id}`;
+  return `up, of incarnation ${incarnation}: the cluster was recovered or restored since, and is at ${known.incarnation}`;
+}
+
+/** A leaderless node whose address differs from the one in the member list. */
+export interface MovedNode {
+  readonly id: number;
+  readonly name: string;
+  /** The address that the node advertises. */
+  readonly address: string;
+  /** The address in the member list. */
+  readonly listed: string;
+}
+
+/** The moved nodes that have a broken link, sorted by id. */
+export function movedNodes(statuses: readonly NodeStatus[]): MovedNode[] {
+  const moved = statuses.flatMap(({ id, name, address: listed, saysAddress: address, leader, links }) => {
+    const isLost = leader === 0 && links.some(({ connected }) => !connected);
+    return isLost && address !== undefined ? { id, name: name || `n${id}`, address, listed } : [];
+  });
+  return moved.sort((a, b) => a.id - b.id);
+}
+
+/** `n2 answers at 10.0.9.2:7400, the cluster has 10.0.0.2:7400`. */
+export function movedText({ name, address, listed }: MovedNode): string {
+  return `${name} answers at ${address}, the cluster has ${listed}`;
+}
+
+/** The hint if all nodes have moved, so that none can find another. */
+export function joinHint(first: MovedNode): string {
+  return `start the other nodes again, each with --join ${first.address}`;
+}

@@ -1,0 +1,57 @@
+import type { RaftctlError } from '../../base/errors.js';
+import type { Random } from '../../base/random.js';
+
+/** The options of a client. Only `endpoints` is required. */
+export interface ClientOptions {
+  /** Addresses of nodes: `host:port`, `[v6]:port` or `unix:path`. One live node is enough to find the cluster. */
+  readonly endpoints: readonly string[];
+  /** Timeout of one call, including its retries. Default: 10 000. */
+  readonly timeoutMs?: number;
+  /** Timeout for connecting to one address, or probing it. Default and maximum: 2000. */
+  readonly dialTimeoutMs?: number;
+  /** If set, all connections use TLS. By default only connections to other machines do. */
+  readonly tls?: TlsOptions;
+  /** Authenticates the client instead of a certificate. It is never sent to another machine in plain text. */
+  readonly token?: string;
+  /** Use plain text for all addresses. */
+  readonly insecure?: boolean;
+  /** Refuse to talk to a cluster with another id. */
+  readonly clusterId?: string;
+  /** Send all calls to this node, and do not follow leader hints. */
+  readonly node?: number;
+  /** Whether to also use the member addresses that nodes report. Default: true. */
+  readonly discover?: boolean;
+  /** Whether clients in this process share connections. Nodes limit the calls per connection. Default: true. */
+  readonly shareConnections?: boolean;
+  /** See `Client.clientId`. 1 to 64 bytes. Default: a random UUID. */
+  readonly clientId?: string;
+  /** Called before each retry, with the error of the last attempt. */
+  readonly onRetry?: (error: RaftctlError) => void;
+  /** The source of the backoff jitter. */
+  readonly random?: Random;
+}
+
+/** TLS credentials, as the contents of PEM files. */
+export interface TlsOptions {
+  /** The authorities that sign the nodes' certificates. Default: those that the machine trusts. */
+  readonly ca?: Uint8Array;
+  /** The client certificate. Requires `key`. */
+  readonly cert?: Uint8Array;
+  readonly key?: Uint8Array;
+  /** The name to expect in the nodes' certificates. Default: the dialled host. */
+  readonly serverName?: string;
+}
+
+/** The default of `ClientOptions.timeoutMs`. */
+export const defaultTimeoutMs = 10_000;
+/** The default and maximum of `ClientOptions.dialTimeoutMs`. */
+export const defaultDialTimeoutMs = 2000;
+
+export type Settings = ReturnType<typeof toSettings>;
+
+/** Fills in the defaults. */
+export function toSettings(options: ClientOptions) {
+  const dialTimeoutMs = Math.min(options.dialTimeoutMs ?? defaultDialTimeoutMs, defaultDialTimeoutMs);
+  const defaults = { timeoutMs: defaultTimeoutMs, discover: true, shareConnections: true, random: Math.random };
+  return { ...defaults, ...options, dialTimeoutMs };
+}

@@ -1,0 +1,139 @@
+import { type ServiceError, status } from '@grpc/grpc-js';
+import { isEndpoint } from '../../base/address.js';
+import { type ErrorCode, errorCodes } from '../../base/error-codes.js';
+import { type Changed, RaftctlError } from '../../base/errors.js';
+import { ErrorDetail, Changed as WireChanged } from '../../gen/raftctl/v1/errors.js';
+
+/** Starts the TLS error for a server that must not receive the token. */
+export const tokenWithheld = 'no token is sent to it:';
+/** The hint if nothing listens at an address. */
+export const startHint = 'is the node running? raftctl node start --help';
+
+/** Limits on the error text that is accepted from an untrusted server. */
+const factsMax = 64;
+const textCharsMax = 2000;
+
+interface FailedCall {
+  readonly address: string;
+  /** `/package.Service/Method`. */
+  readonly path: string;
+  readonly secured: boolean;
+}
+
+/** Converts a gRPC error. `changed` is `unknown` if the request may have reached the node and no response came. */
+export function fromStatus(error: ServiceError, call: FailedCall): RaftctlError {
+  const [detail] = error.metadata?.get('raftctl-error-bin') ?? [];
+  try {
+    if (detail instanceof Uint8Array) return fromDetail(ErrorDetail.decode(detail));
+  } catch {
+    // The detail is malformed, so only the status counts.
+  }
+  return fromBareStatus(error.code, truncate(error.details ?? error.message), call).with({ cause: error });
+}
+
+const changedOf: Partial<Record<WireChanged, Changed>> = { [WireChanged.NO]: 'no', [WireChanged.YES]: 'yes' };
+
+/** Converts an error that a node reported. The unknown code of a newer node becomes E_VERSION_SKEW. */
+export function fromDetail({ code, message, facts, changed, retryable, leaderHint, hint }: ErrorDetail): RaftctlError {
+  return new RaftctlError(Object.hasOwn(errorCodes, code) ? (code as ErrorCode) : 'E_VERSION_SKEW', truncate(message), {
+    facts: facts.slice(0, factsMax).map(truncate),
+    changed: changedOf[changed] ?? 'unknown',
+    retryable,
+    leaderHint: !leaderHint?.address || isEndpoint(leaderHint.address) ? leaderHint : undefined,
+    hint: truncate(hint) || undefined,
+  });
+}
+
+export function timeoutError(address: string, changed: Changed): RaftctlError {
+  return new RaftctlError('E_CONN_TIMEOUT', `no answer from ${address} in time`, { changed, retryable: true });
+}
+
+/** The connection or stream broke while a request was in flight. */
+export function disconnectError(message: string): RaftctlError {
+  return new RaftctlError('E_CONN_REFUSED', message, { changed: 'unknown', retryable: true });
+}
+
+function truncate(text: string): string {
+  return text.length <= textCharsMax ? text : `${text.slice(0, textCharsMax)}…`;
+}
+
+const refusalCodes: Partial<Record<status, ErrorCode>> = {
+  [status.INVALID_ARGUMENT]: 'E_USAGE',
+  [status.NOT_FOUND]: 'E_NOT_FOUND',
+  [status.ALREADY_EXISTS]: 'E_CONFLICT',
+  [status.PERMISSION_DENIED]: 'E_PERMISSION',
+  [status.UNAUTHENTICATED]: 'E_PERMISSION',
+  [status.RESOURCE_EXHAUSTED]: 'E_OVERLOADED',
+  [status.FAILED_PRECONDITION]: 'E_REFUSED',
+  [status.ABORTED]: 'E_CONFLICT',
+  [status.DATA_LOSS]: 'E_CORRUPT',
+};
+
+/** A status without an `ErrorDetail` comes from grpc-js, a proxy or another kind of server. */
+function fromBareStatus(code: status, details: string, { address, path, secured }: FailedCall): RaftctlError {
+  if (code === status.UNIMPLEMENTED || details.includes('HTTP status code')) {
+    return new RaftctlError('E_NOT_RAFTNODE', `${address} is not a raftctl node, or runs another version: no ${path}`);
+  }
+  if (code === status.DEADLINE_EXCEEDED) {
+    // The request is known to be unsent only if grpc-js was still waiting for a connection.
+    const isUnsent = /waiting for (?:name resolution|metadata filters)|Waiting for LB pick/.test(details);
+    return timeoutError(address, isUnsent ? 'no' : 'unknown');
+  }
+  if (code === status.RESOURCE_EXHAUSTED && details.includes('larger than max')) {
+    return details.startsWith('Sent message larger')
+      ? new RaftctlError('E_TOO_LARGE', `the answer is too large for one call: ${details}`, { changed: 'unknown' })
+      : new RaftctlError('E_TOO_LARGE', `the message is too large for one call: ${details}`);
+  }
+  const refusal = refusalCodes[code];
+  if (refusal !== undefined) return new RaftctlError(refusal, `${address} refused the call: ${details}`);
+  if (code === status.UNAVAILABLE && /No connection established|Name resolution failed/.test(details)) {
+    return connectError(details, address, secured);
+  }
+  if (code === status.UNAVAILABLE || code === status.CANCELLED) {
+    return disconnectError(`the connection to ${address} was lost`);
+  }
+  return new RaftctlError('E_INTERNAL', `${address} failed to answer: ${details}`, { changed: 'unknown' });
+}
+
+/** Explains a failure to connect from the text of the network and TLS libraries. The request was not sent. */
+function connectError(details: string, address: string, secured: boolean): RaftctlError {
+  const transient = (code: ErrorCode, text: string, hint?: string) =>
+    new RaftctlError(code, text, { retryable: true, hint });
+  const reason =
+    /Last error: (?:Error(?: \[\w+\])?: )?([^\n]*?)(?:\. Resolution note.*)?$/m.exec(details)?.[1] ?? details;
+
+  if (/ECONNREFUSED/.test(details)) return transient('E_CONN_REFUSED', `${address} refused the connection`, startHint);
+  if (/ENOENT/.test(details)) return transient('E_CONN_REFUSED', `there is no socket at ${address}`);
+  if (/Name resolution failed|ENOTFOUND|EAI_AGAIN/.test(details)) {
+    return new RaftctlError('E_DNS', `the host name of ${address} has no address`);
+  }
+  if (/wrong version number|http request|packet length too long/.test(details)) {
+    const hint = 'the node is listening without TLS: --insecure talks to it in plain text';
+    return new RaftctlError('E_TLS', `cannot talk TLS to ${address}: the server answers in plain text`, { hint });
+  }
+  if (/certificate required|alert bad certificate|alert number (?:42|116)/.test(details)) {
+    const hint = 'show one with --cert FILE --key FILE';
+    return new RaftctlError('E_TLS', `${address} wants a certificate from its clients`, { hint });
+  }
+  if (details.includes(tokenWithheld)) {
+    const hint = 'compare the address with: raftctl member list';
+    return new RaftctlError('E_TLS', `${address} is not taken for a node: ${reason}`, { hint });
+  }
+  if (/certificate|ALTNAME|issuer|SSL|TLS/.test(details)) {
+    const hint = 'name the authority with --cacert FILE, and the expected name with --tls-server-name';
+    return new RaftctlError('E_TLS', `the connection to ${address} cannot be secured: ${reason}`, { hint });
+  }
+  if (/ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EHOSTDOWN/.test(details)) {
+    return transient('E_CONN_TIMEOUT', `${address} cannot be reached`);
+  }
+  if (/Protocol error/.test(details)) {
+    return new RaftctlError('E_NOT_RAFTNODE', `${address} is not a raftctl node: it does not speak gRPC`);
+  }
+  if (secured) {
+    // In TLS 1.3 the server verifies the client's certificate after the client has completed the handshake.
+    const hint = 'give a certificate of the cluster: --cert FILE --key FILE; the node logs why it refused';
+    return transient('E_CONN_REFUSED', `${address} closed the connection at once`, hint);
+  }
+  const hint = 'secure the connection: --cacert FILE --cert FILE --key FILE';
+  return transient('E_TLS_REQUIRED', `${address} closes plain-text connections at once; it may want TLS`, hint);
+}

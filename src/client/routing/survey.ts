@@ -1,0 +1,177 @@
+import { RaftctlError } from '../../base/errors.js';
+import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
+import type { Connection } from './connection.js';
+import type { ClientContext } from './context.js';
+import type { Directory, KnownLeader } from './directory.js';
+
+/** The result of asking one address for its status. */
+export type Probe = Answer | { readonly address: string; readonly error: RaftctlError };
+
+export interface Answer {
+  readonly address: string;
+  readonly status: NodeStatus;
+  readonly rttMs: number;
+  /** How far the node's wall clock is ahead of this machine's, ± `rttMs` / 2. */
+  readonly clockAheadMs: number | undefined;
+  /** Whether the node belongs to another cluster, or to an old incarnation. */
+  readonly isForeign: boolean;
+}
+
+/**
+ * Probes all known addresses in parallel, including those that the answers reveal. Takes at most one dial timeout.
+ * @param isEnough called after each probe; true cancels the remaining probes
+ */
+export async function survey(
+  context: ClientContext,
+  deadlineMs: number,
+  isEnough?: (probes: readonly Probe[]) => boolean,
+): Promise<readonly Probe[]> {
+  const limitMs = context.dialDeadline(deadlineMs);
+  const cancel = new AbortController();
+  const asked = new Set<string>();
+  const probes: Probe[] = [];
+  await new Promise<void>((done, fail) => {
+    const askNew = () => {
+      for (const address of context.directory.addresses()) {
+        if (asked.has(address)) continue;
+        asked.add(address);
+        void probe(context, address, limitMs, cancel.signal).then((result) => {
+          probes.push(result);
+          askNew();
+          if (probes.length === asked.size || isEnough?.(probes)) done();
+        }, fail);
+      }
+    };
+    askNew();
+  });
+  cancel.abort();
+  return [...probes];
+}
+
+const sharedSurveys = new WeakMap<ClientContext, Promise<readonly Probe[]>>();
+
+/**
+ * Surveys until a node names the leader. Calls with enough time left share one survey, so that thousands of
+ * retrying calls do not slow the election down.
+ */
+export function lookForLeader(context: ClientContext, deadlineMs: number): Promise<readonly Probe[]> {
+  const look = () => survey(context, deadlineMs, (seen) => namedLeader(seen, context.directory) !== undefined);
+  if (deadlineMs < context.dialDeadline()) return look();
+  const shared = sharedSurveys.get(context) ?? look().finally(() => sharedSurveys.delete(context));
+  sharedSurveys.set(context, shared);
+  return shared;
+}
+
+/** Asks one address for its status, and updates the directory. */
+export async function probe(
+  context: ClientContext,
+  address: string,
+  deadlineMs: number,
+  signal?: AbortSignal,
+): Promise<Probe> {
+  const startMs = performance.now();
+  try {
+    const status = await getStatus(context.connect(address), deadlineMs, signal);
+    const isForeign = !signal?.aborted && !context.directory.learn(address, status);
+    const rttMs = performance.now() - startMs;
+    const { wallClockMs } = status;
+    const clockAheadMs = wallClockMs === undefined ? undefined : Math.round(wallClockMs - (Date.now() - rttMs / 2));
+    return { address, status, rttMs, clockAheadMs, isForeign };
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError)) throw thrown;
+    return { address, error: thrown };
+  }
+}
+
+export async function getStatus(node: Connection, deadlineMs: number, signal?: AbortSignal): Promise<NodeStatus> {
+  const { status } = await node.unary(Cluster.getStatus, {}, deadlineMs, signal);
+  if (status === undefined) throw new RaftctlError('E_NOT_RAFTNODE', `${node.address} has no status`);
+  return status;
+}
+
+/**
+ * Checks before the first write that all endpoints are in one cluster. Otherwise the fastest cluster would get it.
+ * @throws RaftctlError E_WRONG_CLUSTER
+ */
+export async function requireOneCluster(context: ClientContext, deadlineMs: number): Promise<void> {
+  if (context.isOneCluster) return;
+  const limitMs = context.dialDeadline(deadlineMs);
+  const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
+  const foreign = (await Promise.all(probes)).filter(isAnswer).filter(({ isForeign }) => isForeign);
+  if (foreign.length > 0) {
+    throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints are of two clusters: which one is to be changed?', {
+      facts: foreign.map(({ address, status }) => `${address} is node ${status.id} of cluster ${status.clusterId}`),
+      hint: 'give endpoints of only one cluster: -e HOST:PORT,…',
+    });
+  }
+  context.isOneCluster = true;
+}
+
+export function isAnswer(probe: Probe): probe is Answer {
+  return 'status' in probe;
+}
+
+/** Why the probe of an address failed; undefined if it succeeded or was not made. */
+export function errorAt(address: string | undefined, probes: readonly Probe[]): RaftctlError | undefined {
+  const found = probes.find((probe) => probe.address === address);
+  return found === undefined || isAnswer(found) ? undefined : found.error;
+}
+
+/**
+ * The answers from the latest incarnation of the client's cluster. An incarnation with a leader takes precedence,
+ * because a node of a restored copy may listen at a member's address.
+ */
+export function answersOf(probes: readonly Probe[]): Answer[] {
+  const own = probes.filter(isAnswer).filter(({ isForeign }) => !isForeign);
+  const led = own.filter(({ status }) => status.leader !== 0);
+  const latest = Math.max(...(led.length > 0 ? led : own).map(({ status }) => status.incarnation));
+  return own.filter(({ status }) => status.incarnation === latest);
+}
+
+/** The leader and its term. */
+export interface LedBy {
+  readonly id: number;
+  readonly term: number;
+}
+
+/**
+ * The node that is named as leader in the highest term. If it answered, it must agree. Otherwise the follower must be
+ * connected to it, because followers keep naming a dead leader for an election timeout.
+ */
+export function leaderIn(probes: readonly Probe[]): LedBy | undefined {
+  const answers = answersOf(probes).map(({ status }) => status);
+  let leader: LedBy | undefined;
+  for (const { leader: id, hardState, links } of answers) {
+    const term = hardState?.term ?? 0;
+    if (id === 0 || term < (leader?.term ?? 0)) continue;
+    const own = answers.find((answer) => answer.id === id);
+    const leads = own === undefined ? links.find((link) => link.id === id)?.connected !== false : own.leader === id;
+    if (leads) leader = { id, term };
+  }
+  return leader;
+}
+
+/** The leader, if this client knows an address of it. */
+export function namedLeader(probes: readonly Probe[], directory: Directory): KnownLeader | undefined {
+  const leader = leaderIn(probes);
+  const address = leader && directory.addressOf(leader.id);
+  return leader && address !== undefined ? { ...leader, address } : undefined;
+}
+
+/** Errors that prove that the node is running. */
+const refusals: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_OVERLOADED', 'E_TLS', 'E_TLS_REQUIRED']);
+
+/** Whether a node answers or refuses this client, or is connected to a node that answers. */
+export function isRunning(id: number, address: string | undefined, probes: readonly Probe[]): boolean {
+  const isSeen = answersOf(probes).some(
+    ({ status }) => status.id === id || status.links.some((link) => link.id === id && link.connected),
+  );
+  return isSeen || refusals.has(errorAt(address, probes)?.code ?? '');
+}
+
+/** The cluster's answers, sorted by configuration index and then by applied index, highest first. */
+export function newestFirst(probes: readonly Probe[]): Answer[] {
+  return answersOf(probes).sort(
+    ({ status: a }, { status: b }) => b.configIndex - a.configIndex || (b.log?.applied ?? 0) - (a.log?.applied ?? 0),
+  );
+}
