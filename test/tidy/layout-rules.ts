@@ -9,7 +9,9 @@ export const folderFilesMax = 14;
 const topicFolders = /^src\/(cli|storage|node|control|daemon|client|membership)\//;
 
 /** Files that may be shorter than the limit, each with its reason. An `index.ts` needs no reason. */
-const shortFiles: Readonly<Record<string, string>> = {};
+const shortFiles: Readonly<Record<string, string>> = {
+  'src/client/routing/moved-nodes.ts': 'the command line imports it, and must not load gRPC for that',
+};
 
 /** The parts of a folder, lowest layer first. A part imports only from itself and from lower layers. */
 const layers: Readonly<Record<string, string>> = {

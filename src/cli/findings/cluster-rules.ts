@@ -1,5 +1,5 @@
 import type { GetChangeResponse } from '../../client/index.js';
-import { joinHint, movedNodes, movedText } from '../../client/routing/no-leader.js';
+import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { judgeSituation } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';

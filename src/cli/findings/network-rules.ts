@@ -1,5 +1,5 @@
 import type { NodeStatus } from '../../client/index.js';
-import { movedNodes, movedText } from '../../client/routing/no-leader.js';
+import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { formatDuration } from '../terminal/units.js';
