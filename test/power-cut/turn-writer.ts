@@ -215,7 +215,7 @@ async function snapshotFile(
   records: readonly (readonly [string, string])[],
 ): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
-  const sink = { appendFile: async (bytes: Uint8Array) => void parts.push(bytes) };
+  const sink = { appendFile: async (bytes: Uint8Array) => void parts.push(Buffer.from(bytes)) };
   const { clusterId } = spec;
   const header = {
     clusterId,

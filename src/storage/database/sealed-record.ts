@@ -13,10 +13,13 @@ export interface CarriedRecord extends StateRecord {
 /**
  * Returns a value as it is stored: a checksum over key and value, then the value. Because the checksum covers the key,
  * a value under the wrong key is detected as damage.
- * @param checksum of a carried record; 0 computes it
  */
-export function sealRecord(key: Uint8Array, value: Uint8Array, checksum = 0): Uint8Array {
-  const sealed = Buffer.allocUnsafe(CHECKSUM_BYTES + value.length);
+export function sealRecord(key: Uint8Array, value: Uint8Array): Uint8Array {
+  return sealInto(Buffer.allocUnsafe(CHECKSUM_BYTES + value.length), { key, value });
+}
+
+/** Like `sealRecord`, into a buffer of exactly the right length. Keeps a carried checksum. */
+export function sealInto(sealed: Buffer, { key, value, checksum }: CarriedRecord): Buffer {
   sealed.writeUInt32BE(checksum || crc32(value, crc32(key)), 0);
   sealed.set(value, CHECKSUM_BYTES);
   return sealed;

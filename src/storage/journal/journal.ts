@@ -11,6 +11,8 @@ import { encodeRecord } from './record.js';
 /** The journal writes to one file while the database takes over the records of the other. */
 export const JOURNAL_FILES = ['journal-a', 'journal-b'] as const;
 
+const BUFFER_BYTES = 1024 * 1024;
+
 interface JournalFile {
   readonly handle: FileHandle;
   /** Size of the file. Overwriting these bytes changes no file metadata, which would cost a second flush. */
@@ -34,6 +36,8 @@ export class Journal {
   readonly #inFlight: Promise<void>[] = [];
   /** Resolves when no record started so far is in flight. */
   #flushed: Promise<void> = Promise.resolve();
+  /** One for each record in flight. A new buffer for each record costs a fifth more CPU time at 32 KiB. */
+  readonly #buffers = Array.from({ length: JOURNAL_RECORDS_IN_FLIGHT_MAX }, () => Buffer.allocUnsafe(BUFFER_BYTES));
 
   private constructor(
     private readonly dataDir: string,
@@ -75,7 +79,8 @@ export class Journal {
   append(writes: readonly Write[]): Promise<void> {
     assert(!this.isBusy, 'too many journal records are in flight');
     const header = { id: this.id, sequence: this.#count++, inFlight: this.#inFlight.length };
-    const record = encodeRecord(header, writes, this.environment);
+    const buffer = this.#buffers[header.sequence % this.#buffers.length] as Buffer;
+    const record = encodeRecord(header, writes, this.environment.tables, buffer);
     const written = this.#write(this.files[this.#current], record, this.#position);
     this.#position += record.length;
     this.#inFlight.push(written);

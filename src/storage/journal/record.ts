@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
-import type { Environment } from '../database/environment.js';
-import type { Write } from '../database/table.js';
+import type { Table, Write } from '../database/table.js';
 
 /** Records are aligned to this size, so that writing one never touches a disk page of another. */
 export const JOURNAL_PAGE_BYTES = 4096;
@@ -30,10 +29,16 @@ const REMOVED = 0xffffffff;
 const alignToPage = (bytes: number) => Math.ceil(bytes / JOURNAL_PAGE_BYTES) * JOURNAL_PAGE_BYTES;
 const sizeOf = ({ key, value }: Write) => WRITE_HEADER_BYTES + key.length + (value?.length ?? 0);
 
-/** Encodes writes as one record, with its padding. */
-export function encodeRecord(header: RecordHeader, writes: readonly Write[], { tables }: Environment): Buffer {
-  const payloadBytes = writes.reduce((bytes, write) => bytes + sizeOf(write), 0);
-  const record = Buffer.allocUnsafe(alignToPage(HEADER_BYTES + payloadBytes));
+/** Encodes writes as one record, with its padding. Uses `buffer` if it is large enough. */
+export function encodeRecord(
+  header: RecordHeader,
+  writes: readonly Write[],
+  tables: readonly Table[],
+  buffer: Buffer,
+): Buffer {
+  const payloadBytes = writes.reduce((sum, write) => sum + sizeOf(write), 0);
+  const bytes = alignToPage(HEADER_BYTES + payloadBytes);
+  const record = bytes <= buffer.length ? buffer.subarray(0, bytes) : Buffer.allocUnsafe(bytes);
   record.writeUInt32BE(MAGIC, 0);
   record.writeUInt32BE(payloadBytes, 8);
   record.writeUIntBE(header.id, 12, 6);

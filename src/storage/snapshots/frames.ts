@@ -1,6 +1,8 @@
 import type { FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
+import { fieldBytes, writeFieldHead } from '../../wire/index.js';
 import { damagedSnapshot } from '../damage.js';
+import type { CarriedRecord } from '../database/sealed-record.js';
 import { SNAPSHOT_FRAME_BYTES_MAX } from '../limits.js';
 
 /** A frame starts with the length and the CRC-32 of its payload, both big-endian. */
@@ -8,10 +10,42 @@ const HEADER_BYTES = 8;
 
 /** Puts the frame header in front of a payload. */
 export function encodeFrame(payload: Uint8Array): Buffer {
-  const header = Buffer.allocUnsafe(HEADER_BYTES);
-  header.writeUInt32BE(payload.length, 0);
-  header.writeUInt32BE(crc32(payload), 4);
-  return Buffer.concat([header, payload]);
+  return finishFrame(Buffer.concat([Buffer.alloc(HEADER_BYTES), payload]));
+}
+
+/** Protobuf tags of `SnapshotFileChunk.records` and of the fields of `SnapshotRecord`. */
+const TAGS = { record: 0x0a, key: 0x0a, value: 0x12, checksum: 0x1d };
+
+/**
+ * Encodes the frame of a `SnapshotFileChunk`, into `buffer` if it is large enough. The generated codec gives the same
+ * bytes, but copies each record three times, which makes a snapshot much slower (bench/README.md).
+ */
+export function encodeChunkFrame(records: readonly CarriedRecord[], buffer: Buffer): Buffer {
+  const bytes = records.reduce((sum, record) => sum + fieldBytes(encodedBytes(record)), HEADER_BYTES);
+  const frame = bytes <= buffer.length ? buffer.subarray(0, bytes) : Buffer.allocUnsafe(bytes);
+  let at = HEADER_BYTES;
+  const writeField = (tag: number, field: Uint8Array) => {
+    at = writeFieldHead(frame, at, tag, field.length);
+    frame.set(field, at);
+    at += field.length;
+  };
+  for (const record of records) {
+    at = writeFieldHead(frame, at, TAGS.record, encodedBytes(record));
+    writeField(TAGS.key, record.key);
+    if (record.value.length > 0) writeField(TAGS.value, record.value);
+    if (record.checksum) at = frame.writeUInt32LE(record.checksum, frame.writeUInt8(TAGS.checksum, at));
+  }
+  return finishFrame(frame);
+}
+
+function encodedBytes({ key, value, checksum }: CarriedRecord): number {
+  return fieldBytes(key.length) + (value.length > 0 ? fieldBytes(value.length) : 0) + (checksum ? 5 : 0);
+}
+
+function finishFrame(frame: Buffer): Buffer {
+  frame.writeUInt32BE(frame.length - HEADER_BYTES, 0);
+  frame.writeUInt32BE(crc32(frame.subarray(HEADER_BYTES)), 4);
+  return frame;
 }
 
 /** Decodes the message in a frame. @throws RaftctlError E_CORRUPT */

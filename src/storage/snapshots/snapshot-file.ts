@@ -9,11 +9,10 @@ import {
   SnapshotFileTrailer,
   type SnapshotRecord,
 } from '../../gen/raftctl/v1/storage.js';
-import { encode } from '../../wire/index.js';
 import { damagedSnapshot, otherFormat } from '../damage.js';
 import type { CarriedRecord } from '../database/sealed-record.js';
 import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
-import { decodeFrame, encodeFrame, FrameSplitter, lastFrame, readInto } from './frames.js';
+import { decodeFrame, encodeChunkFrame, encodeFrame, FrameSplitter, lastFrame, readInto } from './frames.js';
 
 /** Version of the file format: a header frame, chunk frames with records in key order, and a trailer frame. */
 export const FORMAT_VERSION = 3;
@@ -30,27 +29,26 @@ export interface SnapshotSummary {
   readonly info: SnapshotInfo;
 }
 
-/** Writes a snapshot file. The caller flushes it. */
+/** Writes a snapshot file. The caller flushes it. `appendFile` must not keep the bytes after it resolves. */
 export async function writeSnapshot(
   file: { appendFile(bytes: Uint8Array): Promise<void> },
   header: NewSnapshotHeader,
   chunks: Iterable<CarriedRecord[]> | AsyncIterable<CarriedRecord[]>,
 ): Promise<SnapshotInfo> {
   const totals = new Totals();
-  const append = (payload: Uint8Array) => {
-    const frame = encodeFrame(payload);
+  const buffer = Buffer.allocUnsafe(2 * SNAPSHOT_CHUNK_BYTES);
+  const append = (frame: Buffer) => {
     totals.addFrame(frame);
     return file.appendFile(frame);
   };
-  await append(encode(SnapshotFileHeader, { ...header, formatVersion: FORMAT_VERSION }));
+  await append(encodeFrame(SnapshotFileHeader.encode({ ...header, formatVersion: FORMAT_VERSION }).finish()));
   for await (const chunk of chunks) {
     if (chunk.length === 0) continue;
     totals.chunks++;
     totals.records += chunk.length;
-    const records = chunk.map(({ key, value, checksum = 0 }) => ({ key, value, checksum }));
-    await append(encode(SnapshotFileChunk, { records }));
+    await append(encodeChunkFrame(chunk, buffer));
   }
-  await append(encode(SnapshotFileTrailer, totals));
+  await append(encodeFrame(SnapshotFileTrailer.encode(totals).finish()));
   return infoOf(header, totals.bytes, totals.checksum);
 }
 
