@@ -64,3 +64,11 @@ test('a node that runs, and a folder of somebody else’s, are left alone', asyn
   await store.close();
   await expect(resetNode({ dataDir: temporaryFolder(), now, permit })).rejects.toMatchObject({ exitCode: 2 });
 });
+
+test('if the backup cannot be written, nothing is removed and the hint names --backup-dir', async () => {
+  const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
+  const before = await contentOf(dataDir);
+  const reset = resetNode({ dataDir, now, permit, backupDir: '/dev/null/backups' });
+  await expect(reset).rejects.toMatchObject({ code: 'E_DISK', hint: expect.stringContaining('--backup-dir') });
+  expect(await contentOf(dataDir)).toEqual(before);
+});

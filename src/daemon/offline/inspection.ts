@@ -7,9 +7,9 @@ import { ReplicatedState } from '../../node/state/replicated-state.js';
 import { SESSIONS_MAX } from '../../node/state/sessions.js';
 import { StateHash } from '../../node/state/state-hash.js';
 import {
+  backUpDirectory,
   checkDirectory,
   compactDatabase,
-  copyDataDirectory,
   copyVerified,
   type HintIfRunning,
   OfflineDirectory,
@@ -120,7 +120,7 @@ export function offlineCompact({ dataDir, backupDir, now, permit }: CompactOptio
     }));
     await permit({ ...source, confirmedBy: name || directory.identity.clusterId || `n${source.nodeId}` });
     const backup = backupPath(dataDir, backupDir, `compact-${timestamp(now)}`);
-    await copyDataDirectory(resolve(dataDir), backup);
+    await backUpDirectory(resolve(dataDir), backup);
     return { ...source, ...(await compactDatabase(dataDir)), backup };
   };
   return OfflineDirectory.use(dataDir, compact, (id) => `stop node ${id} first`);

@@ -13,7 +13,7 @@ import {
   recoveredWithout,
 } from '../../recovery/index.js';
 import {
-  copyDataDirectory,
+  backUpDirectory,
   exists,
   installSnapshotFile,
   OfflineDirectory,
@@ -84,7 +84,7 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
       await checkAsCollected(plan, survivor, directory);
       if (!isBase) await checkSnapshot(plan, id, snapshot);
       onStep?.('copy');
-      await copyDataDirectory(dataDir, backup);
+      await backUpDirectory(dataDir, backup);
       onStep?.('begin');
       await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'begun', backup });
     }

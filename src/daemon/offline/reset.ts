@@ -2,7 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { readMembers } from '../../node/state/member-records.js';
 import type { FencedNode } from '../../recovery/index.js';
-import { copyDataDirectory, OfflineDirectory, readRetiredIds } from '../../storage/offline/index.js';
+import { backUpDirectory, OfflineDirectory, readRetiredIds } from '../../storage/offline/index.js';
 
 /** The node whose data directory will be emptied. */
 export interface ResetFacts {
@@ -40,7 +40,7 @@ export function resetNode({ dataDir, backupDir, now, permit }: ResetOptions): Pr
     const facts = await factsOf(directory);
     await permit(facts);
     const backup = backupDir === null ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
-    if (backup !== null) await copyDataDirectory(resolve(dataDir), backup);
+    if (backup !== null) await backUpDirectory(resolve(dataDir), backup);
     await directory.empty();
     return { ...facts, dataDir, backup };
   });

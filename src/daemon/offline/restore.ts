@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { type RestoredNode, type RestorePlan, type RestoreResult, replacesCluster } from '../../recovery/index.js';
 import {
-  copyDataDirectory,
+  backUpDirectory,
   exists,
   installSnapshotFile,
   RestoredDirectory,
@@ -137,6 +137,6 @@ async function makeBackup(path: string, { backupDir, planId, onStep }: RestoreOp
   const first = backupPath(path, backupDir, `restore-${shortId(planId)}.backup`);
   let backup = first;
   for (let number = 2; await exists(backup); number++) backup = `${first}-${number}`;
-  await copyDataDirectory(path, backup);
+  await backUpDirectory(path, backup);
   return backup;
 }

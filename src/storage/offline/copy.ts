@@ -11,13 +11,14 @@ import { checkDirectory } from './check.js';
 import type { OfflineDirectory } from './directory.js';
 import { type OfflineReading, readOffline } from './reading.js';
 
-/**
- * Copies the data directory of a stopped node, unless `to` exists. The copy gets its name only when it is flushed.
- * @param finish works on the copy before that
- * @throws RaftctlError E_DISK
- */
-export async function copyDataDirectory(from: string, to: string, finish?: (copy: string) => Promise<void>) {
-  if (await exists(to)) return;
+/** Copies a data directory before a command changes it, unless `to` exists. @throws RaftctlError E_DISK */
+export async function backUpDirectory(from: string, to: string): Promise<void> {
+  const hint = 'name a writable folder with enough space for the backup: --backup-dir DIR';
+  if (!(await exists(to))) await copyAtomically(from, to, hint);
+}
+
+/** The copy gets its name only after it is flushed and `finish` has run on it. */
+async function copyAtomically(from: string, to: string, hint: string, finish?: (copy: string) => Promise<void>) {
   const partial = `${to}${PARTIAL}`;
   try {
     await removeAll(partial);
@@ -27,18 +28,18 @@ export async function copyDataDirectory(from: string, to: string, finish?: (copy
     await syncPath(dirname(to));
   } catch (thrown) {
     await removeAll(partial).catch(() => undefined);
-    throw diskError(`${from} cannot be copied to ${to}`, thrown);
+    throw diskError(`${from} cannot be copied to ${to}`, thrown, { hint });
   }
 }
 
 /**
- * Like `copyDataDirectory`, and verifies every record of the copy.
+ * Copies the data directory of a stopped node, and verifies every record of the copy.
  * @param compact leaves out free pages
  * @throws RaftctlError E_CONFLICT if `to` exists, E_CORRUPT if the copy is damaged, E_DISK
  */
 export async function copyVerified({ path, identity }: OfflineDirectory, to: string, compact: boolean): Promise<void> {
   if (await exists(to)) throw new RaftctlError('E_CONFLICT', `${to} already exists`, { hint: 'name another folder' });
-  await copyDataDirectory(path, to, async (copy) => {
+  await copyAtomically(path, to, 'name a writable folder with enough space', async (copy) => {
     const { damaged } = await readOffline(copy, (reading) => checkDirectory(reading, identity.clusterId));
     if (damaged.length > 0) throw new RaftctlError('E_CORRUPT', `the copy of ${path} is damaged`, { facts: damaged });
     if (compact) await compactDatabase(copy);

@@ -10,7 +10,7 @@ export {
 } from '../directory/identity.js';
 export { exists, withFile } from '../directory/small-files.js';
 export { checkDirectory } from './check.js';
-export { compactDatabase, copyDataDirectory, copyVerified } from './copy.js';
+export { backUpDirectory, compactDatabase, copyVerified } from './copy.js';
 export { type HintIfRunning, OfflineDirectory, refuseRunning, withStore } from './directory.js';
 export { examineDisk } from './flush-trial.js';
 export type { OfflineReading } from './reading.js';
