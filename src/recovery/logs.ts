@@ -23,7 +23,7 @@ export function holdsCommitted(node: CollectedNode, other: CollectedNode): boole
   return commit <= node.log.truncatedIndex || termAt(node.log, commit) === termAt(other.log, commit);
 }
 
-/** The end of `log` from its first entry that `base` lacks or has with another term; null if there is none. */
+/** The end of `log` from its first entry that `base` lacks or has with another term, or null. */
 export function droppedEntries(log: LogFacts, base: LogFacts): EntryRange | null {
   for (let index = Math.max(log.truncatedIndex, base.truncatedIndex) + 1; index <= log.last; ) {
     const own = log.ranges.find(({ first, last }) => index >= first && index <= last);

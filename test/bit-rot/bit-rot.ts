@@ -11,11 +11,11 @@ import type { Finding } from './examiner.js';
 export interface BitRotOptions {
   readonly seed: number;
   readonly damages: number;
-  /** What examines directories: a script for Node. */
+  /** Path of the script that examines directories. */
   readonly examiner: string;
 }
 
-/** What can come of damage, from the best to the worst. */
+/** The possible results of damage, from best to worst. */
 export const results = [
   'unnoticed',
   'named by fsck only',
@@ -26,7 +26,7 @@ export const results = [
 ] as const;
 export type Result = (typeof results)[number];
 
-/** One damage, and what came of it. */
+/** One damage and its result. */
 export interface Examined {
   readonly damage: Damage;
   readonly result: Result;
@@ -36,14 +36,14 @@ export interface Examined {
 }
 
 /**
- * Whether this must not be: a wrong answer, or a process that ends where it could have refused. Under a running node LMDB has mapped the file,
- * and may be led out of it: then the node ends, and does not start again.
+ * Whether the result is unacceptable: a wrong answer, or a crash instead of a refusal. A running node may crash,
+ * because LMDB follows damaged pointers in its mapped file. It then refuses to start again.
  */
 export function isBad({ result, damage }: Examined): boolean {
   return result === 'wrong' || (result === 'crashed' && !damage.isRunning);
 }
 
-/** Damages a directory in many ways, one at a time, and looks what a store on it answers. */
+/** Damages a directory many times, one damage at a time, and checks the answers of a store on it. */
 export async function examineBitRot({ seed, damages, examiner }: BitRotOptions): Promise<Examined[]> {
   const random = seededRandom(seed);
   const examined: Examined[] = [];
@@ -55,7 +55,7 @@ export async function examineBitRot({ seed, damages, examiner }: BitRotOptions):
   return examined;
 }
 
-/** One damage after the other, each drawn from its own randomness. */
+/** Each damage has its own random seed. */
 export async function* examineDamages(examiner: string, randoms: Iterable<Random>): AsyncGenerator<Examined> {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-bit-rot-'));
   const process = new Examiner(examiner, folder);

@@ -4,11 +4,11 @@ import { type Random, randomInt } from '../../src/base/random.js';
 
 const PAGE_BYTES = 4096;
 
-/** What is done to a file of a data directory. */
+/** One damage to a file of a data directory. */
 export interface Damage {
   readonly file: string;
   readonly kind: 'flipped bit' | 'zeroed page' | 'cut file';
-  /** Byte at which it happens. */
+  /** Offset in the file. */
   readonly at: number;
   readonly bit: number;
   /** Whether it happens under an open store. */
@@ -21,7 +21,7 @@ export function randomDamage(dataDir: string, random: Random): Damage {
   const size = statSync(join(dataDir, file)).size;
   const dice = random();
   const isRunning = file === 'data.mdb' && random() < 0.25;
-  // A file that gets shorter under a map of it ends the process; no disk does that by itself.
+  // Truncating a mapped file kills the process, but bit rot does not do that.
   const kind = dice < 0.9 ? 'flipped bit' : dice < 0.95 || isRunning ? 'zeroed page' : 'cut file';
   const at = randomInt(random, 0, size);
   return {
@@ -33,7 +33,7 @@ export function randomDamage(dataDir: string, random: Random): Damage {
   };
 }
 
-/** Most of the bytes are in the database; the small files are damaged more often than by their size. */
+/** The small files are damaged more often than their size would suggest. */
 function randomFile(dataDir: string, random: Random): string {
   const snapshots = readdirSync(join(dataDir, 'snapshots')).map((name) => `snapshots/${name}`);
   const others = ['identity.json', 'settings.json', ...snapshots];

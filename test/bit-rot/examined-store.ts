@@ -20,14 +20,14 @@ const context = { kind: 'empty', canAsync: false } as const;
 const KEYS = 300;
 const ENTRIES = 400;
 
-/** Everything that a store gives out, by the name of the question. */
+/** The answers of a store, by query. */
 export type Answers = Record<string, string>;
 
 export function openExaminedStore(dataDir: string): Promise<LmdbStore> {
   return openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger, clock: () => 0 });
 }
 
-/** Makes the directory of a node with entries, state that was changed often, snapshots and settings; and says what it answers. */
+/** Creates a data directory with entries, often-changed state, snapshots and settings. Returns its answers. */
 export async function makeDirectory(dataDir: string): Promise<Answers> {
   const store = await openExaminedStore(dataDir);
   await store.bootstrap(spec, []);
@@ -74,18 +74,15 @@ function entriesFrom(from: number, count: number, term: number): Entry[] {
 
 const keyOf = (number: number): Uint8Array => Buffer.from(`key ${String(number).padStart(4, '0')}`);
 
-/** What a store answers to everything that can be asked, and which questions it refuses because of damage. */
+/** The answers of a store to all queries, and the queries that it refuses because of damage. */
 export interface Answered {
   readonly answers: Answers;
   readonly refused: string[];
-  /** Sentences of the refusals. */
+  /** Messages of the refusals. */
   readonly reasons: Set<string>;
 }
 
-/**
- * Asks each question by itself.
- * @throws what is no refusal because of damage
- */
+/** Runs each query separately. @throws any error that does not report damage */
 export async function askEverything(store: LmdbStore): Promise<Answered> {
   const answered: Answered = { answers: {}, refused: [], reasons: new Set() };
   for (const [question, ask] of questions(store)) {
@@ -118,7 +115,7 @@ function* questions(store: LmdbStore): Generator<[string, () => string | Promise
   }
   yield ['a range', () => rangeOf(store, false)];
   yield ['a range backwards', () => rangeOf(store, true)];
-  // Of what is put aside at start there is no answer: it counts as not there.
+  // A file that was put aside at start counts as absent.
   const newest = store.snapshots.list()[0];
   if (newest !== undefined) yield [`snapshot ${newest.index}`, () => snapshotOf(store, newest.index)];
 }
@@ -144,7 +141,7 @@ async function snapshotOf(store: LmdbStore, index: number): Promise<string> {
   return `${source.info.index}: ${checksum}`;
 }
 
-/** Lets a store go on as a node would, so that what is damaged and not read gets in the way of what is written. */
+/** Writes like a node, so that writes meet damage that no read has touched. */
 export async function goOn(store: LmdbStore): Promise<void> {
   for (let turn = 0; turn < 5; turn++) {
     await store.write({ entries: entriesFrom(store.lastIndex() + 1, 10, 7) });

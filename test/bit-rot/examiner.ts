@@ -8,22 +8,22 @@ import { type Damage, inflict } from './damage.js';
 import { type Answers, askEverything, goOn, openExaminedStore, readTruth } from './examined-store.js';
 
 /*
- * Told of damage, a line each, does it to a copy of a sound directory, opens the store on it, asks it everything, and says what came of
- * it. A process of its own, since LMDB may end it. Argument: folder with the sound directory and what it answers.
+ * Reads one damage from each input line, applies it to a copy of an intact directory, queries the store and reports the
+ * result. It is a separate process because LMDB may crash. Argument: the folder with that directory and its answers.
  */
 
-/** What is read from a damaged directory. */
+/** The result of reading a damaged directory. */
 export interface Finding {
-  /** Why the store was not opened; undefined where it was. */
+  /** Why the store did not open, if so. */
   refusedAtStart: string | undefined;
-  /** Questions that were not answered, because of damage. */
+  /** Queries that were refused because of damage. */
   refused: string[];
   reasons: string[];
-  /** Questions to which the answer is another one than it should be. */
+  /** Queries with a wrong answer. */
   wrong: string[];
-  /** What `offline fsck` names. */
+  /** The findings of `offline fsck`. */
   checked: string[];
-  /** An error that is none of damage. */
+  /** An error that does not report damage. */
   unexpected: string | undefined;
 }
 
@@ -79,7 +79,7 @@ async function examineStore(dataDir: string, damage: Damage, finding: Finding): 
   }
 }
 
-/** The log may have grown; what was there is to be as it was. */
+/** The log may have grown, but its old entries must be unchanged. */
 async function compare(store: LmdbStore, finding: Finding): Promise<void> {
   const { answers, refused, reasons } = await askEverything(store);
   finding.refused.push(...refused);

@@ -4,7 +4,7 @@ import { type Examined, examineBitRot, isBad, results } from './bit-rot.js';
 
 const USAGE = `npm run bitrot -- [--damages N] [--seed S]
 
-Flips bits, zeroes pages and cuts files of a node's data directory, one at a time, and looks what a real store on it answers.
+Flips bits, zeroes pages and cuts files of a node's data directory, one at a time, and checks the answers.
 `;
 
 await runCommand(main);

@@ -12,14 +12,14 @@ import { encodeConfChange, newConfChangeSingle } from '../../src/raft/conf-chang
 import { openStore } from '../../src/storage/index.js';
 import { afterThisTest } from '../clean-up.js';
 
-/** A folder of its own, removed behind the test. */
+/** A new folder that is removed after the test. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-offline-'));
   afterThisTest(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }
 
-/** A copy of a data directory as it is now, without its lock: what a crash at this moment leaves. */
+/** A copy of a data directory without its lock, as a crash would leave it now. */
 export function crashed(dataDir: string): string {
   const copy = join(temporaryFolder(), 'crashed');
   cpSync(dataDir, copy, { recursive: true, filter: (path) => !basename(path).startsWith('LOCK') });
@@ -36,7 +36,7 @@ export const spec = BootstrapSpec.create({
   voters: ids,
 });
 
-/** An entry that puts a key of its own index, as a client with a session has proposed it. */
+/** An entry from a client session that puts a key named after its index. */
 export function put(index: number, term: number, value = `"${index} of ${term}"`): Entry {
   const payload = KvCommand.encode({ op: { $case: 'put', value: { key: `key-${index}`, value } } }).finish();
   const session = { clientId: 'writer', sequence: index - 1, lowestPending: 1 };
@@ -44,19 +44,19 @@ export function put(index: number, term: number, value = `"${index} of ${term}"`
   return { entryType: EntryType.NORMAL, index, term, data, context: new Uint8Array() };
 }
 
-/** An entry that takes a member out. */
+/** An entry that removes a member. */
 export function removeNode(index: number, term: number, id: number): Entry {
   const changes = [newConfChangeSingle(id, ConfChangeType.REMOVE_NODE)];
   return { ...encodeConfChange(ConfChangeV2.create({ changes })), index, term, context: new Uint8Array() };
 }
 
-/** What a stopped node has. */
+/** The content of a stopped node. */
 interface Stopped {
-  /** Of the entries from index 2 on. */
+  /** Terms of the entries from index 2 on. */
   readonly terms: readonly number[];
   readonly commit: number;
   readonly term: number;
-  /** Entries behind those. */
+  /** Further entries. */
   readonly more?: readonly Entry[];
 }
 

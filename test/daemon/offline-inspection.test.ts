@@ -16,7 +16,7 @@ import { DirectoryLock } from '../../src/storage/directory/lock.js';
 import { openStore } from '../../src/storage/index.js';
 import { put, stoppedNode, temporaryFolder } from './offline-fixture.js';
 
-/** A stopped node with so many keys applied, and a snapshot file. */
+/** A stopped node with applied keys and a snapshot file. */
 async function nodeWith(keys: number): Promise<string> {
   const dataDir = await stoppedNode(1, { terms: Array(keys).fill(1), commit: keys + 1, term: 1 });
   const store = await openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
@@ -26,7 +26,7 @@ async function nodeWith(keys: number): Promise<string> {
   return dataDir;
 }
 
-/** Flips a bit in each place of the database that holds this. */
+/** Flips a bit in every copy of these bytes in the database. */
 async function flip(dataDir: string, mark: string): Promise<void> {
   const path = join(dataDir, 'data.mdb');
   const bytes = await readFile(path);
@@ -37,8 +37,8 @@ async function flip(dataDir: string, mark: string): Promise<void> {
 const all = { from: undefined, to: undefined, last: undefined };
 const confirm = { backupDir: undefined, now: new Date(0), permit: async () => {} };
 
-describe('looking into a data directory', () => {
-  test('shows whose it is and what is in it', async () => {
+describe('inspecting a data directory', () => {
+  test('shows its owner and content', async () => {
     const dataDir = await nodeWith(3);
     expect(await offlineInfo(dataDir)).toMatchObject({
       ...{ nodeId: 1, clusterName: 'prod', incarnation: 1 },
@@ -77,7 +77,7 @@ describe('looking into a data directory', () => {
     expect((await offlineInfo(dataDir)).nodeId).toBe(1);
   });
 
-  test('is refused for anybody else’s folder, a database that is gone, and a network file system', async () => {
+  test('is refused for an unrelated folder, a missing database, and a network file system', async () => {
     const folder = temporaryFolder();
     for (const look of [offlineInfo, offlineCheck, offlineHash]) {
       await expect(look(folder)).rejects.toMatchObject({ code: 'E_USAGE', exitCode: 2 });
@@ -90,7 +90,7 @@ describe('looking into a data directory', () => {
     await expect(offlineInfo(dataDir)).rejects.toMatchObject({ code: 'E_CORRUPT', exitCode: 14 });
   });
 
-  test('copes with a path of spaces, line ends and pictures', async () => {
+  test('accepts a path with spaces, newlines and emoji', async () => {
     const dataDir = await nodeWith(2);
     const odd = join(temporaryFolder(), 'a b\n😀.d');
     await offlineCopy(dataDir, odd, true);
@@ -121,7 +121,7 @@ describe('checking a data directory', () => {
 });
 
 describe('hashing', () => {
-  test('comes to the same on nodes that stand at the same entry, whatever is in their logs', async () => {
+  test('gives the same hash at the same applied index, whatever the logs hold', async () => {
     const [one, two] = [await nodeWith(4), await nodeWith(4)];
     const store = await openStore({ dataDir: two, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
     await store.write({ entries: [put(6, 1)] });
@@ -135,7 +135,7 @@ describe('hashing', () => {
 });
 
 describe('copying', () => {
-  test('makes a whole copy or none, and never over something', async () => {
+  test('makes a complete copy or none, and overwrites nothing', async () => {
     const dataDir = await nodeWith(3);
     const to = join(temporaryFolder(), 'copy');
     await offlineCopy(dataDir, to, false);
@@ -167,7 +167,7 @@ describe('compacting', () => {
     await rm(backup, { recursive: true });
   });
 
-  test('changes nothing where it is not confirmed, or what is there is damaged', async () => {
+  test('changes nothing without confirmation, or if the database is damaged', async () => {
     const dataDir = await nodeWith(3);
     const refuse = () => Promise.reject(new Error('not confirmed'));
     await expect(offlineCompact({ ...confirm, dataDir, permit: refuse })).rejects.toThrow('not confirmed');

@@ -19,7 +19,7 @@ const now = new Date('2026-01-01T00:00:00.000Z');
 
 const wish = { lost: [3, 4, 5], by: 'op@host', reason: 'fire', createdAt: now.toISOString() };
 
-/** Nodes 1 and 2 of five are left: 1 has entries that 2 has not, and 2 has one that 1 has not. */
+/** Nodes 1 and 2 of five survive. Each has entries that the other lacks. */
 async function survivors(): Promise<{ base: string; other: string; plan: RecoveryPlan }> {
   const base = await stoppedNode(1, { terms: [1, 1, 2, 2, 2, 2], commit: 4, term: 5 });
   const other = await stoppedNode(2, { terms: [1, 1, 1], commit: 3, term: 6 });
@@ -27,7 +27,7 @@ async function survivors(): Promise<{ base: string; other: string; plan: Recover
   return { base, other, plan: planRecovery(collected, wish) };
 }
 
-/** Opens a directory as the node itself does, and says what is in it. */
+/** Opens a directory like a node, and returns its content. */
 async function inside(dataDir: string, nodeId: number) {
   const store = await openStore({ dataDir, nodeId, stateMachine: 'kv', logger: silentLogger });
   try {
@@ -53,7 +53,7 @@ async function inside(dataDir: string, nodeId: number) {
   }
 }
 
-describe('a plan that is carried out on both survivors', () => {
+describe('a plan that is applied to both survivors', () => {
   test('leaves them at the same index and term, with the same state, in the next incarnation', async () => {
     const { base, other, plan } = await survivors();
     const { after } = plan.incarnation;
@@ -81,13 +81,13 @@ describe('a plan that is carried out on both survivors', () => {
       ],
     });
     expect(one.events).toMatchObject([{ seq: index, cause: 'recovered', by: 'op@host', reason: 'fire', confState }]);
-    // All that the base had, committed or not, and nothing of what only the other one had.
+    // All entries of the base, committed or not, and none that only the other node had.
     expect(one.keys).toEqual(
       [2, 3].map((i) => `key-${i} "${i} of 1"`).concat([4, 5, 6, 7].map((i) => `key-${i} "${i} of 2"`)),
     );
   });
 
-  test('lets clients go on: what they send again is not applied twice, and no number is given twice', async () => {
+  test('applies no retry of a client twice, and reuses no number', async () => {
     const { base, plan } = await survivors();
     await applyRecovery(plan, { dataDir: base, planId });
     const store = await openStore({ dataDir: base, nodeId: 1, stateMachine: 'kv', logger: silentLogger });
@@ -102,7 +102,7 @@ describe('a plan that is carried out on both survivors', () => {
     await store.close();
   });
 
-  test('is not carried out again, and leaves a copy of what was before', async () => {
+  test('is applied only once, and leaves a backup', async () => {
     const { base, plan } = await survivors();
     const before = await collectNode(base, now);
     const { backup } = await applyRecovery(plan, { dataDir: base, planId });
@@ -112,7 +112,7 @@ describe('a plan that is carried out on both survivors', () => {
     expect(await collectNode(base, now)).toEqual(after);
   });
 
-  test('lets a survivor in that was started too early and has heard that it was left out', async () => {
+  test('accepts a survivor that was started too early and fenced off', async () => {
     const { base, other, plan } = await survivors();
     const { after } = plan.incarnation;
     const { snapshot } = await applyRecovery(plan, { dataDir: base, planId });
@@ -123,7 +123,7 @@ describe('a plan that is carried out on both survivors', () => {
     expect(await inside(other, 2)).toMatchObject({ incarnation: after, supersededBy: undefined });
   });
 
-  test('lifts what keeps a survivor from leading, and says so', async () => {
+  test('lifts and reports settings that keep a survivor from leading', async () => {
     const { base, other, plan } = await survivors();
     for (const [dataDir, nodeId, settings] of [
       [base, 1, { drained: true, electionsPaused: false }],
@@ -145,7 +145,7 @@ describe('a plan that is carried out on both survivors', () => {
     expect((await applyRecovery(plan, { dataDir: base, planId })).lifted).toEqual([]);
   });
 
-  test('writes a member down again that the base was to remove, and that goes on all the same', async () => {
+  test('restores the record of a surviving member that the base was removing', async () => {
     const base = await stoppedNode(1, { terms: [1], commit: 2, term: 2, more: [removeNode(3, 2, 3)] });
     const other = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
     const collected = await Promise.all([base, other].map((dataDir) => collectNode(dataDir, now)));
@@ -159,8 +159,8 @@ describe('a plan that is carried out on both survivors', () => {
   });
 });
 
-describe('a run that is torn', () => {
-  /** Carries the plan out, with a copy of the directory as of the beginning of each step. */
+describe('an interrupted recovery', () => {
+  /** Applies the plan, and copies the directory before each step. */
   async function copiesAtEachStep(plan: RecoveryPlan, dataDir: string, snapshot?: string) {
     const copies: [RecoveryStep, string][] = [];
     await applyRecovery(plan, { dataDir, planId, snapshot, onStep: (step) => copies.push([step, crashed(dataDir)]) });
@@ -195,7 +195,7 @@ describe('a run that is torn', () => {
     }
   });
 
-  test('is finished where the process itself fails between two steps', async () => {
+  test('can be finished after the process fails between two steps', async () => {
     const { base, plan } = await survivors();
     for (const failing of steps.base) {
       const onStep = (step: string) => {
@@ -210,7 +210,7 @@ describe('a run that is torn', () => {
     });
   });
 
-  test('keeps the node from starting, and another plan from being carried out', async () => {
+  test('blocks the start of the node, and any other plan', async () => {
     const { base, plan } = await survivors();
     const onStep = (step: string) => {
       if (step === 'identity') throw new Error('power cut');
@@ -222,8 +222,8 @@ describe('a run that is torn', () => {
   });
 });
 
-describe('what is refused, with nothing changed', () => {
-  test('a directory that has moved on since it was collected', async () => {
+describe('refusals that change nothing', () => {
+  test('a directory that has changed since it was collected', async () => {
     const { base, other, plan } = await survivors();
     for (const [dataDir, nodeId] of [
       [base, 1],
@@ -242,7 +242,7 @@ describe('what is refused, with nothing changed', () => {
     }
   });
 
-  test('one that has heard of another recovery, without it: no plan is made of it, and none that was made takes it in', async () => {
+  test('a node that another recovery has fenced off, both in planning and in applying', async () => {
     const { base, other, plan } = await survivors();
     const { snapshot } = await applyRecovery(plan, { dataDir: crashed(base), planId });
     for (const [dataDir, nodeId] of [
@@ -264,7 +264,7 @@ describe('what is refused, with nothing changed', () => {
     }
   });
 
-  test('settings that do not say whether the node may lead', async () => {
+  test('damaged settings', async () => {
     const { base, plan } = await survivors();
     await writeFile(join(base, 'settings.json'), '{"drained": ');
     const before = await collectNode(base, now);
@@ -273,7 +273,7 @@ describe('what is refused, with nothing changed', () => {
     await expect(inside(base, 1)).rejects.toMatchObject({ code: 'E_CORRUPT' });
   });
 
-  test('a damaged one', async () => {
+  test('a damaged directory', async () => {
     const { base, plan } = await survivors();
     const path = join(base, 'data.mdb');
     const bytes = await readFile(path);
@@ -292,7 +292,7 @@ describe('what is refused, with nothing changed', () => {
     await expect(applyRecovery(plan, { dataDir: third, planId })).rejects.toThrow('the plan is for nodes 1, 2');
   });
 
-  test('to rebuild a node from nothing, from something else, or from the snapshot of another plan', async () => {
+  test('a missing snapshot, an invalid one, or that of another plan', async () => {
     const { base, other, plan } = await survivors();
     const rebuild = (snapshot?: string) => applyRecovery(plan, { dataDir: other, planId, snapshot });
     await expect(rebuild()).rejects.toMatchObject({ code: 'E_USAGE', exitCode: 2 });

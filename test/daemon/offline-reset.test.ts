@@ -13,7 +13,7 @@ const start = (dataDir: string, nodeId: number) =>
 /** Names in a data directory without that of its lock, which changes with each process that takes it. */
 const contentOf = async (dataDir: string) => (await readdir(dataDir)).filter((name) => !name.startsWith('LOCK'));
 
-test('a directory that was reset takes any node but the one whose data it had', async () => {
+test('a reset directory accepts any node id but its old one', async () => {
   const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
   const asked: ResetFacts[] = [];
   const { backup } = await resetNode({ dataDir, now, permit: async (facts) => void asked.push(facts) });
@@ -28,7 +28,7 @@ test('a directory that was reset takes any node but the one whose data it had', 
   await store.close();
 });
 
-test('a node whose data is damaged comes back as another one, by the way that its error tells', async () => {
+test('a damaged node comes back with a new id by following the hint', async () => {
   const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
   const database = join(dataDir, 'data.mdb');
   const file = await readFile(database);
@@ -39,7 +39,7 @@ test('a node whose data is damaged comes back as another one, by the way that it
       /raftctl member remove ID, raftctl node reset .* --id NEW and raftctl member add ADDRESS/,
     ),
   });
-  // Unknown is what the command takes for a member, unless the cluster says that it is none.
+  // The command treats `unknown` as a member, unless the cluster says otherwise.
   expect(await resetNode({ dataDir, now, permit })).toMatchObject({ nodeId: 3, membership: 'unknown' });
   await expect(start(dataDir, 3)).rejects.toMatchObject({ code: 'E_IDENTITY' });
   const store = await start(dataDir, 6);
@@ -47,7 +47,7 @@ test('a node whose data is damaged comes back as another one, by the way that it
   await store.close();
 });
 
-test('nothing is removed where it is not permitted, and no copy made where none is wanted', async () => {
+test('nothing is removed without permission, and the backup can be skipped', async () => {
   const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
   const before = await contentOf(dataDir);
   const refuse = () => Promise.reject(new Error('it is a member still'));
@@ -57,7 +57,7 @@ test('nothing is removed where it is not permitted, and no copy made where none 
   expect(await readdir(dirname(dataDir))).toEqual(['node-3']);
 });
 
-test('a node that runs, and a folder of somebody else’s, are left alone', async () => {
+test('a running node and an unrelated folder are refused', async () => {
   const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
   const store = await start(dataDir, 3);
   await expect(resetNode({ dataDir, now, permit })).rejects.toMatchObject({ exitCode: 10 });

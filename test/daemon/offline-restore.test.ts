@@ -38,7 +38,7 @@ async function prepared(): Promise<Prepared> {
   return { file, plan: { ...plan, resultSha256: await restoredSha256(file, plan) } };
 }
 
-/** What a node finds that is started on a directory. */
+/** The content that a node finds when it starts on a directory. */
 async function inside(dataDir: string, nodeId: number) {
   const store = await openAs(dataDir, nodeId);
   try {
@@ -70,10 +70,10 @@ const restore = ({ plan, file }: Prepared, dataDir: string, nodeId?: number, onS
   applyRestore(plan, { dataDir, file, planId, nodeId, backupDir: undefined, ...(onStep && { onStep }) });
 
 describe('a restore', () => {
-  test('makes the same state on all nodes, on empty directories and on those of before', async () => {
+  test('gives all nodes the same state, in empty and in used directories', async () => {
     const given = await prepared();
     const { plan } = given;
-    // Node 2 has gone on for long since the snapshot was taken, and was drained.
+    // Node 2 kept running long after the snapshot, and was drained.
     const old = await stoppedNode(2, { terms: Array(40).fill(9), commit: 30, term: 12 });
     const before = await openAs(old, 2);
     await before.saveSettings({ drained: true, electionsPaused: true });
@@ -102,7 +102,7 @@ describe('a restore', () => {
     expect((await offlineHash(old)).state).toEqual((await offlineHash(fresh)).state);
   });
 
-  test('leaves a copy of what was there, and changes nothing when it is done again', async () => {
+  test('leaves a backup, and changes nothing when repeated', async () => {
     const given = await prepared();
     const old = await stoppedNode(2, { terms: [1, 1], commit: 3, term: 4 });
     const hashBefore = (await offlineHash(old)).state;
@@ -116,7 +116,7 @@ describe('a restore', () => {
   test.each([
     ['an empty directory', true],
     ['a directory of before', false],
-  ])('of %s that is torn anywhere leaves the old one, or one that the same command finishes', async (_, isEmpty) => {
+  ])('of %s that is interrupted leaves it unchanged, or can be finished by the same command', async (_, isEmpty) => {
     const given = await prepared();
     const dataDir = isEmpty ? temporaryFolder() : await stoppedNode(2, { terms: [1, 1], commit: 3, term: 4 });
     const nodeId = isEmpty ? 6 : 2;
@@ -139,7 +139,7 @@ describe('a restore', () => {
     }
   });
 
-  test('that is torn within its last step, file by file, is finished by the same command', async () => {
+  test('that is interrupted after any file of its last step is finished by the same command', async () => {
     const given = await prepared();
     const dataDir = await stoppedNode(2, { terms: [1, 1], commit: 3, term: 4 });
     let left = '';
@@ -161,7 +161,7 @@ describe('a restore', () => {
   });
 });
 
-describe('nothing is changed where', () => {
+describe('nothing is changed if', () => {
   const refusal = async (given: Prepared, dataDir: string, nodeId?: number) => {
     // A lock that was released leaves its name.
     const namesNow = async () => (await readdir(dataDir)).filter((name) => !name.startsWith('LOCK')).sort();
@@ -174,7 +174,7 @@ describe('nothing is changed where', () => {
     return `${error?.code} ${error?.message}`;
   };
 
-  test('the file is another one, or damaged', async () => {
+  test('the file is the wrong one, or damaged', async () => {
     const given = await prepared();
     const other = await prepared();
     const empty = temporaryFolder();
@@ -189,7 +189,7 @@ describe('nothing is changed where', () => {
     }
   });
 
-  test('the directory holds something else, or is of another node or cluster, or nobody says whose it is to be', async () => {
+  test('the directory has foreign files, belongs to another node or cluster, or needs an id', async () => {
     const given = await prepared();
     const letters = temporaryFolder();
     await writeFile(join(letters, 'letter.txt'), 'dear reader');
@@ -205,7 +205,7 @@ describe('nothing is changed where', () => {
     expect(await refusal(stranger, one)).toContain('E_REFUSED');
   });
 
-  test('the node is of a later incarnation than the plan knows of, or runs', async () => {
+  test('the node has a later incarnation than the plan knows, or is running', async () => {
     const given = await prepared();
     const one = await stoppedNode(1, { terms: [1], commit: 2, term: 1 });
     await restore(given, one);
@@ -223,7 +223,7 @@ describe('nothing is changed where', () => {
     await store.close();
   });
 
-  test('this version restores a different state of the snapshot than the plan says', async () => {
+  test('this version restores a different state than the plan expects', async () => {
     const given = await prepared();
     const plan = { ...given.plan, resultSha256: '0'.repeat(64) };
     expect(await refusal({ ...given, plan }, temporaryFolder(), 6)).toContain('restores a different state');

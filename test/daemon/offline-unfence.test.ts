@@ -7,7 +7,7 @@ import { stoppedNode } from './offline-fixture.js';
 const start = (dataDir: string) => openStore({ dataDir, nodeId: 3, stateMachine: 'kv', logger: silentLogger });
 const permit = async () => {};
 
-test('a node that was fenced off takes part again, and takes what it had heard of for a copy', async () => {
+test('an unfenced node takes part again, and treats the later incarnation as a copy', async () => {
   const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
   await expect(unfenceNode(dataDir, permit)).rejects.toThrow('node 3 is not fenced off');
   const store = await start(dataDir);

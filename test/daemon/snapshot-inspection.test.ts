@@ -53,7 +53,7 @@ async function differencesOf(before: string, after: string): Promise<string[]> {
 }
 
 describe('inspecting a snapshot file', () => {
-  test('says whose it is, and counts its keys by type', async () => {
+  test('shows its cluster, and counts its keys by type', async () => {
     const { header, info, groups } = await inspectSnapshot(await snapshotOf(['1', '2', '3']), 1);
     expect(header).toMatchObject({ stateMachine: 'kv', incarnation: 1, bootstrap: { name: 'prod' } });
     expect(info.index).toBe(4);
@@ -69,14 +69,14 @@ describe('counting keys', () => {
     return Object.fromEntries(groups.map(({ prefix, keys: count }) => [prefix, count]));
   };
 
-  test('tells keys of the hash table apart by as many parts as are asked for', async () => {
+  test('groups kv keys by prefixes of the given depth', async () => {
     const keys = ['a', 'app/1/x', 'app/1/y', 'app/2/x', 'app/z', 'b/c/d/e'];
     expect(await prefixesAt(keys, 0)).toEqual({ '': 6 });
     expect(await prefixesAt(keys, 1)).toEqual({ '': 1, 'app/': 4, 'b/': 1 });
     expect(await prefixesAt(keys, 2)).toEqual({ '': 1, 'app/': 1, 'app/1/': 2, 'app/2/': 1, 'b/c/': 1 });
   });
 
-  test('counts together what is too much to tell apart', async () => {
+  test('counts keys past the limit of prefixes in one group', async () => {
     const keys = Array.from({ length: 1500 }, (_, at) => `${String(at).padStart(5, '0')}/x`);
     const counts = await prefixesAt(keys, 1);
     expect([Object.keys(counts).length, counts['null']]).toEqual([1001, 500]);
@@ -84,7 +84,7 @@ describe('counting keys', () => {
 });
 
 describe('decoding a snapshot file', () => {
-  test('gives what a person can read of each record', async () => {
+  test('gives each record in readable form', async () => {
     const lines = await linesOf(await snapshotOf(['{"a":1.000000000000000000001}', '"two"']));
     const contents = lines.map(({ content }) => content);
     expect(contents).toContainEqual({
@@ -101,7 +101,7 @@ describe('decoding a snapshot file', () => {
     expect(contents.filter(({ type }) => type === 'unknown')).toEqual([]);
   });
 
-  test('gives nothing of a damaged one', async () => {
+  test('gives no record of a damaged file', async () => {
     const path = await snapshotOf(['1']);
     truncateSync(path, readFileSync(path).length - 1);
     await expect(linesOf(path)).rejects.toMatchObject({ code: 'E_CORRUPT', exitCode: 14 });
@@ -109,7 +109,7 @@ describe('decoding a snapshot file', () => {
 });
 
 describe('comparing two snapshot files', () => {
-  test('names what is more, what is less and what is other, in the order of the keys', async () => {
+  test('lists added, removed and changed keys in order', async () => {
     const [before, after] = [await snapshotOf(['1', '2', '3']), await snapshotOf(['1', '"two"'])];
     const between = await differencesOf(before, after);
     expect(between.slice(0, 2)).toEqual(['changed kv key-3', 'removed kv key-4']);
@@ -117,7 +117,7 @@ describe('comparing two snapshot files', () => {
     expect(await differencesOf(before, before)).toEqual([]);
   });
 
-  test('finds what a look at all of both finds', async () => {
+  test('agrees with a comparison in memory', async () => {
     const state = fc.dictionary(fc.stringMatching(/^[a-f]{1,2}$/), fc.constantFrom('1', '2'), { maxKeys: 20 });
     const property = fc.asyncProperty(state, state, async (before, after) => {
       const expected = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort().flatMap((key) => {
@@ -142,7 +142,7 @@ describe('comparing two snapshot files', () => {
     );
   });
 
-  test('ends with an error where one is damaged, cut short, of a newer form, or no file', async () => {
+  test('fails if one is damaged, truncated, of a newer format, or not a file', async () => {
     const good = await snapshotOf(['1']);
     const damaged = join(temporaryFolder(), 'damaged.snap');
     const bytes = readFileSync(good);
@@ -156,19 +156,16 @@ describe('comparing two snapshot files', () => {
     }
   });
 
-  test.skipIf(!canListOpenFiles)(
-    'closes both files, also where one is damaged, or nobody wants to know the rest',
-    async () => {
-      const file = (value: string) => fileOf([...'abcdefg'].map((key) => [key, value]));
-      const [before, after, damaged] = [file('1'), file('2'), join(temporaryFolder(), 'damaged.snap')];
-      writeFileSync(damaged, '');
-      await expect(differencesOf(before, damaged)).rejects.toThrow('damaged');
-      for await (const _ of diffSnapshots(before, after)) {
-        expect(openFiles()).toEqual(expect.arrayContaining([before, after]));
-        break;
-      }
-      expect(openFiles()).not.toContain(before);
-      expect(openFiles()).not.toContain(after);
-    },
-  );
+  test.skipIf(!canListOpenFiles)('closes both files, even after damage or if the caller stops early', async () => {
+    const file = (value: string) => fileOf([...'abcdefg'].map((key) => [key, value]));
+    const [before, after, damaged] = [file('1'), file('2'), join(temporaryFolder(), 'damaged.snap')];
+    writeFileSync(damaged, '');
+    await expect(differencesOf(before, damaged)).rejects.toThrow('damaged');
+    for await (const _ of diffSnapshots(before, after)) {
+      expect(openFiles()).toEqual(expect.arrayContaining([before, after]));
+      break;
+    }
+    expect(openFiles()).not.toContain(before);
+    expect(openFiles()).not.toContain(after);
+  });
 });

@@ -7,8 +7,8 @@ import { type Budget, FuzzFailure, Outcomes, type TargetReport } from './fuzzing
 /** Path of the script that examines a damaged directory in a child process. Under vitest it is transpiled first. */
 async function examinerOf(url: string): Promise<string> {
   if (url.endsWith('.js')) return fileURLToPath(new URL('../bit-rot/examiner.js', url));
-  const { transpiledRooms } = await import('../storage/child-process.js');
-  return join(transpiledRooms(), 'test', 'bit-rot', 'examiner.js');
+  const { transpiledSources } = await import('../storage/child-process.js');
+  return join(transpiledSources(), 'test', 'bit-rot', 'examiner.js');
 }
 
 /**

@@ -15,7 +15,7 @@ import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/memb
 import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
 import { verifySnapshotFile } from '../../src/storage/offline/snapshot-file.js';
 import { plan as changePlan, event } from '../cli/change-fixture.js';
-import { collected, wish } from '../recovery/collected.js';
+import { collected, request as recoveryRequest } from '../recovery/collected.js';
 import { snapshotFile } from '../storage/snapshot-bytes.js';
 import { Chance } from './chance.js';
 import { type Budget, FuzzFailure, Outcomes, type TargetReport } from './fuzzing.js';
@@ -40,7 +40,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
   const now = new Date(0);
   const planFile = toPlanFile(request, plan, 'ab', 'c'.repeat(32), now);
   const facts = sealDocument('RecoveryFacts', collected({ id: 1, terms: [1, 1, 2], commit: 2 }));
-  const recovery = planRecovery([facts, collected({ id: 2, terms: [1, 1] })], wish([3, 4, 5]));
+  const recovery = planRecovery([facts, collected({ id: 2, terms: [1, 1] })], recoveryRequest([3, 4, 5]));
   const sealed = sealDocument('RecoveryPlan', recovery);
   const members = [1, 2, 3].map((id) => ({
     id,

@@ -1,15 +1,15 @@
 /*
- * What a process does to the files below a folder, recorded so that a power cut can be made up for it afterwards. Preloaded in front of the
- * C library (LD_PRELOAD); `recording.ts` reads what is written here.
+ * Records the changes of a process to the files below a folder, so that `recording.ts` can simulate a power cut
+ * afterwards. Loaded with LD_PRELOAD.
  *
- * Before a write, the old bytes of the sectors that it touches go to the recording; a flush that has returned is noted with the moment at
- * which it began, since it covers no write from after that. Names are recorded alike: what is renamed, removed or made is durable once its
- * folder is flushed. Files that are removed or replaced are kept by a second name.
+ * Before a write, it records the old bytes of the affected sectors. A finished flush is recorded with its start,
+ * because it covers no later write. A changed name is durable once its folder is flushed. Removed and replaced files
+ * are kept under a second name.
  *
  *   POWER_CUT_FOLDER     data directory, absolute
  *   POWER_CUT_RECORDING  where to record: the file `log`, and the kept files by their number
- *   POWER_CUT_AT         the process ends at this recorded operation, a write in its midst
- *   POWER_CUT_BOOT_ID    eight hexadecimal digits that stand for the boot id of the system
+ *   POWER_CUT_AT         the process is killed at this operation; a write is cut in the middle
+ *   POWER_CUT_BOOT_ID    eight hexadecimal digits that replace the boot id of the system
  *   POWER_CUT_LIE        set: flushes return at once and flush nothing
  */
 #define _GNU_SOURCE
@@ -33,7 +33,7 @@
 
 enum kind { WRITE = 1, FLUSHED = 2, WRITTEN_THROUGH = 3, RENAMED = 4, REMOVED = 5, MADE = 6, FOLDER_FLUSHED = 7 };
 
-/* Little-endian, 48 bytes: what follows is `length` bytes. */
+/* Little-endian, 48 bytes, followed by `length` bytes. */
 struct record {
   uint64_t kind, number, inode, offset, size, length;
 };
@@ -99,7 +99,7 @@ static void end_if_last(void) {
   if (is_last()) kill(getpid(), SIGKILL);
 }
 
-/* Writes `parts` at `offset`, or at the place of the file where that is negative. */
+/* Writes `parts` at `offset`, or at the file position if that is negative. */
 static ssize_t recorded_write(int fd, const struct iovec *parts, int count, off64_t offset, int moves) {
   struct stat64 status;
   char path[PATH_MAX];
@@ -191,7 +191,7 @@ int ftruncate64(int fd, off64_t length) {
   return ORIGINAL(ftruncate64)(fd, length);
 }
 
-/* Takes note of a change of names; what stood at `path` is kept under the number of the operation. */
+/* Records a change of names. The old file at `path` is kept under the number of the operation. */
 static void change_names(enum kind kind, const char *path, const char *other) {
   char content[2 * PATH_MAX + 2], place[PATH_MAX + 32];
   uint64_t number = ++operations;

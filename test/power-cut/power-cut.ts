@@ -5,46 +5,46 @@ import { join } from 'node:path';
 import { type Random, randomInt, seededRandom } from '../../src/base/random.js';
 import { type Loss, Recording } from './recording.js';
 
-/** A new directory is begun about as often as one in this many cycles. */
+/** On average, a new directory is started after this many cycles. */
 const CYCLES_PER_DIRECTORY = 10;
 
 export interface PowerCutOptions {
   readonly seed: number;
   readonly cycles: number;
-  /** Writes, flushes and changes of names until a power cut, at most; the first of them make the directory. */
+  /** The most writes, flushes and renames before a power cut. The first ones create the directory. */
   readonly operationsMax: number;
-  /** What plays turns: a script for Node. */
+  /** Path of the script that writes turns. */
   readonly writer: string;
-  /** The disk says that it has flushed, and has not: then what was acknowledged is lost, and this must be found. */
+  /** The disk only pretends to flush. Acknowledged writes are then lost, which the run must detect. */
   readonly lyingDisk?: boolean;
 }
 
-/** What became of the cycles. */
+/** The result of a run. */
 export interface PowerCutOutcome {
   cycles: number;
   readonly cuts: Record<`${Loss} lost, ${'same' | 'new'} boot id`, number>;
   /** Acknowledged writes, and snapshot files. */
   acknowledged: number;
   snapshots: number;
-  /** Unflushed sectors and names that were taken away. */
+  /** Unflushed sectors and names that were dropped. */
   sectors: number;
   names: number;
-  /** What was lost, there in part, or not opened; undefined where nothing was. */
+  /** Describes the first loss, partial write or failed start, if any. */
   failure: string | undefined;
 }
 
-/** Whether what records the writes of a process can be had here: a C compiler, and a system that it knows. */
+/** Says why the recorder cannot run here, if so. It needs Linux and a C compiler. */
 export function missingForPowerCuts(): string | undefined {
   if (process.platform !== 'linux') return `power cuts are simulated on Linux only, this is ${process.platform}`;
   if (spawnSync('cc', ['--version']).status !== 0) return 'there is no C compiler: cc cannot be run';
   return undefined;
 }
 
-/** What a writer has said of a moment. */
+/** The reports of a writer so far. */
 interface Said {
-  /** Of what is known to be in the directory, and of what may be: the acknowledged write, then those that were issued behind it. */
+  /** The possible contents: after the last acknowledged write, or after any later write that was started. */
   possible: string[];
-  /** States since the store was opened. One that the log has left behind would be refused by the store. */
+  /** All states since the store was opened. The store itself refuses one that is older than its log. */
   states: string[];
   instance: string | undefined;
   /** Index and checksum of the newest acknowledged snapshot. */
@@ -114,13 +114,13 @@ class PowerCuts {
     this.#said = nothing();
   }
 
-  /** @returns what is wrong */
+  /** @returns the failure, if any */
   async #cycle(): Promise<string | undefined> {
     const random = this.#random;
     const recording = join(this.folder, 'recording');
     rmSync(recording, { recursive: true, force: true });
     mkdirSync(recording);
-    // Small numbers are as likely as large ones: they are the moments of a start.
+    // Small numbers are as likely as large ones, so cuts often hit the start.
     const endAt = Math.ceil(this.options.operationsMax ** random());
     const failure = await this.#write(recording, endAt);
     if (failure !== undefined) return failure;
@@ -134,7 +134,7 @@ class PowerCuts {
     return undefined;
   }
 
-  /** Lets the writer go on in the directory until the recorder ends it. */
+  /** Runs the writer until the recorder kills it. */
   async #write(recording: string, endAt: number): Promise<string | undefined> {
     const environment = {
       ...process.env,
@@ -189,7 +189,7 @@ class PowerCuts {
     return undefined;
   }
 
-  /** Holds what was found behind a power cut against what was said before it. */
+  /** Compares the content after a power cut with the reports before it. */
   #judge(
     opened: string,
     state: string,
@@ -201,7 +201,7 @@ class PowerCuts {
       const wanted = [possible[0], ...possible.slice(1, 2), ...possible.slice(-1)].join('\n  ');
       return `what is there was never written, or lacks what was acknowledged\n  ${opened}\nacknowledged, then issued:\n  ${wanted}`;
     }
-    if (states.length > 0 && !states.includes(state)) return `the state is none that ever was\n  ${state}`;
+    if (states.length > 0 && !states.includes(state)) return `the state matches no earlier state\n  ${state}`;
     if (before !== undefined && before !== instance) return `the instance was ${before} and is ${instance}`;
     if (snapshot === undefined) return undefined;
     const same = snapshots.find(({ index }) => index === snapshot.index);

@@ -17,16 +17,16 @@ import { type Random, randomInt } from '../../src/base/random.js';
 const SECTOR_BYTES = 512;
 const HEADER_BYTES = 48;
 
-/** What a record of `disk-recorder.c` is of. */
+/** The kinds of records that `disk-recorder.c` writes. */
 const Kind = { WRITE: 1, FLUSHED: 2, WRITTEN_THROUGH: 3, RENAMED: 4, REMOVED: 5, MADE: 6, FOLDER_FLUSHED: 7 } as const;
 
 interface DiskRecord {
   readonly kind: number;
-  /** Its place among the operations; of a flush, its beginning. */
+  /** Position among the operations. For a flush, the position at its start. */
   readonly number: number;
   readonly inode: number;
   readonly offset: number;
-  /** Bytes of the file before. */
+  /** Size of the file before the operation. */
   readonly size: number;
   readonly content: Buffer;
 }
@@ -37,7 +37,7 @@ interface OldSector {
   readonly bytes: Buffer;
 }
 
-/** What is not flushed of a file. */
+/** The unflushed writes of a file. */
 interface UnflushedFile {
   /** By sector number, oldest first. */
   readonly sectors: Map<number, OldSector[]>;
@@ -52,16 +52,16 @@ interface UnflushedName {
   readonly from: string;
 }
 
-/** Which of the unflushed writes a power cut loses: all of them, or any of them, each sector for itself. */
+/** A power cut loses all unflushed writes, or a random choice of their sectors. */
 export type Loss = 'all' | 'some';
 
-/** What a power cut has taken away. */
+/** The losses of a power cut. */
 export interface Lost {
   readonly sectors: number;
   readonly names: number;
 }
 
-/** What a recorded process has written and not flushed when it ended. */
+/** The writes that a recorded process had not flushed when it ended. */
 export class Recording {
   readonly #files = new Map<number, UnflushedFile>();
   #names: UnflushedName[] = [];
@@ -74,7 +74,7 @@ export class Recording {
     return recording;
   }
 
-  /** Makes of the directory what a power cut at the end of the recording may have left. */
+  /** Changes the directory as a power cut at the end of the recording could have. */
   cutPower(dataDir: string, loss: Loss, random: Random): Lost {
     const names = this.#undoNames(loss, random);
     const paths = new Map(filesBelow(dataDir).map((path) => [statSync(path).ino, path]));
@@ -122,7 +122,7 @@ export class Recording {
     }
   }
 
-  /** A write through to the disk takes its sectors there as they are, and nothing else. */
+  /** A synchronous write flushes its own sectors, and nothing else. */
   #writeThrough(inode: number, number: number): void {
     const file = this.#files.get(inode);
     if (file === undefined) return;
@@ -136,7 +136,7 @@ export class Recording {
     }
   }
 
-  /** The changes of a folder reach the disk in their order: a power cut takes the last ones away. */
+  /** The changes of a folder reach the disk in order, so a power cut loses the last ones. */
   #undoNames(loss: Loss, random: Random): number {
     let undone = 0;
     for (const folder of new Set(this.#names.map(({ path }) => dirname(path)))) {

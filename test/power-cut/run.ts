@@ -4,7 +4,7 @@ import { missingForPowerCuts, playPowerCuts } from './power-cut.js';
 
 const USAGE = `npm run powercut -- [--cycles N] [--seed S] [--operations N]
 
-Lets a process write to a real store, ends it, takes from its files what a power cut may take, and opens what is left; N times.
+Kills a process that writes to a real store, drops unflushed writes, and checks the store. Repeats this N times.
 `;
 
 await runCommand(main);

@@ -13,8 +13,8 @@ import { verifySnapshotFile } from '../../src/storage/offline/snapshot-file.js';
 import { writeSnapshot } from '../../src/storage/snapshots/snapshot-file.js';
 
 /*
- * Opens the store of a data directory and says what is in it; then plays random turns until somebody ends it, and says before each what
- * will be in the store behind it, and after it that it is acknowledged. Arguments: data directory, seed.
+ * Opens a store, reports its content, and writes random turns until it is killed. It reports the expected content
+ * before each turn, and the acknowledgement after it. Arguments: data directory, seed.
  */
 
 const spec = BootstrapSpec.create({
@@ -28,7 +28,7 @@ const confState = ConfState.create({ voters: spec.voters });
 const context = { kind: 'empty', canAsync: false } as const;
 const ENTRIES_KEPT = 200;
 
-/** All that a store holds, in memory. */
+/** A model of the store's content. */
 class Model {
   hardState = { term: 0, vote: 0, commit: 0 };
   first = 1;
@@ -58,8 +58,7 @@ class Model {
   }
 
   /**
-   * Two stores with the same content have the same digests. The state has one of its own: behind a power cut it may be an earlier one, as it
-   * follows from the log.
+   * Equal content gives equal digests. The state has its own, because after a power cut it may be older than the log.
    */
   digests(): { readonly digest: string; readonly state: string } {
     const log = this.entries.reduce((sum, entry) => crc32(Entry.encode(entry).finish(), sum), 0);
@@ -106,7 +105,7 @@ class TurnWriter {
     await this.#acknowledged('bootstrap', () => this.store.bootstrap(spec, []));
   }
 
-  /** Several turns of one event loop: they are not waited for one by one. */
+  /** Several turns at once, without waiting in between. */
   async #turns(count: number): Promise<void> {
     await Promise.all(Array.from({ length: count }, () => this.#turn()));
   }
@@ -127,7 +126,7 @@ class TurnWriter {
     return this.#acknowledged('turn', () => store.write(turn));
   }
 
-  /** New entries at the end, or in the place of some that are not committed. */
+  /** Appends entries, or overwrites uncommitted ones. */
   #append(): Entry[] {
     const { model, random } = this;
     const uncommitted = model.last - model.hardState.commit;
@@ -181,7 +180,7 @@ class TurnWriter {
     say({ snapshot: await this.store.snapshots.create() });
   }
 
-  /** Receives the snapshot of a later state, as from a leader, and goes on from there. */
+  /** Receives and installs the snapshot of a later state, as if from a leader. */
   async #install(): Promise<void> {
     const { model, random, store } = this;
     const index = model.hardState.commit + randomInt(random, 1, 60);
@@ -231,7 +230,7 @@ async function snapshotFile(
   return Buffer.concat(parts);
 }
 
-/** Reads every snapshot file to its end, which verifies it. What was put aside was there in part. */
+/** Verifies every snapshot file. A file that was put aside counts as a partial write. */
 async function verifiedSnapshots(folder: string): Promise<object[]> {
   const verified: object[] = [];
   for (const name of await readdir(folder)) {

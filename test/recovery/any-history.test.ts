@@ -4,9 +4,9 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { planRecovery } from '../../src/recovery/index.js';
 import { termAt } from '../../src/recovery/logs.js';
 import { checkQuorumIsLost } from '../../src/recovery/refusals.js';
-import { collected, voters, wish } from './collected.js';
+import { collected, request, voters } from './collected.js';
 
-/** A node of the model: the terms of its entries from index 2 on, and what it knows. */
+/** A node of the model. Its log is the terms of its entries from index 2 on. */
 interface ModelNode {
   readonly id: number;
   terms: number[];
@@ -14,7 +14,7 @@ interface ModelNode {
   commit: number;
 }
 
-/** One thing that happens; nodes are named by any number, taken modulo how many there are. */
+/** One event. Node numbers are taken modulo the number of nodes. */
 type Happening =
   | { readonly kind: 'elect'; readonly who: number; readonly reached: number }
   | { readonly kind: 'append'; readonly who: number }
@@ -30,8 +30,9 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
 );
 
 /**
- * Five nodes: 1 leads and reaches 2 with its entry. 3 is elected by 4 and 5, and writes to its own disk alone. 1 is elected again, commits
- * its entries with 4 and 5, and tells 2 of it without its newest entry. Now 3 is further than 2, and lacks what 2 knows to be committed.
+ * Five nodes: 1 leads and replicates an entry to 2. 3 is elected by 4 and 5, and writes only to its own disk. 1 is
+ * elected again, commits with 4 and 5, and sends 2 the commit index without the newest entry. Now 3 is more up-to-date
+ * than 2, but lacks an entry that 2 knows to be committed.
  */
 const furthestLacksCommitted: readonly Happening[] = [
   { kind: 'elect', who: 0, reached: 0b11111 },
@@ -43,7 +44,7 @@ const furthestLacksCommitted: readonly Happening[] = [
   { kind: 'replicate', who: 0, to: 1, upTo: 1 },
 ];
 
-/** Anything, and now and then the story above with anything before and behind it: chance alone hardly ever finds it. */
+/** Random events, sometimes around the history above, which chance alone hardly ever finds. */
 const history: fc.Arbitrary<readonly Happening[]> = fc.oneof(
   { arbitrary: fc.array(happening, { minLength: 10, maxLength: 60, size: 'max' }), weight: 3 },
   {
@@ -54,10 +55,10 @@ const history: fc.Arbitrary<readonly Happening[]> = fc.oneof(
   },
 );
 
-/** The rules of figure 2 of the paper that decide what logs and commit indexes can be; messages are never delayed here, only missing. */
+/** The rules for logs and commit indexes from figure 2 of the paper. Messages may be lost, but not delayed. */
 class Model {
   readonly nodes: readonly ModelNode[];
-  /** What each leader knows of the others, while it leads. */
+  /** Each leader's view of its followers. */
   readonly #matched = new Map<ModelNode, Map<ModelNode, number>>();
 
   constructor(size: number) {
@@ -93,7 +94,7 @@ class Model {
     leader.terms.push(leader.term);
   }
 
-  /** An append of the leader's log up to some entries before its end, its acknowledgement, and the commit index that follows. */
+  /** Replicates a prefix of the leader's log, with its acknowledgement and the new commit index. */
   #replicate(leader: ModelNode, to: ModelNode, before: number): void {
     if (to === leader || to.term > leader.term) {
       if (to.term > leader.term) this.#sees(leader, to.term);
@@ -126,7 +127,7 @@ function lastTerm({ terms }: ModelNode): number {
   return terms.at(-1) ?? 1;
 }
 
-describe('whatever has happened before', () => {
+describe('after any history', () => {
   test('the base holds every entry that a survivor knows to be committed', () => {
     let furthestWasWrong = 0;
     fc.assert(
@@ -139,8 +140,8 @@ describe('whatever has happened before', () => {
         const config = voters(...ids);
         const survivors = left.map(({ id, terms, term, commit }) => collected({ id, terms, term, commit, config }));
         const lost = ids.filter((id) => !left.some((node) => node.id === id));
-        // Of an even number, half is no majority.
-        const plan = planRecovery(survivors, wish(lost));
+        // Exactly half is not a majority.
+        const plan = planRecovery(survivors, request(lost));
         const base = survivors.find(({ nodeId }) => nodeId === plan.base);
         for (const { hardState, log } of survivors) {
           expect(base && termAt(base.log, hardState.commit)).toBe(termAt(log, hardState.commit));
@@ -151,7 +152,7 @@ describe('whatever has happened before', () => {
       }),
       { numRuns: 2000 },
     );
-    // The histories are those that the rule is for: with the furthest log alone some of them would lose what was promised.
+    // The histories exercise the rule: in some, the most up-to-date log lacks committed entries.
     expect(furthestWasWrong).toBeGreaterThan(0);
   });
 });

@@ -6,7 +6,7 @@ export function voters(...ids: number[]): ConfState {
   return { voters: ids, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 }
 
-/** The log of a survivor in a few words: terms of its entries from index 2 on, since a cluster begins at index 1 of term 1. */
+/** A short description of a survivor. Its terms start at index 2, after the bootstrap entry. */
 export interface Survivor {
   readonly id: number;
   readonly terms: readonly number[];
@@ -15,13 +15,13 @@ export interface Survivor {
   /** Entries up to here are compacted away. */
   readonly compacted?: number;
   readonly config?: ConfState;
-  /** Configurations behind the first one, by index. */
+  /** Later configurations, by index. */
   readonly changes?: Readonly<Record<number, ConfState>>;
 }
 
 const fiveVoters = voters(1, 2, 3, 4, 5);
 
-/** What `recover collect` would have found. */
+/** The result that `recover collect` would give. */
 export function collected(survivor: Survivor): CollectedNode {
   const { id, terms, commit = 1, compacted = 1, config = fiveVoters, changes = {} } = survivor;
   const all = [1, ...terms];
@@ -57,7 +57,7 @@ export function collected(survivor: Survivor): CollectedNode {
   };
 }
 
-/** What the operator says where nothing else matters. */
-export function wish(lost: readonly number[], more: Partial<RecoveryRequest> = {}): RecoveryRequest {
+/** A request with defaults for the fields that do not matter. */
+export function request(lost: readonly number[], more: Partial<RecoveryRequest> = {}): RecoveryRequest {
   return { lost, by: 'op@host', reason: 'fire', createdAt: '2026-01-01T00:00:00.000Z', ...more };
 }

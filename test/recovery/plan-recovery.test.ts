@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { contentDigest, planRecovery, type RecoveryRequest } from '../../src/recovery/index.js';
-import { collected, voters, wish } from './collected.js';
+import { collected, request, voters } from './collected.js';
 
-/** Code and sentence of the refusal; the plan where there is none fails the test. */
+/** Code and message of the refusal. Fails the test if planning succeeds. */
 function refusal(plan: () => unknown): string {
   try {
     plan();
@@ -18,65 +18,65 @@ function refusal(plan: () => unknown): string {
 describe('three of five voters are lost', () => {
   const n1 = collected({ id: 1, terms: [1, 1, 2, 2, 2], commit: 4, term: 9 });
   const n2 = collected({ id: 2, terms: [1, 1, 2], commit: 3 });
-  const plan = planRecovery([n1, n2], wish([3, 4, 5]));
+  const plan = planRecovery([n1, n2], request([3, 4, 5]));
 
-  test('the furthest log goes on, whatever the order of the files', () => {
+  test('the most up-to-date log is kept, whatever the order of the files', () => {
     expect(plan.base).toBe(1);
-    expect(planRecovery([n2, n1], wish([5, 4, 3]))).toEqual(plan);
+    expect(planRecovery([n2, n1], request([5, 4, 3]))).toEqual(plan);
   });
 
-  test('what nobody knew to be committed will be, and is named', () => {
+  test('the plan lists the entries that it will commit', () => {
     expect(plan.commit).toBe(4);
     expect(plan.willCommit).toEqual({ first: 5, last: 6 });
     expect(plan.willCommitEntries.map(({ index }) => index)).toEqual([5, 6]);
   });
 
-  test('the log begins anew far behind the base’s, as the lost nodes may have had more, in a term above all that were seen', () => {
+  test('the new log starts far after the base’s last index, in a higher term than any seen', () => {
     expect(plan.start).toEqual({ index: 1_000_000_006, term: 10, confState: voters(1, 2) });
     expect(plan.incarnation.before).toBe(1);
     expect(plan.incarnation.after).toBeGreaterThan(1);
   });
 
-  test('nothing of the other survivor is dropped where the base has all of it', () => {
+  test('no entry of another survivor is dropped if the base has them all', () => {
     expect(plan.survivors.map(({ id, isBase, role, dropped }) => [id, isBase, role, dropped])).toEqual([
       [1, true, 'voter', null],
       [2, false, 'voter', null],
     ]);
   });
 
-  test('nothing is to be committed where all of the base’s entries were', () => {
-    const quiet = planRecovery([collected({ id: 1, terms: [1], commit: 2 })], wish([2, 3, 4, 5]));
+  test('the plan commits nothing if all entries of the base are committed', () => {
+    const quiet = planRecovery([collected({ id: 1, terms: [1], commit: 2 })], request([2, 3, 4, 5]));
     expect([quiet.willCommit, quiet.willCommitEntries]).toEqual([null, []]);
   });
 
-  test('the voters may be chosen; survivors that are not chosen learn', () => {
-    const { confState } = planRecovery([n1, n2], wish([3, 4, 5], { voters: [1] })).start;
+  test('the voters may be chosen; the other survivors become learners', () => {
+    const { confState } = planRecovery([n1, n2], request([3, 4, 5], { voters: [1] })).start;
     expect(confState).toEqual({ ...voters(1), learners: [2] });
   });
 });
 
-describe('whose log goes on', () => {
-  // Node 1 led term 6 and wrote to its own disk alone. Node 2 has an entry of term 5, which a later leader has committed elsewhere.
+describe('the choice of the base', () => {
+  // Node 1 led term 6 and wrote only to its own disk. Node 2 has an entry of term 5 that a later leader committed.
   const lonelyLeader = collected({ id: 1, terms: [5, 6, 6], commit: 2 });
   const knowing = collected({ id: 2, terms: [5, 5], commit: 3, term: 7 });
 
-  test('the furthest log does not go on where it lacks what another one knows to be committed', () => {
-    const plan = planRecovery([lonelyLeader, knowing], wish([3, 4, 5]));
+  test('the most up-to-date log is not chosen if it lacks committed entries', () => {
+    const plan = planRecovery([lonelyLeader, knowing], request([3, 4, 5]));
     expect(plan.base).toBe(2);
     expect(plan.survivors.find(({ id }) => id === 1)?.dropped).toEqual({ first: 3, last: 4 });
   });
 
-  test('nor by the operator’s word', () => {
-    const asked = wish([3, 4, 5], { base: 1, acceptedRisks: ['not-latest-base'] });
+  test('the operator cannot choose it either', () => {
+    const asked = request([3, 4, 5], { base: 1, acceptedRisks: ['not-latest-base'] });
     expect(refusal(() => planRecovery([lonelyLeader, knowing], asked))).toBe(
       'E_REFUSED node 1 cannot be the base: it lacks entries that node 2 knows to be committed',
     );
   });
 
-  test('one that is behind goes on where that is said aloud', () => {
+  test('an older log can be chosen by accepting the risk', () => {
     const ahead = collected({ id: 1, terms: [1, 1, 1], commit: 2 });
     const behind = collected({ id: 2, terms: [1, 1], commit: 2 });
-    const asked = wish([3, 4, 5], { base: 2 });
+    const asked = request([3, 4, 5], { base: 2 });
     expect(refusal(() => planRecovery([ahead, behind], asked))).toBe(
       'E_REFUSED node 2 is not the latest: node 1 has entries that it lacks',
     );
@@ -85,25 +85,25 @@ describe('whose log goes on', () => {
     expect(plan.survivors[0]?.dropped).toEqual({ first: 4, last: 4 });
   });
 
-  test('a risk that is not there is not accepted', () => {
-    const asked = wish([3, 4, 5], { acceptedRisks: ['not-latest-base'] });
+  test('accepting a risk that does not exist is refused', () => {
+    const asked = request([3, 4, 5], { acceptedRisks: ['not-latest-base'] });
     expect(refusal(() => planRecovery([lonelyLeader, knowing], asked))).toContain('there is no such risk here');
   });
 
-  test('logs of which each lacks what the other one knows to be committed are of no use', () => {
+  test('logs that each lack committed entries of the other are refused', () => {
     const left = collected({ id: 1, terms: [1, 2], commit: 3 });
     const right = collected({ id: 2, terms: [1, 3], commit: 3 });
-    expect(refusal(() => planRecovery([left, right], wish([3, 4, 5])))).toContain('contradict each other');
+    expect(refusal(() => planRecovery([left, right], request([3, 4, 5])))).toContain('contradict each other');
   });
 
-  test('what is compacted away was committed', () => {
+  test('compacted entries count as committed', () => {
     const compacted = collected({ id: 1, terms: [1, 1, 1, 2], commit: 5, compacted: 4 });
     const long = collected({ id: 2, terms: [1, 1], commit: 2 });
-    expect(planRecovery([compacted, long], wish([3, 4, 5])).base).toBe(1);
+    expect(planRecovery([compacted, long], request([3, 4, 5])).base).toBe(1);
   });
 });
 
-describe('what is refused', () => {
+describe('refusals', () => {
   const n1 = collected({ id: 1, terms: [1, 1], commit: 3 });
   const n2 = collected({ id: 2, terms: [1], commit: 2 });
 
@@ -113,96 +113,98 @@ describe('what is refused', () => {
     ['another state machine', { ...n2, stateMachine: 'register' }, 'state machines differ'],
     ['the same node twice', { ...n1 }, 'node 1 was collected twice'],
   ])('%s', (_, other, reason) => {
-    expect(refusal(() => planRecovery([n1, other], wish([3, 4, 5])))).toContain(reason);
+    expect(refusal(() => planRecovery([n1, other], request([3, 4, 5])))).toContain(reason);
   });
 
   test.each([
-    ['a node of which nobody knows', [3, 4], 'node 5: neither collected nor named as lost'],
+    ['a node that is not accounted for', [3, 4], 'node 5: neither collected nor named as lost'],
     ['one that is collected and lost', [2, 3, 4, 5], 'node 2 is named as lost, and was collected'],
     ['a lost one that was never there', [3, 4, 5, 9], 'node 9 is named as lost, but was not a member'],
   ])('%s', (_, lost, reason) => {
-    expect(refusal(() => planRecovery([n1, n2], wish(lost)))).toContain(reason);
+    expect(refusal(() => planRecovery([n1, n2], request(lost)))).toContain(reason);
   });
 
   test('a survivor that was removed before', () => {
     const removed = collected({ id: 1, terms: [1, 1], commit: 3, changes: { 3: voters(1, 3, 4, 5) } });
-    expect(refusal(() => planRecovery([removed, n2], wish([3, 4, 5])))).toBe(
+    expect(refusal(() => planRecovery([removed, n2], request([3, 4, 5])))).toBe(
       'E_REFUSED node 2 is not a member any more',
     );
   });
 
   test('a survivor that has heard of another recovery, without it', () => {
-    expect(refusal(() => planRecovery([n1, { ...n2, supersededBy: 777 }], wish([3, 4, 5])))).toBe(
+    expect(refusal(() => planRecovery([n1, { ...n2, supersededBy: 777 }], request([3, 4, 5])))).toBe(
       'E_REFUSED the cluster was recovered without node 2',
     );
   });
 
-  test('nobody at all', () => {
-    expect(refusal(() => planRecovery([], wish([1, 2, 3, 4, 5])))).toContain('nothing was collected');
+  test('no survivor at all', () => {
+    expect(refusal(() => planRecovery([], request([1, 2, 3, 4, 5])))).toContain('nothing was collected');
   });
 
   test('survivors that can elect a leader by the newest committed configuration, though not by an older one', () => {
     const shrunk = collected({ id: 1, terms: [1, 1], commit: 3, changes: { 3: voters(1, 2, 3) } });
-    expect(refusal(() => planRecovery([shrunk, n2], wish([3])))).toContain('the quorum is not lost');
+    expect(refusal(() => planRecovery([shrunk, n2], request([3])))).toContain('the quorum is not lost');
   });
 
-  test('survivors whose terms elections cannot have led to, unless they are apart: then they refuse each other', () => {
+  test('a surviving quorum with huge terms, unless the terms are so far apart that the nodes refuse each other', () => {
     const all = (...terms: number[]) =>
       terms.map((term, at) => collected({ id: at + 1, terms: [1, 1], commit: 3, term }));
     const spoilt = 2 ** 52;
-    expect(refusal(() => planRecovery(all(spoilt, spoilt, spoilt, spoilt, spoilt), wish([])))).toContain('is not lost');
-    const plan = planRecovery(all(spoilt, 1, 1, 1, 1), wish([]));
+    expect(refusal(() => planRecovery(all(spoilt, spoilt, spoilt, spoilt, spoilt), request([])))).toContain(
+      'is not lost',
+    );
+    const plan = planRecovery(all(spoilt, 1, 1, 1, 1), request([]));
     expect(plan.start).toMatchObject({ term: spoilt + 1, confState: { voters: [1, 2, 3, 4, 5] } });
     expect(plan.lost).toEqual([]);
   });
 
-  test('a configuration that nobody knows to be committed elects nobody', () => {
+  test('an uncommitted configuration does not count as a quorum', () => {
     const shrinking = collected({ id: 1, terms: [1, 1], commit: 2, changes: { 3: voters(1, 2, 3) } });
-    const plan = planRecovery([shrinking, n2], wish([3, 4, 5]));
+    const plan = planRecovery([shrinking, n2], request([3, 4, 5]));
     expect([plan.agreed, plan.lastConfiguration.index, plan.start.confState]).toEqual([false, 3, voters(1, 2)]);
   });
 
   test('voters that did not survive, and a cluster without one', () => {
-    expect(refusal(() => planRecovery([n1, n2], wish([3, 4, 5], { voters: [1, 3] })))).toContain(
+    expect(refusal(() => planRecovery([n1, n2], request([3, 4, 5], { voters: [1, 3] })))).toContain(
       'node 3 is not a survivor',
     );
     const learner = collected({ id: 4, terms: [1], commit: 2, config: { ...voters(1, 2, 3), learners: [4] } });
-    expect(refusal(() => planRecovery([learner], wish([1, 2, 3])))).toBe('E_REFUSED no voter survives');
-    expect(planRecovery([learner], wish([1, 2, 3], { voters: [4] })).start.confState).toEqual(voters(4));
+    expect(refusal(() => planRecovery([learner], request([1, 2, 3])))).toBe('E_REFUSED no voter survives');
+    expect(planRecovery([learner], request([1, 2, 3], { voters: [4] })).start.confState).toEqual(voters(4));
   });
 });
 
-describe('members that a change takes out, which nobody knows to be committed', () => {
+describe('members that an uncommitted change removes', () => {
   const three = voters(1, 2, 3);
-  // Node 1 wrote the removal of node 3 to its own disk. Node 3 may have become leader since, and may have committed something with node 2.
+  // Node 1 wrote the removal of node 3 only to its own disk. Node 3 may since have led, and committed with node 2.
   const removing = collected({ id: 1, terms: [1, 5], commit: 2, config: three, changes: { 3: voters(1, 2) } });
 
-  test('are to be accounted for: they may have gone on without it', () => {
-    expect(refusal(() => planRecovery([removing], wish([2])))).toBe(
+  test('must be accounted for, because they may have continued without the change', () => {
+    expect(refusal(() => planRecovery([removing], request([2])))).toBe(
       'E_REFUSED node 3: neither collected nor named as lost',
     );
   });
 
   test('may be named as lost', () => {
-    const plan = planRecovery([removing], wish([3, 2]));
+    const plan = planRecovery([removing], request([3, 2]));
     expect(plan.lost.map(({ id }) => id)).toEqual([2, 3]);
     expect(plan.quorums).toEqual([{ voters: [1, 2, 3], needed: 2, surviving: 1 }]);
     expect(plan.start.confState).toEqual(voters(1));
   });
 
-  test('may be collected, and go on where theirs is the log that does', () => {
+  test('may be collected, and stay members if their log is kept', () => {
     const taken = collected({ id: 1, terms: [1, 5], commit: 2, changes: { 3: voters(1, 2, 4, 5) } });
     const alive = collected({ id: 3, terms: [1, 6], commit: 3 });
-    const plan = planRecovery([taken, alive], wish([2, 4, 5]));
+    const plan = planRecovery([taken, alive], request([2, 4, 5]));
     expect([plan.base, plan.start.confState]).toEqual([3, voters(1, 3)]);
   });
 
-  test('count as well where only a survivor that is not the base has the change', () => {
+  test('also count if only a survivor other than the base has the change', () => {
     const four = voters(1, 2, 3, 4);
     const adding = collected({ id: 1, terms: [1, 5], commit: 2, config: four, changes: { 3: voters(1, 2, 3, 4, 5) } });
     const base = collected({ id: 2, terms: [1, 6], commit: 2, config: four });
-    expect(refusal(() => planRecovery([adding, base], wish([3, 4])))).toContain('node 5: neither collected');
-    expect(planRecovery([adding, base], wish([3, 4, 5])).base).toBe(2);
+    expect(refusal(() => planRecovery([adding, base], request([3, 4])))).toContain('node 5: neither collected');
+    expect(planRecovery([adding, base], request([3, 4, 5])).base).toBe(2);
   });
 });
 
@@ -211,15 +213,15 @@ describe('a joint configuration that neither half can leave', () => {
   const survivors = [1, 2, 3].map((id) => collected({ id, terms: [1, 1], commit: 3, changes: { 3: joint } }));
 
   test('one half must be chosen', () => {
-    expect(refusal(() => planRecovery(survivors, wish([4, 5])))).toContain('E_JOINT');
+    expect(refusal(() => planRecovery(survivors, request([4, 5])))).toContain('E_JOINT');
   });
 
   test.each([
     ['incoming', [3], [1, 2]],
     ['outgoing', [1, 2, 3], []],
     ['survivors', [1, 2, 3], []],
-  ] as const)('%s: its voters that survive go on, the others learn', (fromJoint, wanted, learners) => {
-    const plan = planRecovery(survivors, wish([4, 5], { fromJoint }));
+  ] as const)('%s: its surviving voters stay voters, the others become learners', (fromJoint, wanted, learners) => {
+    const plan = planRecovery(survivors, request([4, 5], { fromJoint }));
     expect(plan.start.confState).toEqual({ ...voters(...wanted), learners: [...learners] });
     expect(plan.fromJoint).toBe(fromJoint);
     expect(plan.quorums.map(({ needed, surviving }) => [needed, surviving])).toEqual([
@@ -228,9 +230,11 @@ describe('a joint configuration that neither half can leave', () => {
     ]);
   });
 
-  test('there is nothing to choose where it is not joint', () => {
+  test('a half cannot be chosen if the configuration is not joint', () => {
     const n1 = collected({ id: 1, terms: [1], commit: 2 });
-    expect(refusal(() => planRecovery([n1], wish([2, 3, 4, 5], { fromJoint: 'incoming' })))).toContain('E_NOT_JOINT');
+    expect(refusal(() => planRecovery([n1], request([2, 3, 4, 5], { fromJoint: 'incoming' })))).toContain(
+      'E_NOT_JOINT',
+    );
   });
 });
 
@@ -240,11 +244,11 @@ describe('the incarnation that a plan leads to', () => {
     const lost = [1, 2, 3, 4, 5].filter((id) => !ids.includes(id));
     return planRecovery(
       ids.map((id) => survivor(id)),
-      wish(lost, more),
+      request(lost, more),
     ).incarnation.after;
   };
 
-  test('is another one for a plan of other survivors, or with other voters: two clusters never take each other for one', () => {
+  test('differs for other survivors or voters, so that two recovered clusters refuse each other', () => {
     const found = [
       incarnationOf([1, 2]),
       incarnationOf([3, 4]),
@@ -255,16 +259,16 @@ describe('the incarnation that a plan leads to', () => {
     expect(new Set(found).size).toBe(found.length);
   });
 
-  test('is the same whoever makes the plan, and whenever', () => {
+  test('does not depend on the author or time of the plan', () => {
     expect(incarnationOf([2, 1], { by: 'other@host', reason: 'flood', createdAt: '2027-01-01T00:00:00.000Z' })).toBe(
       incarnationOf([1, 2]),
     );
   });
 
-  test('is later than the one before, with room on the wire for 65535 recoveries', () => {
+  test('always grows, and fits the wire for 65535 recoveries', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 32 - 1 - 2 ** 16 }), (before) => {
-        const plan = planRecovery([survivor(1, before)], wish([2, 3, 4, 5]));
+        const plan = planRecovery([survivor(1, before)], request([2, 3, 4, 5]));
         expect(plan.incarnation.before).toBe(before);
         expect(plan.incarnation.after).toBeGreaterThan(before);
         expect(plan.incarnation.after).toBeLessThan(2 ** 32);
@@ -273,7 +277,7 @@ describe('the incarnation that a plan leads to', () => {
   });
 });
 
-test('what a plan rests on does not change with a term, and does with anything else', () => {
+test('the content digest ignores the term, and nothing else', () => {
   const node = collected({ id: 1, terms: [1, 1], commit: 2 });
   const digest = contentDigest(node);
   expect(contentDigest({ ...node, hardState: { ...node.hardState, term: 40, vote: 3 } })).toBe(digest);

@@ -21,7 +21,7 @@ const at = (id: number) => ({ id, address: `10.0.1.${id}:7400` });
 describe('a restore', () => {
   const plan = planRestore(facts, wish);
 
-  test('has the members of the snapshot, where they were, unless others are named', () => {
+  test('keeps the members and addresses of the snapshot, unless others are named', () => {
     expect(plan.members.map(({ id, role }) => [id, role])).toEqual([
       [1, 'voter'],
       [2, 'voter'],
@@ -43,7 +43,7 @@ describe('a restore', () => {
     expect(plan.start).toMatchObject({ index: 1_000_000_500, term: 8 });
   });
 
-  test('of the same snapshot once more begins after all that the first restore has led to', () => {
+  test('of the same snapshot again starts after all indexes of the first restore', () => {
     const again = planRestore(facts, { ...wish, latestIncarnation: plan.incarnation.after });
     expect(again.start.index).toBe(2_000_000_500);
   });
@@ -60,7 +60,7 @@ describe('a restore', () => {
     expect(() => planRestore({ ...facts, incarnation: 2 ** 32 - 1 }, wish)).toThrow(refused);
   });
 
-  test('is of an incarnation later than any the cluster was of, and than that of another plan', () => {
+  test('gets a later incarnation than the cluster ever had, different for each plan', () => {
     expect(plan.incarnation.before).toBe(3);
     expect(plan.incarnation.after).toBeGreaterThan(3);
     expect(planRestore(facts, wish)).toEqual(plan);
@@ -92,13 +92,13 @@ describe('a restore', () => {
     expect(() => planRestore(facts, { ...wish, ...members })).toThrow(message);
   });
 
-  test('of a joint configuration wants to be told who is a member', () => {
+  test('of a joint configuration needs the members to be named', () => {
     const joint = { ...facts, configuration: { index: 118, confState: { ...confState, votersOutgoing: [1, 2] } } };
     expect(() => planRestore(joint, wish)).toThrow(expect.objectContaining({ code: 'E_JOINT' }));
     expect(planRestore(joint, { ...wish, voters: [at(1)] }).start.confState.votersOutgoing).toEqual([]);
   });
 
-  test('wants to be told where a member is that the snapshot has no address of', () => {
+  test('needs an address for each member', () => {
     const silent = { ...facts, members: facts.members.map((member) => ({ ...member, address: '' })).slice(0, 1) };
     expect(() => planRestore(silent, wish)).toThrow(expect.objectContaining({ code: 'E_REFUSED' }));
   });

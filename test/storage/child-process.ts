@@ -6,19 +6,19 @@ import { createInterface, type Interface } from 'node:readline';
 import { transformSync } from 'rolldown/utils';
 import { afterThisFile } from '../clean-up.js';
 
-/** The rooms that a store needs, and the scripts that tests let play with one. */
-const rooms = [
-  ...['base', 'gen', 'raft', 'node', 'storage', 'wire'].map((room) => join('src', room)),
+/** The folders that a store needs, and those of the test scripts that use one. */
+const parts = [
+  ...['base', 'gen', 'raft', 'node', 'storage', 'wire'].map((part) => join('src', part)),
   'test/power-cut',
   'test/bit-rot',
 ];
 
 let transpiled: string | undefined;
 
-/** These rooms, as JavaScript that a plain Node process can run. Made once for a file of tests. */
-export function transpiledRooms(): string {
+/** The same folders as JavaScript for a plain Node process. Transpiled once for each test file. */
+export function transpiledSources(): string {
   if (transpiled === undefined) {
-    const folder = mkdtempSync(join(tmpdir(), 'raftctl-rooms-'));
+    const folder = mkdtempSync(join(tmpdir(), 'raftctl-parts-'));
     afterThisFile(() => {
       transpiled = undefined;
       rmSync(folder, { recursive: true, force: true });
@@ -29,10 +29,10 @@ export function transpiledRooms(): string {
 }
 
 function transpile(folder: string): string {
-  for (const room of rooms) {
-    for (const name of readdirSync(room, { recursive: true, encoding: 'utf8' })) {
+  for (const part of parts) {
+    for (const name of readdirSync(part, { recursive: true, encoding: 'utf8' })) {
       if (!name.endsWith('.ts')) continue;
-      const source = join(room, name);
+      const source = join(part, name);
       const target = join(folder, source.replace(/\.ts$/, '.js'));
       mkdirSync(dirname(target), { recursive: true });
       writeFileSync(target, transformSync(source, readFileSync(source, 'utf8')).code);
@@ -43,7 +43,7 @@ function transpile(folder: string): string {
   return folder;
 }
 
-/** A process of its own that runs a script beside the rooms and says what it does, a line at a time. */
+/** A child process that runs a script and reports its progress line by line. */
 export class ScriptProcess {
   readonly #process: ChildProcess;
   readonly #lines: Interface;
@@ -51,7 +51,7 @@ export class ScriptProcess {
 
   /** @param setup shell commands that run before the script, in its process */
   constructor(script: string, args: readonly string[], setup = ':') {
-    const path = join(transpiledRooms(), 'script.js');
+    const path = join(transpiledSources(), 'script.js');
     writeFileSync(path, script);
     const command = ['-c', `${setup}; exec "$@"`, 'bash', process.execPath, path, ...args];
     this.#process = spawn('bash', command, { stdio: ['ignore', 'pipe', 'ignore'] });
@@ -74,7 +74,7 @@ export class ScriptProcess {
     }
   }
 
-  /** Ends it as a power failure would end it, but for what the system has not written yet. */
+  /** Kills the process. Unlike after a power cut, the system still writes its cache to disk. */
   async kill(): Promise<void> {
     this.#process.kill('SIGKILL');
     await this.ended;

@@ -22,12 +22,12 @@ import {
   temporaryFolder,
 } from './store-fixture.js';
 
-// A copy of the directory at a moment when nothing is being written is what a crash at that moment would leave.
+// A copy of an idle directory is the same as the directory after a crash.
 
 const context = { kind: 'empty', canAsync: false } as const;
 const base = { 'member/1': 'localhost:1' };
 
-/** What a node that opens a copy of this store's directory knows. */
+/** The content that a node finds in a copy of this store's directory. */
 async function afterCrash(store: LmdbStore) {
   const copy = await reopenCopy(store.status().dataDir);
   const { hardState } = copy.initialState();
@@ -41,7 +41,7 @@ async function afterCrash(store: LmdbStore) {
   };
 }
 
-describe('a crash behind each kind of turn', () => {
+describe('a crash after each kind of turn', () => {
   test('hard state alone', async () => {
     const store = await bootstrappedStore();
     await store.write({ entries: [], hardState: { term: 7, vote: 3, commit: 1 } });
@@ -58,7 +58,7 @@ describe('a crash behind each kind of turn', () => {
     expect(entries).toEqual(shown([...run(2, 3, 1), ...run(4, 5, 2)]));
   });
 
-  test('applied state, which follows from the log: the database may have an earlier one, but none that the log has left behind', async () => {
+  test('applied state may be older, but the log still has all later entries', async () => {
     const store = await bootstrappedStore({ later: () => {} });
     const writes = [
       store.write({ entries: run(2, 9, 1) }),
@@ -72,7 +72,7 @@ describe('a crash behind each kind of turn', () => {
     expect(await afterCrash(store)).toMatchObject({ log: [4, 6], applied: 4, state: { ...base, a: '2' } });
   });
 
-  test('what is applied counts as committed, though the commit index was not written', async () => {
+  test('applied entries count as committed, even if the commit index was not written', async () => {
     const store = await bootstrappedStore();
     await store.write({ entries: run(2, 9, 1) });
     await apply(store, 8, 1, {});
@@ -80,7 +80,7 @@ describe('a crash behind each kind of turn', () => {
     expect((await afterCrash(store)).hardState.commit).toBe(8);
   });
 
-  test('compaction, before and behind the removal of what was compacted', async () => {
+  test('compaction, before and after the sweep', async () => {
     const store = await bootstrappedStore();
     await store.write({ entries: run(2, 5000, 1) });
     await apply(store, 5000, 1, {});
@@ -94,7 +94,7 @@ describe('a crash behind each kind of turn', () => {
 });
 
 describe('bootstrap', () => {
-  test('a crash between the database and the identity is made up for at the next start', async () => {
+  test('the next start completes a bootstrap that crashed before writing the identity', async () => {
     const store = await bootstrappedStore();
     const copy = copyOf(store.status().dataDir);
     const path = join(copy, 'identity.json');
@@ -114,7 +114,7 @@ describe('bootstrap', () => {
     await expect(store.bootstrap(other, [])).rejects.toMatchObject({ code: 'E_ALREADY_BOOTSTRAPPED' });
   });
 
-  test('a node that was adopted and has voted keeps its promise when it is bootstrapped', async () => {
+  test('an adopted node keeps its vote when it is bootstrapped', async () => {
     const store = await openTestStore(temporaryFolder());
     await store.adopt(clusterSpec.clusterId, 'kv');
     await store.write({ entries: [], hardState: { term: 4, vote: 2, commit: 0 } });
@@ -137,7 +137,7 @@ describe('bootstrap', () => {
 describe('a crash at each step of a snapshot', () => {
   const file = snapshotFile({ index: 100, term: 3 }, [[record('new/a', '1')], [record('new/b', '2')]]);
 
-  test('received, staged, installed, and behind it', async () => {
+  test('received, staged, installed, and afterwards', async () => {
     const store = await bootstrappedStore();
     await store.write({ entries: run(2, 60, 1), hardState: { term: 1, vote: 1, commit: 20 } });
     await apply(store, 20, 1, { old: 'state' });
@@ -169,7 +169,7 @@ describe('a crash at each step of a snapshot', () => {
     expect(await afterCrash(store)).toMatchObject({ ...next, applied: 102, state: { 'new/b': '2' } });
   });
 
-  test('a staged snapshot that a crash has left behind is staged again without a trace of it', async () => {
+  test('a snapshot that was staged before a crash leaves no records in the next one', async () => {
     const store = await bootstrappedStore();
     await receive(store, metadataOf(100, 3), file);
     const { store: copy } = await afterCrash(store);
@@ -178,7 +178,7 @@ describe('a crash at each step of a snapshot', () => {
     expect(stateOf(copy)).toEqual({ only: 'this' });
   });
 
-  test('while the install is on its way to disk, apply works on the new state, and views show it', async () => {
+  test('reads and writes use the new state before the install is flushed', async () => {
     const store = await bootstrappedStore();
     await receive(store, metadataOf(100, 3), file);
     const installed = store.write({ snapshot: metadataOf(100, 3), entries: run(101, 101, 3) });

@@ -56,7 +56,7 @@ function flipWhereFound(dataDir: string, wanted: string): void {
   writeFileSync(path, file);
 }
 
-/** Opens a store and lets it look at all of its pages. What it tells its node goes to `failures`. */
+/** Opens a store and waits for its page check. Reported failures go to `failures`. */
 async function openAndVerify(dataDir: string): Promise<{ store: LmdbStore; said: string; failures: Error[] }> {
   const ended = deferred<string>();
   const tell = (message: string) => {
@@ -93,7 +93,7 @@ describe('a flipped bit', () => {
     expect(store.entries(60, 62, NO_LIMIT, context).map(({ index }) => index)).toEqual([60, 61]);
   });
 
-  test('in a record of the state, or in its key, is found behind the start, unasked, and the record named', async () => {
+  test('in a state record or its key is found by the background check, and the record named', async () => {
     for (const [wanted, name] of [
       ['a-value-to-be-found', '612d6b6579'],
       ['a-key-to-be-found', '602d6b6579'],
@@ -111,7 +111,7 @@ describe('a flipped bit', () => {
     }
   });
 
-  test('in a record of the state is found before that, where somebody asks for it, and nothing is written over it', async () => {
+  test('in a state record is found earlier if it is read, and no more writes are accepted', async () => {
     const dataDir = await closedDirectory();
     flipWhereFound(dataDir, 'a-key-to-be-found');
     const store = await openTestStore(dataDir);
@@ -133,7 +133,7 @@ describe('a flipped bit', () => {
     expect(failures).toMatchObject([{ code: 'E_CORRUPT', hint: expect.stringContaining('node reset') }]);
   });
 
-  test('in a key of the state of a node that runs hides no record: that it is not there is not believed', async () => {
+  test('in a key of a running node is reported instead of hiding the record', async () => {
     const { store } = await openAndVerify(await closedDirectory());
     const view = store.view();
     expect(view.get(bytes('a-key-to-be'))).toBeUndefined();
@@ -143,14 +143,14 @@ describe('a flipped bit', () => {
     expect(() => stateOf(store)).toThrow(/of the state is damaged/);
   });
 
-  test('in the name of a table is found at start: what has lost its name would be an empty table', async () => {
+  test('in the name of a table is found at start, before LMDB creates an empty table', async () => {
     const dataDir = await closedDirectory();
     flipWhereFound(dataDir, 'state-a');
     const message = expect.stringContaining('it has a table rtate-a');
     await expect(openTestStore(dataDir)).rejects.toMatchObject({ code: 'E_CORRUPT', message });
   });
 
-  test('in the name of a record that nobody asks for is named where the directory is looked at', async () => {
+  test('in the name of a meta record is found by fsck', async () => {
     const dataDir = await closedDirectory();
     flipWhereFound(dataDir, 'bootstrap-spec');
     const { damaged } = await readOffline(dataDir, (reading) => checkDirectory(reading, clusterSpec.clusterId));
@@ -158,7 +158,7 @@ describe('a flipped bit', () => {
     await expect(openTestStore(dataDir)).rejects.toMatchObject({ code: 'E_CORRUPT' });
   });
 
-  test('in what the node has promised is found at start', async () => {
+  test('in the hard state is found at start', async () => {
     const dataDir = await closedDirectory();
     flipWhereFound(dataDir, 'hard-state');
     await expect(openTestStore(dataDir)).rejects.toMatchObject({ code: 'E_CORRUPT' });
@@ -167,7 +167,7 @@ describe('a flipped bit', () => {
 
 const path = (dataDir: string) => join(dataDir, 'data.mdb');
 
-/** As LMDB does for whoever opens a database that is not there. */
+/** LMDB creates an empty database if the file is missing. */
 async function makeAnew(dataDir: string): Promise<void> {
   unlinkSync(path(dataDir));
   await openEnvironment(dataDir).close();
@@ -207,7 +207,7 @@ describe('a database file', () => {
     ],
   ];
 
-  test.each(cases)('%s is refused, by an error', async (_, damage, message) => {
+  test.each(cases)('%s is refused with an error', async (_, damage, message) => {
     const dataDir = await closedDirectory();
     await damage(dataDir);
     await expect(openTestStore(dataDir)).rejects.toMatchObject({
@@ -249,7 +249,7 @@ function overwrite(path: string, at: number, content: Uint8Array): void {
   writeFileSync(path, file);
 }
 
-/** The newer of the two meta pages says that it is of no transaction. */
+/** Sets the transaction of the newer meta page to 0. */
 function setBack(path: string): void {
   const file = readFileSync(path);
   const newer = file.readBigUInt64LE(152) > file.readBigUInt64LE(4096 + 152) ? 0 : 4096;
@@ -257,7 +257,7 @@ function setBack(path: string): void {
   writeFileSync(path, file);
 }
 
-/** The older of the two meta pages says that it is of the transaction behind the newer one. */
+/** Gives the older meta page a higher transaction than the newer one. */
 function setForward(path: string): void {
   const file = readFileSync(path);
   const [first, second] = [file.readBigUInt64LE(152), file.readBigUInt64LE(4096 + 152)];
@@ -328,14 +328,14 @@ describe('a directory', () => {
     }
   });
 
-  test('of a first start that the power cut short, in the midst of making its database, is started anew', async () => {
+  test('with a half-created database from its first start is initialized again', async () => {
     const dataDir = temporaryFolder();
     await (await openTestStore(dataDir)).close();
     overwrite(path(dataDir), 0, Buffer.alloc(512));
     expect((await openTestStore(dataDir)).lastIndex()).toBe(0);
   });
 
-  test('that is a file, or below one, is refused in words', async () => {
+  test('that is a file, or below one, is refused with the reason', async () => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
     for (const dataDir of [file, join(file, 'below')]) {
@@ -353,14 +353,14 @@ describe('a directory', () => {
     await expect(openTestStore(dataDir)).rejects.toMatchObject({ code: expect.stringMatching(/E_CORRUPT|E_DISK/) });
   });
 
-  test('of a first start that ended before its database was made is started anew', async () => {
+  test('with an empty database from its first start is initialized again', async () => {
     const dataDir = temporaryFolder();
     await (await openTestStore(dataDir)).close();
     truncateSync(join(dataDir, 'data.mdb'), 0);
     expect((await openTestStore(dataDir)).lastIndex()).toBe(0);
   });
 
-  test('is closed to others', async () => {
+  test('is private to its owner', async () => {
     const dataDir = join(temporaryFolder(), 'with.dot', 'data');
     const store = await openTestStore(dataDir);
     await store.bootstrap({ clusterId: 'c'.repeat(32), name: '', members: [], voters: [1], learners: [] }, []);

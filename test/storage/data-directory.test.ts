@@ -30,7 +30,7 @@ test('a folder is made for its owner alone', async () => {
 
 test.each([
   ['others can read', 0o755, ['data.mdb']],
-  ['others could write, and nobody has', 0o777, []],
+  ['is empty and writable by others', 0o777, []],
 ])('a folder that %s is closed to them', async (_, mode, files) => {
   const path = folder(mode, ...files);
   await prepareFolder(path);
@@ -63,7 +63,7 @@ describe('a volume that Kubernetes has opened to a group of the pod', () => {
     expect(modeOf(path)).toBe(0o775);
   });
 
-  test('is refused if all users can write to it, with a way out that needs no other user', async () => {
+  test('is refused if all users can write to it, with a hint that this user can follow', async () => {
     const path = folder(0o2777);
     const { gid } = statSync(path);
     await expect(prepareFolder(path, podIn(gid))).rejects.toMatchObject({
@@ -91,7 +91,7 @@ describe('bad input 57: the file system of a node that starts', () => {
     expect(warnings).toEqual(['the data directory is on tmpfs, in memory: it is lost when this machine restarts']);
   });
 
-  test('is asked before anything is opened', async () => {
+  test('is checked before anything is opened', async () => {
     const options = { dataDir: join(root, 'node'), nodeId: 1, stateMachine: 'kv', logger: silentLogger };
     await expect(openStore({ ...options, fileSystem: async () => 0xfe534d42 })).rejects.toThrow('is on SMB');
     expect(readdirSync(options.dataDir)).toEqual([]);

@@ -8,14 +8,14 @@ import { logKey } from '../../src/storage/log/log-record.js';
 import { checkDataFile } from '../../src/storage/page-check/page-check.js';
 import { bootstrappedStore, copyOf, openTestStore, run } from './store-fixture.js';
 
-/** A directory whose database has changed and removed many records in one transaction: the pages that this took were free before they were written. */
+/** One transaction has changed and removed many records, so its last pages were freed before they were written. */
 async function directoryWithShortFile(): Promise<string> {
   const store = await bootstrappedStore();
   await store.write({ entries: run(2, 100, 1) });
   const { dataDir } = store.status();
   await store.close();
   const environment = openEnvironment(dataDir);
-  // The keyspace that is not live: what is left in it is swept at the next start.
+  // The idle keyspace, which the next start sweeps.
   const [, idle] = environment.states;
   const keys = Array.from({ length: 200 }, (_, index) => logKey(index));
   const put = (batch: WriteBatch, length: number) => {
@@ -35,7 +35,7 @@ async function directoryWithShortFile(): Promise<string> {
   return dataDir;
 }
 
-test('a file whose last pages are free ones that were never written is sound, and a cut into what is in use is found', async () => {
+test('a file may lack its last free pages, but not pages that are in use', async () => {
   const copy = await directoryWithShortFile();
   await checkDataFile(copy);
 

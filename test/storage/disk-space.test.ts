@@ -3,14 +3,14 @@ import { deferred } from '../../src/base/deferred.js';
 import { type LogFields, type Logger, silentLogger } from '../../src/base/logger.js';
 import { DiskSpace } from '../../src/storage/directory/disk-space.js';
 
-test('nobody knows how much is free before the first answer', async () => {
+test('the free space is unknown before the first answer', async () => {
   const space = new DiskSpace('data', silentLogger, async () => 1000);
   expect(space.freeBytes()).toBeUndefined();
   await space.refresh();
   expect(space.freeBytes()).toBe(1000);
 });
 
-test('what is queued counts as gone until two looks later: the first one may have come before it was on disk', async () => {
+test('queued bytes count as used for two measurements, because the first may miss them', async () => {
   const space = new DiskSpace('data', silentLogger, async () => 1000);
   await space.refresh();
   space.onQueued(300);
@@ -19,7 +19,7 @@ test('what is queued counts as gone until two looks later: the first one may hav
   expect(space.freeBytes()).toBe(600);
 });
 
-test('what is queued while the question is on its way counts as gone, too', async () => {
+test('bytes queued during a measurement count as used too', async () => {
   const answer = deferred<number>();
   const space = new DiskSpace('data', silentLogger, () => answer.promise);
   const looked = space.refresh();
@@ -29,14 +29,14 @@ test('what is queued while the question is on its way counts as gone, too', asyn
   expect(space.freeBytes()).toBe(600);
 });
 
-test('a burst of more than there is leaves nothing, not less', async () => {
+test('the estimate is never negative', async () => {
   const space = new DiskSpace('data', silentLogger, async () => 1000);
   await space.refresh();
   space.onQueued(5000);
   expect(space.freeBytes()).toBe(0);
 });
 
-test('a disk that does not answer any more is told of once, and the last answer stands', async () => {
+test('a failing measurement is logged once, and the last answer is kept', async () => {
   const warnings: (LogFields | undefined)[] = [];
   const logger: Logger = { ...silentLogger, warn: (_message, fields) => void warnings.push(fields) };
   let fails = false;
@@ -52,13 +52,13 @@ test('a disk that does not answer any more is told of once, and the last answer 
   expect(warnings).toEqual([{ reason: 'Error: EIO' }]);
 });
 
-test('the real door asks the system', async () => {
+test('the default asks the operating system', async () => {
   const space = new DiskSpace('.', silentLogger);
   await space.refresh();
   expect(space.freeBytes()).toBeGreaterThan(0);
 });
 
-test('the system is asked at each look while the node writes much, and at one of ten while it writes little or nothing', async () => {
+test('every call measures while the node writes much, and every tenth otherwise', async () => {
   let asked = 0;
   const space = new DiskSpace('data', silentLogger, async () => {
     asked++;

@@ -5,7 +5,7 @@ import { EntryLog } from '../../src/storage/log/entry-log.js';
 import { encodeLogRecord } from '../../src/storage/log/log-record.js';
 import { entry, run, shown } from './store-fixture.js';
 
-/** A log on a disk that is a map, which counts what is read from it. */
+/** A log on a map instead of a disk. It counts the reads. */
 class LogOnMap {
   readonly disk = new Map<number, Uint8Array>();
   reads = 0;
@@ -44,7 +44,7 @@ class LogOnMap {
   }
 }
 
-test('what is not flushed is never asked of the disk, however little memory there is', () => {
+test('unsettled entries are never read from disk, however small the cache is', () => {
   const subject = new LogOnMap(0);
   subject.append(1, 100, 1);
   expect(shown(subject.log.entries(1, 101, NO_LIMIT))).toEqual(shown(run(1, 100, 1)));
@@ -54,7 +54,7 @@ test('what is not flushed is never asked of the disk, however little memory ther
   expect(subject.reads).toBeGreaterThan(0);
 });
 
-test('small entries are kept in memory by what they take there, which is more than their bytes', () => {
+test('the cache counts the memory overhead of small entries', () => {
   const subject = new LogOnMap(20 * 600);
   subject.append(1, 100, 1);
   subject.flush();
@@ -73,7 +73,7 @@ test('an entry written again is in memory until that write is flushed', () => {
   expect(shown(subject.log.entries(5, 7, NO_LIMIT))).toEqual(shown(run(5, 6, 2)));
 });
 
-test('leftovers behind a shorter log count as not there, and do not count after a restart', () => {
+test('leftovers after a truncation are not in the log, even after a restart', () => {
   const subject = new LogOnMap();
   subject.append(1, 10, 1);
   subject.append(4, 5, 2);
@@ -92,13 +92,13 @@ test('a flipped bit anywhere in any record is noticed, and the entry named', () 
     subject.restart();
     subject.flip(5, at);
     expect(() => subject.log.entries(1, 11, NO_LIMIT)).toThrow(/entry 5 of the log is damaged/);
-    // Read alone, an entry behind a damaged checksum cannot be told from a damaged one.
+    // In a single read, a damaged checksum of the previous entry looks like damage to this one.
     expect(() => subject.log.entries(5, 6, NO_LIMIT)).toThrow(/entry 5 of the log is damaged/);
     expect(() => subject.log.verifyTail()).toThrow(/entry [56] of the log is damaged/);
   }
 });
 
-test('an entry of another time in its right place breaks the chain', () => {
+test('a stale entry at the right index breaks the chain', () => {
   const subject = new LogOnMap();
   subject.append(1, 10, 1);
   const old = subject.disk.get(7) ?? new Uint8Array();
@@ -134,7 +134,7 @@ test('appending with a gap is a defect', () => {
   expect(() => subject.log.append([entry(4, 1), entry(6, 1)], 9)).toThrow('entry 6 follows entry 4');
 });
 
-test('bytes follow what is appended, cut off and compacted', () => {
+test('the size follows appends, truncations and compactions', () => {
   const subject = new LogOnMap();
   subject.append(1, 100, 1);
   const full = subject.log.bytes;

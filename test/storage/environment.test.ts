@@ -7,10 +7,10 @@ import { HOLD_MS_MAX } from '../../src/storage/limits.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
 
-/** Where Linux lists the memory of this process, one mapping a line. */
+/** Linux lists the memory mappings of this process here, one on each line. */
 const mappings = '/proc/self/maps';
 const MIB = 1024 * 1024;
-/** Where LMDB's file of readers has the number of the newest transaction, from which the next one is counted. */
+/** Offset of the newest transaction number in LMDB's lock file. */
 const NEWEST_AT = 8;
 
 function openedEnvironment() {
@@ -26,7 +26,7 @@ const put = ({ states }: Environment, key: number, value: Uint8Array): Write => 
   value,
 });
 
-test.skipIf(!existsSync(mappings))('a database that has grown many times over is in memory once', async () => {
+test.skipIf(!existsSync(mappings))('a database that has grown is still mapped only once', async () => {
   const { environment, folder } = openedEnvironment();
   for (let key = 0; key < 16; key++) await environment.write([put(environment, key, Buffer.alloc(MIB, key))]);
   const ofTheDatabase = readFileSync(mappings, 'utf8')
@@ -35,7 +35,7 @@ test.skipIf(!existsSync(mappings))('a database that has grown many times over is
   expect(ofTheDatabase).toHaveLength(1);
 });
 
-test('a view that is held, and a range that is being read, stay as they are', async () => {
+test('a held state and a running range read do not see later writes', async () => {
   const { environment } = openedEnvironment();
   const [table] = environment.states;
   await environment.write(Array.from({ length: 10 }, (_, key) => put(environment, key, Buffer.of(1))));
@@ -66,7 +66,7 @@ test('the first write after its time limit ends a hold, and the file stops growi
   expect(() => environment.states[0].get(Buffer.of(1), held)).toThrow(expect.objectContaining({ code: 'E_ABORTED' }));
 });
 
-test('a file that was removed while it was open is not made anew, and all that it holds is there until the end', async () => {
+test('a file that is removed while open stays usable and is not recreated', async () => {
   const { environment, folder } = openedEnvironment();
   await environment.write([put(environment, 1, Buffer.of(1))]);
   rmSync(join(folder, DATA_FILE));
@@ -89,7 +89,7 @@ test('a transaction that is written over the newest one is damage', async () => 
   });
 });
 
-test('removing what is not there is no damage', async () => {
+test('removing a missing key is not damage', async () => {
   const { environment } = openedEnvironment();
   await environment.write([{ table: environment.log, key: Buffer.of(1), value: undefined }]);
   await environment.write([]);

@@ -4,7 +4,7 @@ import { Journal } from '../../src/storage/journal/journal.js';
 import { tryFlushes } from '../../src/storage/offline/flush-trial.js';
 import { temporaryFolder } from './store-fixture.js';
 
-test('a trial that fails closes its files and leaves nothing behind', async () => {
+test('a failed trial closes and removes its files', async () => {
   const folder = temporaryFolder();
   const closed = vi.spyOn(Journal.prototype, 'close');
   const onFlushed = () => {

@@ -6,7 +6,7 @@ import { bootstrappedStore, openTestStore, restart, temporaryFolder } from './st
 const identityOf = (dataDir: string) => JSON.parse(readFileSync(join(dataDir, 'identity.json'), 'utf8'));
 
 describe('the instance of a data directory', () => {
-  test('is drawn at its first start and stays, whatever becomes of the node', async () => {
+  test('is chosen at the first start and never changes', async () => {
     const store = await bootstrappedStore();
     const { instance } = store.identity;
     expect(instance).toMatch(/^[0-9a-f]{32}$/);
@@ -14,7 +14,7 @@ describe('the instance of a data directory', () => {
     expect(identityOf(store.status().dataDir)).toMatchObject({ instance });
   });
 
-  test('is another one once the directory was lost', async () => {
+  test('differs after the directory was lost', async () => {
     const dataDir = temporaryFolder();
     const first = await openTestStore(dataDir);
     await first.close();
@@ -22,7 +22,7 @@ describe('the instance of a data directory', () => {
     expect((await openTestStore(dataDir)).identity.instance).not.toBe(first.identity.instance);
   });
 
-  test('is given to a directory from before there were any, and is on disk before the node starts', async () => {
+  test('is added to a directory of an old version before the node starts', async () => {
     const before = await bootstrappedStore();
     const { dataDir } = before.status();
     await before.close();
@@ -35,7 +35,7 @@ describe('the instance of a data directory', () => {
     expect((await restart(store)).identity.instance).toBe(instance);
   });
 
-  test('that makes no sense is damage', async () => {
+  test('is reported as damage if it is invalid', async () => {
     const dataDir = temporaryFolder();
     await (await openTestStore(dataDir)).close();
     for (const instance of [7, 'node-1', 'A'.repeat(32)]) {

@@ -12,7 +12,7 @@ import { afterThisTest } from '../clean-up.js';
 import { canListOpenFiles, openFiles } from './open-files.js';
 import { bootstrappedStore, bytes, copyOf, entry, openTestStore, run, temporaryFolder, text } from './store-fixture.js';
 
-/** A store whose database does not follow: what is written from now on is in the journal alone. */
+/** A store that does not settle: later writes are only in the journal. */
 async function storeAheadOfItsDatabase(): Promise<LmdbStore> {
   const store = await bootstrappedStore({ later: () => {} });
   for (const index of [2, 3, 4]) await store.write({ entries: [entry(index, 1)] });
@@ -21,7 +21,7 @@ async function storeAheadOfItsDatabase(): Promise<LmdbStore> {
 
 const dataDirOf = (store: LmdbStore) => store.status().dataDir;
 
-/** The journal file that has records that count, and where they begin. */
+/** The journal file with the unsettled records, and their offsets. */
 function recordsIn(dataDir: string): { path: string; starts: number[] } {
   for (const name of ['journal-a', 'journal-b']) {
     const path = join(dataDir, name);
@@ -44,7 +44,7 @@ function damage(path: string, start: number): void {
   closeSync(file);
 }
 
-describe('what was flushed and is not in the database', () => {
+describe('a durable but unsettled write', () => {
   test('is there after a crash', async () => {
     const store = await storeAheadOfItsDatabase();
     await store.write({ entries: [], hardState: { term: 2, vote: 3, commit: 4 } });
@@ -52,13 +52,13 @@ describe('what was flushed and is not in the database', () => {
     expect([again.lastIndex(), again.initialState().hardState]).toEqual([4, { term: 2, vote: 3, commit: 4 }]);
   });
 
-  test('is shown by who looks into the directory without starting its node', async () => {
+  test('is visible to offline commands', async () => {
     const store = await storeAheadOfItsDatabase();
     const last = await readOffline(copyOf(dataDirOf(store)), ({ stored }) => stored.bounds.lastIndex);
     expect(last).toBe(4);
   });
 
-  test('is lost where it was not written to its end, and nothing else: nobody was told of it', async () => {
+  test('is dropped alone if it is torn, because it was never acknowledged', async () => {
     const copy = copyOf(dataDirOf(await storeAheadOfItsDatabase()));
     const { path, starts } = recordsIn(copy);
     damage(path, starts.at(-1) ?? 0);
@@ -68,7 +68,7 @@ describe('what was flushed and is not in the database', () => {
     expect((await openTestStore(copyOf(copy))).lastIndex()).toBe(9);
   });
 
-  test('is damaged where others are behind it: then the node does not start', async () => {
+  test('stops the start if it is damaged and later records exist', async () => {
     const copy = copyOf(dataDirOf(await storeAheadOfItsDatabase()));
     const { path, starts } = recordsIn(copy);
     damage(path, starts.at(-2) ?? 0);
@@ -76,7 +76,7 @@ describe('what was flushed and is not in the database', () => {
   });
 });
 
-/** A journal whose records take a page each, beside a database that has nothing of them until they are replayed. */
+/** A journal with one page for each record. The database gets them only by a replay. */
 async function openJournal() {
   const dataDir = temporaryFolder();
   const environment = openEnvironment(dataDir);
@@ -87,7 +87,7 @@ async function openJournal() {
     journal,
     path: join(dataDir, 'journal-a'),
     append: (key: string) => journal.append([{ table: log, key: bytes(key), value: bytes('x') }]),
-    /** What the database has then. */
+    /** Returns the keys in the database afterwards. */
     replay: async () => {
       await replayJournal(dataDir, environment);
       return Array.from(log.keys(), text);
@@ -98,7 +98,7 @@ async function openJournal() {
 test.each([
   ['the last one before the other file goes on', JOURNAL_PAGE_BYTES],
   ['the first one of all', 0],
-])('a record must be whole where others were begun behind it: %s', async (_, start) => {
+])('a record must be intact if others were started after its flush: %s', async (_, start) => {
   const { journal, path, append, replay } = await openJournal();
   await append('a');
   await append('b');
@@ -109,9 +109,9 @@ test.each([
   await expect(replay()).rejects.toMatchObject({ code: 'E_CORRUPT' });
 });
 
-describe('of two records that are under way to the disk at once', () => {
+describe('of two records in flight', () => {
   test.each(['the same file', 'the other file'])(
-    'the second one, in %s, is nothing without the first one, for good',
+    'the second, in %s, is dropped for good if the first is torn',
     async (file) => {
       const { journal, path, append, replay } = await openJournal();
       await append('a');
@@ -121,13 +121,13 @@ describe('of two records that are under way to the disk at once', () => {
       await journal.close(false);
       damage(path, JOURNAL_PAGE_BYTES);
       expect(await replay()).toEqual(['a']);
-      // The same bit again: now it could be read.
+      // Flipping the bit again repairs the record.
       damage(path, JOURNAL_PAGE_BYTES);
       expect(await replay()).toEqual(['a']);
     },
   );
 
-  test('the first one must be whole where a third one was begun when it was flushed', async () => {
+  test('the first must be intact if a third was started after its flush', async () => {
     const { journal, path, append, replay } = await openJournal();
     await Promise.all([append('a'), append('b')]);
     await append('c');
@@ -137,7 +137,7 @@ describe('of two records that are under way to the disk at once', () => {
   });
 });
 
-test('records are flushed by a call of their own where writing through leaves them in the cache of the drive', async () => {
+test('records are flushed explicitly on systems on which O_DSYNC is not enough', async () => {
   const store = await bootstrappedStore({ later: () => {} });
   const handle = await open(join(dataDirOf(store), 'journal-a'));
   const flushes = vi.spyOn(Object.getPrototypeOf(handle), 'datasync');
@@ -152,10 +152,10 @@ test('records are flushed by a call of their own where writing through leaves th
   }
 });
 
-test('a journal of an earlier life, or of another database, counts for nothing', async () => {
+test('a journal of an earlier process or another database is ignored', async () => {
   const store = await storeAheadOfItsDatabase();
   const [first, second] = [copyOf(dataDirOf(store)), copyOf(dataDirOf(store))];
-  // Its records are in the database, and others are begun; then the old files come back.
+  // The records are replayed and new ones written. Then the old files come back.
   const again = await openTestStore(first);
   await again.write({ entries: [entry(4, 7)] });
   await again.close();
@@ -168,7 +168,7 @@ test('a journal of an earlier life, or of another database, counts for nothing',
   expect(last.term(4)).toBe(7);
 });
 
-test('records begin at pages of their own, however large they are', async () => {
+test('records of any size start at a page boundary', async () => {
   const store = await bootstrappedStore({ later: () => {} });
   for (const [position, length] of [10, 5000, 2_000_000, 1].entries()) {
     await store.write({ entries: [entry(position + 2, 1, 'x'.repeat(length))] });

@@ -4,7 +4,7 @@ import { NO_LIMIT } from '../../src/raft/counts.js';
 import { ScriptProcess } from './child-process.js';
 import { bootstrappedStore, openTestStore, shown, stateOf, temporaryFolder } from './store-fixture.js';
 
-/** Opens a store and writes turns as fast as it can: entries, now and then over old ones, and state that says up to where. */
+/** Writes turns as fast as it can: entries, sometimes over old ones, and state that records the applied index. */
 const writer = `
 import { openStore } from './src/storage/index.js';
 import { silentLogger } from './src/base/logger.js';
@@ -26,7 +26,7 @@ for (let turn = Number(seed); ; turn++) {
   if (applied > commit) store.beginApply().put(Buffer.from('at'), Buffer.from(String(applied)));
   const last = from + entries.length - 1;
   const mark = { ...store.applied, index: applied, term };
-  // Said of this turn: the next ones may have begun before it is flushed.
+  // Reports this turn. Later turns may start before it is flushed.
   const what = JSON.stringify({ turn, term, last, applied });
   const flushed = store.write({ entries, hardState: { term, vote: 1, commit: applied }, applied: mark });
   const said = flushed.then(() => process.stdout.write(what + '\\n'));
@@ -62,7 +62,7 @@ test('kill -9 at any moment loses nothing that was acknowledged', async () => {
     const store = await openTestStore(dataDir);
     const { hardState } = store.initialState();
     expect(hardState.term, `seed ${seed}, round ${round}`).toBeGreaterThanOrEqual(acknowledged?.term ?? 0);
-    // The state may be an earlier one: the log has what it lacks.
+    // The state may be older. The log has the missing entries.
     expect(hardState.commit).toBeGreaterThanOrEqual(acknowledged?.applied ?? 0);
     expect(store.applied.index).toBeGreaterThanOrEqual(store.firstIndex() - 1);
     if (hardState.term === acknowledged?.term) expect(store.lastIndex()).toBeGreaterThanOrEqual(acknowledged.last);
@@ -79,7 +79,7 @@ test('kill -9 at any moment loses nothing that was acknowledged', async () => {
   }
 });
 
-test('a directory that a living process uses is refused, and the process named; a dead one is succeeded', async () => {
+test('a directory in use is refused with the process id, and is free once that process is dead', async () => {
   const dataDir = temporaryFolder();
   const process = new ScriptProcess(writer, [dataDir, '1']);
   await process.readUntil(() => true);
@@ -99,7 +99,7 @@ test('the same process cannot open a directory twice, and can once it is closed'
   expect((await openTestStore(dataDir)).lastIndex()).toBe(1);
 });
 
-/** Writes until the disk fails it, says how, and tries once more. */
+/** Writes until the disk fails, reports the error, and tries once more. */
 const failing = `
 import { openStore } from './src/storage/index.js';
 import { silentLogger } from './src/base/logger.js';
@@ -121,9 +121,9 @@ await store.close();
 say('closed');
 `;
 
-test('a write that the disk refuses is the last one; what was flushed before is there', async () => {
+test('no write succeeds after a failed one, and earlier writes survive', async () => {
   const dataDir = temporaryFolder();
-  // No file may grow past 500 KiB, which are 1000 blocks: room for a journal file that grew once.
+  // Limits files to 1000 blocks, or 500 KiB: enough for a journal file that grew once.
   const process = new ScriptProcess(failing, [dataDir], "trap '' XFSZ; ulimit -f 1000");
   const said: unknown[] = [];
   await process.readUntil((line) => {

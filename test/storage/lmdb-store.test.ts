@@ -27,7 +27,7 @@ test('a fresh node knows nothing', async () => {
   expect(store.bootstrapSpec).toBeUndefined();
 });
 
-test('bootstrap leaves a log that is compacted behind its first entry, and survives a restart', async () => {
+test('bootstrap leaves a log that is compacted up to entry 1, and survives a restart', async () => {
   let store = await bootstrappedStore();
   for (const round of ['before', 'after']) {
     expect([round, store.firstIndex(), store.lastIndex(), store.term(1)]).toEqual([round, 2, 1, 1]);
@@ -90,7 +90,7 @@ test('a snapshot goes from one node to another, and the log with it', async () =
   expect(target.bootstrapSpec).toEqual(clusterSpec);
 });
 
-test('a closed store refuses everything in the same words', async () => {
+test('a closed store refuses every call with the same error', async () => {
   const store = await bootstrappedStore();
   const { dataDir } = store.status();
   await store.close();
@@ -102,7 +102,7 @@ test('a closed store refuses everything in the same words', async () => {
   await store.close();
 });
 
-test('what is held stays as apply has left it, flushed or not, whatever is written behind it', async () => {
+test('a held state includes unsettled writes and excludes later ones', async () => {
   const property = fc.asyncProperty(
     fc.array(fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), fc.option(fc.constantFrom('1', '2')))), {
       minLength: 2,

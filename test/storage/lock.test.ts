@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { addressOfHolder, DirectoryLock } from '../../src/storage/directory/lock.js';
 import { afterThisTest } from '../clean-up.js';
-import { transpiledRooms } from './child-process.js';
+import { transpiledSources } from './child-process.js';
 import { temporaryFolder } from './store-fixture.js';
 
-/** Takes the lock of the folder that it is told, says how that went, and releases it when it is told nothing. */
+/** Locks each folder that it is sent and reports the result. An empty message releases the lock. */
 const taker = `
 import { DirectoryLock } from './src/storage/directory/lock.js';
 let lock;
@@ -23,7 +23,7 @@ process.on('message', async (dataDir) => {
 });`;
 
 function startTaker(): ChildProcess {
-  const path = join(transpiledRooms(), 'taker.js');
+  const path = join(transpiledSources(), 'taker.js');
   writeFileSync(path, taker);
   const child = fork(path);
   afterThisTest(() => child.kill('SIGKILL'));
@@ -37,7 +37,7 @@ async function tell(child: ChildProcess, dataDir: string): Promise<string> {
   return answer;
 }
 
-/** Takes the lock and lets it go: what is left is like the socket of a killed process. */
+/** Takes and releases the lock. That leaves a dead socket, just like a killed process. */
 async function leaveDeadSocket(dataDir: string): Promise<void> {
   await (await DirectoryLock.acquire(dataDir)).release();
 }
@@ -54,7 +54,7 @@ test('of several processes that find a dead socket at the same moment one gets t
   expect(readdirSync(dataDir)).toEqual(['LOCK.21']);
 });
 
-test.runIf(process.platform === 'linux')('who removes the files of the lock lets nobody in', async () => {
+test.runIf(process.platform === 'linux')('removing the lock files does not free the directory', async () => {
   const dataDir = temporaryFolder();
   const lock = await DirectoryLock.acquire(dataDir);
   for (const name of readdirSync(dataDir)) rmSync(join(dataDir, name));
@@ -63,7 +63,7 @@ test.runIf(process.platform === 'linux')('who removes the files of the lock lets
   await (await DirectoryLock.acquire(dataDir)).release();
 });
 
-test('whoever finds a directory in use is told where its node serves', async () => {
+test('the lock tells other processes the address of its node', async () => {
   const dataDir = temporaryFolder();
   expect(await addressOfHolder(dataDir)).toBeUndefined();
   const lock = await DirectoryLock.acquire(dataDir);
@@ -80,7 +80,7 @@ test('the same within one process', async () => {
   await taken[0]?.release();
 });
 
-test('a process that is stopped keeps the directory, and one that is killed leaves it, whatever it has started', async () => {
+test('a paused process keeps the lock, and a killed one loses it', async () => {
   const dataDir = temporaryFolder();
   const child = startTaker();
   expect(await tell(child, dataDir)).toBe('taken');
@@ -106,14 +106,14 @@ test('a process that the holder has started does not keep the directory', async 
 });
 
 test('a lock does not keep its process alive', async () => {
-  const path = join(transpiledRooms(), 'short.js');
+  const path = join(transpiledSources(), 'short.js');
   const dataDir = temporaryFolder();
   writeFileSync(path, `await (await import('./src/storage/directory/lock.js')).DirectoryLock.acquire('${dataDir}');`);
   const [code] = await once(spawn(process.execPath, [path], { stdio: 'inherit' }), 'exit');
   expect([code, readdirSync(dataDir)]).toEqual([0, ['LOCK.1']]);
 });
 
-test('what killed processes and earlier versions have left is removed, and nothing else', async () => {
+test('only the leftovers of killed processes and earlier versions are removed', async () => {
   const dataDir = temporaryFolder();
   const files = ['LOCK', 'LOCK.812', 'LOCK.new-0123456789ab', 'LOCKED', 'identity.json'];
   for (const name of files) writeFileSync(join(dataDir, name), '{"pid":1,"startTime":"12"}');
@@ -132,7 +132,7 @@ test('a path may be longer than the path of a socket', async () => {
   await lock.release();
 });
 
-test('a new folder goes with its lock, unless something is in it', async () => {
+test('a new folder is removed with its lock, unless it has other files', async () => {
   const parent = temporaryFolder();
   for (const name of ['empty', 'full']) {
     const folder = join(parent, name);

@@ -15,7 +15,7 @@ async function stoppedNode(): Promise<string> {
   return dataDir;
 }
 
-/** Names and contents of all files, but for those that say who is there. */
+/** Names and contents of all files except locks. */
 async function contentsOf(dataDir: string): Promise<Record<string, string>> {
   const names = (await readdir(dataDir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile());
   const kept = names.filter(({ name }) => name !== 'lock.mdb');
@@ -23,8 +23,8 @@ async function contentsOf(dataDir: string): Promise<Record<string, string>> {
   return Object.fromEntries(await Promise.all(read));
 }
 
-describe('looking at the directory of a node that does not run', () => {
-  test('shows what is in it, and changes nothing', async () => {
+describe('reading the directory of a stopped node', () => {
+  test('shows its content and changes nothing', async () => {
     const dataDir = await stoppedNode();
     const before = await contentsOf(dataDir);
     const directory = await OfflineDirectory.open(dataDir);
@@ -46,7 +46,7 @@ describe('looking at the directory of a node that does not run', () => {
     expect(await contentsOf(dataDir)).toEqual(before);
   });
 
-  test('is refused while the node runs, and the other way round', async () => {
+  test('is refused while the node runs, and keeps the node from starting', async () => {
     const store = await bootstrappedStore();
     const { dataDir } = store.status();
     await expect(OfflineDirectory.open(dataDir)).rejects.toMatchObject({ code: 'E_DATA_DIR_LOCKED', exitCode: 10 });
@@ -57,7 +57,7 @@ describe('looking at the directory of a node that does not run', () => {
     await openTestStore(dataDir);
   });
 
-  test('is refused where it is anybody else’s, which is left as it is', async () => {
+  test('refuses an unrelated folder and leaves it unchanged', async () => {
     const folder = temporaryFolder();
     await writeFile(join(folder, 'letter.txt'), 'dear reader');
     await expect(OfflineDirectory.open(folder)).rejects.toMatchObject({ code: 'E_USAGE', exitCode: 2 });
@@ -76,7 +76,7 @@ describe('digests', () => {
     }
   };
 
-  test('are the same over a restart, and others once log or state are', async () => {
+  test('survive a restart, and change with the log or the state', async () => {
     const dataDir = await stoppedNode();
     const [log, state] = await digests(dataDir);
     const store = await openTestStore(dataDir);
@@ -91,7 +91,7 @@ describe('digests', () => {
     expect(sameState).toBe(state);
   });
 
-  test('of the state are others once something is applied', async () => {
+  test('of the state change when an entry is applied', async () => {
     const dataDir = await stoppedNode();
     const [, before] = await digests(dataDir);
     const store = await openTestStore(dataDir);
@@ -125,7 +125,7 @@ describe('damage is named', () => {
       const path = join(dataDir, 'data.mdb');
       const bytes = await readFile(path);
       let at = -1;
-      // The bytes of pages that were given up are there as well: all of them are flipped.
+      // Free pages have old copies of the bytes, so all copies are flipped.
       for (at = bytes.indexOf(mark); at !== -1; at = bytes.indexOf(mark, at + 1)) bytes[at] = (bytes[at] ?? 0) ^ 1;
       await writeFile(path, bytes);
       await expect(readAll(dataDir)).rejects.toMatchObject({ code: 'E_CORRUPT', exitCode: 14 });
@@ -146,7 +146,7 @@ describe('damage is named', () => {
   });
 });
 
-test('a node does not start on a note that makes no sense', async () => {
+test('a node does not start with an invalid note', async () => {
   const dataDir = join(temporaryFolder(), 'node');
   await mkdir(dataDir);
   await writeFile(join(dataDir, 'recovery.json'), '{"planId": 7}');

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Where Linux lists what this process has open. */
+/** Linux lists the open files of this process here. */
 const descriptors = '/proc/self/fd';
 
 /** Whether `openFiles` can tell. */
@@ -13,7 +13,7 @@ export function openFiles(): string[] {
     try {
       return [readlinkSync(join(descriptors, number))];
     } catch {
-      // That of the listing itself.
+      // The descriptor of the listing itself is already closed.
       return [];
     }
   });

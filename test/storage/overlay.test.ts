@@ -4,7 +4,7 @@ import type { StateRange, StateRecord } from '../../src/node/ports.js';
 import type { LmdbStore } from '../../src/storage/index.js';
 import { bootstrappedStore, bytes, mark, record, text } from './store-fixture.js';
 
-/** Few keys, so that they meet often; with the bytes at both ends of the range, and of different lengths. */
+/** Few keys, so that they collide often. They differ in length and include the lowest and highest byte. */
 const key = fc
   .uint8Array({ minLength: 1, maxLength: 2 })
   .map((raw) => raw.map((byte) => [0, 1, 127, 255][byte % 4] ?? 0));
@@ -31,7 +31,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('range' as const), range }) },
 );
 
-test('apply sees what it wrote, flushed or not, in key order and both directions; views see what is flushed', async () => {
+test('reads see all earlier writes, settled or not, in key order and in both directions', async () => {
   const property = fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
     const store = await bootstrappedStore();
     await runAgainstMap(store, steps);
@@ -101,7 +101,7 @@ test('a value that is overwritten in a later write is not lost when the database
   expect(text(store.view().get(bytes('k')))).toBe('second');
 });
 
-test('state that is written without saying up to where is a defect, and stops the store', async () => {
+test('writing state without an applied index is a defect, and stops the store', async () => {
   const store = await bootstrappedStore();
   store.beginApply().put(bytes('k'), bytes('v'));
   await expect(store.write({ entries: [] })).rejects.toThrow('does not say up to which entry');

@@ -8,7 +8,7 @@ const isRoot = process.platform === 'linux' && process.geteuid?.() === 0;
 /** A user that need not exist. */
 const service = 4711;
 
-test.skipIf(!isRoot)('what root leaves in the data directory of a service belongs to the service', async () => {
+test.skipIf(!isRoot)('files that root creates in the data directory of a service go to the service', async () => {
   const dataDir = temporaryFolder();
   chownSync(dataDir, service, service);
   const lock = await DirectoryLock.acquire(dataDir);
@@ -21,7 +21,7 @@ test.skipIf(!isRoot)('what root leaves in the data directory of a service belong
   }
 });
 
-test.skipIf(!isRoot)('files that root has elsewhere stay his, whatever links lead to them', async () => {
+test.skipIf(!isRoot)('root keeps its other files, even if links in the directory point to them', async () => {
   const [dataDir, others] = [temporaryFolder(), temporaryFolder()];
   chownSync(dataDir, service, service);
   for (const name of ['linked', 'named-twice']) writeFileSync(join(others, name), '');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RecentMap } from '../../src/storage/state/overlay.js';
 
-test('what was set last is remembered, up to a size, and what was set long ago is not', () => {
+test('recent keys are kept up to a size, and old ones are evicted', () => {
   const recent = new RecentMap<number>(100);
   for (let i = 0; i < 1000; i++) {
     recent.set(`key ${i}`, i, 10);

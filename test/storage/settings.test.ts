@@ -9,7 +9,7 @@ describe('the settings of a node', () => {
     expect(store.settings).toEqual({ drained: false, electionsPaused: false });
   });
 
-  test('are kept over restarts, and as flushed as a crash finds them once they are saved', async () => {
+  test('survive a restart or a crash once they are saved', async () => {
     const folder = temporaryFolder();
     const store = await openTestStore(folder);
     await store.saveSettings({ drained: true, electionsPaused: false });
@@ -20,7 +20,7 @@ describe('the settings of a node', () => {
     expect((await restart(store)).settings).toEqual({ drained: false, electionsPaused: true });
   });
 
-  test('are as they were where a crash has cut off what was to replace them', async () => {
+  test('keep their old values if a crash interrupts the save', async () => {
     const folder = temporaryFolder();
     await (await openTestStore(folder)).saveSettings({ drained: true, electionsPaused: true });
     const copy = copyOf(folder);
@@ -31,7 +31,7 @@ describe('the settings of a node', () => {
     expect(JSON.parse(await readFile(join(copy, 'settings.json'), 'utf8'))).toMatchObject(store.settings);
   });
 
-  test('that a newer version has more of are read as far as they are known', async () => {
+  test('may have unknown fields of a newer version', async () => {
     const folder = temporaryFolder();
     await writeFile(join(folder, 'settings.json'), '{"electionsPaused": true, "witness": 1}');
     expect((await openTestStore(folder)).settings).toEqual({ drained: false, electionsPaused: true });

@@ -75,7 +75,7 @@ describeStorage('storage on a simulated disk, whose power fails', async () => {
 });
 
 describe('a flush that fails', () => {
-  test('takes with it all that was queued behind it, so that nothing stands on what is lost', async () => {
+  test('also fails all later writes, so that none depends on a lost one', async () => {
     for (let round = 0; round < 6; round++) {
       const { machine, store } = await bootstrapped();
       await store.write({ entries: run(2, 5, 1) });
@@ -84,14 +84,14 @@ describe('a flush that fails', () => {
         store.beginApply().put(bytes('last'), bytes(String(index)));
         return store.write({ entries: [entry(index, 1)], applied: mark(store, index, 1) });
       };
-      // Two are on their way to the disk when the third one is handed over.
+      // Two are in flight when the third is queued.
       const outcomes = await Promise.allSettled([turn(6), turn(7), turn(8)]);
       const reason = expect.objectContaining({
         message: expect.stringContaining('a write to the data directory failed'),
       });
       expect(outcomes).toEqual(Array(3).fill({ status: 'rejected', reason }));
       const again = await restart(machine);
-      // Of those two nobody can say whether they are there; of the third one, and of the state behind them, it is sure.
+      // The first two may have reached the disk. The third and the state certainly have not.
       expect([5, 6, 7]).toContain(again.lastIndex());
       expect([again.applied.index, text(again.view().get(bytes('last')))]).toEqual([1, undefined]);
     }
@@ -107,7 +107,7 @@ describe('a flush that fails', () => {
 });
 
 describe('a disk that is full', () => {
-  test('fails the write, and goes on behind a restart once there is room', async () => {
+  test('fails the write, and works again after a restart with free space', async () => {
     const { machine, store } = await bootstrapped();
     machine.faults.isFull = true;
     await expect(store.write({ entries: [entry(2, 1)] })).rejects.toMatchObject({ code: 'E_DISK' });
@@ -117,7 +117,7 @@ describe('a disk that is full', () => {
     expect(again.lastIndex()).toBe(2);
   });
 
-  test('is told to whoever waits until the state is on it', async () => {
+  test('fails a caller that waits for the state to settle', async () => {
     const { machine, store } = await bootstrapped();
     await store.write({ entries: [entry(2, 1)] });
     store.beginApply().put(bytes('last'), bytes('2'));
@@ -129,7 +129,7 @@ describe('a disk that is full', () => {
     expect([again.lastIndex(), again.applied.index]).toEqual([2, 1]);
   });
 
-  test('fails a snapshot by an error that says so', async () => {
+  test('fails a snapshot with E_DISK', async () => {
     const { machine, store } = await bootstrapped();
     machine.faults.isFull = true;
     await expect(store.snapshots.create()).rejects.toMatchObject({ code: 'E_DISK' });
@@ -145,7 +145,7 @@ const arrivingFile = () =>
     Array.from({ length: 40 }, (_, at) => [{ key: bytes(`key ${at + 10}`), value: Buffer.alloc(256 * 1024, at) }]),
   );
 
-/** What a node writes beside its turns. */
+/** The writes of a node other than its turns. */
 const otherWrites: readonly [string, (store: LmdbStore) => Promise<unknown>][] = [
   ['a snapshot arrives', (store) => receive(store, metadataOf(9, 1), arrivingFile(), 100_000)],
   ['a snapshot is taken', (store) => store.snapshots.create()],
@@ -153,7 +153,7 @@ const otherWrites: readonly [string, (store: LmdbStore) => Promise<unknown>][] =
   ['the identity is written', (store) => store.noteFindings({ supersededBy: 7 })],
 ];
 
-describe('the node is told of a write that fails, though it waits for none', () => {
+describe('a failed write is reported even if the node does not wait for it', () => {
   const failing = async (fault: 'failsNextFlush' | 'isFull', write: (store: LmdbStore) => Promise<unknown>) => {
     const { machine, store } = await bootstrapped();
     const told: Error[] = [];
@@ -179,14 +179,14 @@ describe('a flipped bit', () => {
   test.each(['log', 'meta'])('in the table %s is found when the node starts', async (table) => {
     const { machine, store } = await bootstrapped();
     await store.write({ entries: run(2, 4, 1) });
-    // A snapshot is taken of what the database has: by then it has the entries, too.
+    // Taking a snapshot settles the entries.
     await store.snapshots.create();
     expect(machine.flipBit(table)).toBeDefined();
     await expect(restart(machine)).rejects.toMatchObject({ code: 'E_CORRUPT' });
   });
 });
 
-test('a snapshot that comes faster than the disk writes waits for it, and does not gather in memory', async () => {
+test('a snapshot that arrives faster than the disk writes is throttled, not buffered', async () => {
   const flushMs = 10_000;
   const { store } = await bootstrapped(newMachine(flushMs));
   const chunks = Array.from({ length: 64 }, (_, at) => [
@@ -205,7 +205,7 @@ test('a snapshot that comes faster than the disk writes waits for it, and does n
   expect(takenAtOnce).toBeLessThan(3 * STAGED_BYTES);
 });
 
-test('what comes behind a large record is written in as few transactions as what comes before it', async () => {
+test('records after a large one need no more transactions than records before it', async () => {
   const flushMs = 10_000;
   const values = [5 * 1024 * 1024, ...Array.from({ length: 64 }, () => 256 * 1024)].map((length) =>
     Buffer.alloc(length),
@@ -220,14 +220,14 @@ test('what comes behind a large record is written in as few transactions as what
   expect(await receivedWithin(values)).toBeLessThan(1.25 * (await receivedWithin(values.toReversed())));
 });
 
-describe('writes of which two are under way to the disk, which ends them in any order', () => {
-  /** Flushes of the disk take so many milliseconds, one after the other. */
+describe('writes in flight that the disk completes in any order', () => {
+  /** Sets the durations of the next flushes. */
   const flushesTake = (machine: Machine, ...durationsMs: number[]) => {
     const flushMs = vi.spyOn(machine, 'flushMs');
     for (const ms of durationsMs) flushMs.mockReturnValueOnce(ms);
   };
 
-  test('are acknowledged in theirs', async () => {
+  test('are acknowledged in order', async () => {
     const { store } = await bootstrapped();
     const acknowledged: number[] = [];
     const indexes = Array.from({ length: 30 }, (_, at) => at + 2);
@@ -239,7 +239,7 @@ describe('writes of which two are under way to the disk, which ends them in any 
     expect(acknowledged).toEqual(indexes);
   });
 
-  test('are there after a power cut up to the last one that was acknowledged, or to one behind it', async () => {
+  test('survive a power cut at least up to the last acknowledged one', async () => {
     for (let round = 0; round < 20; round++) {
       const { machine, store } = await bootstrapped();
       let acknowledged = 1;
@@ -261,7 +261,7 @@ describe('writes of which two are under way to the disk, which ends them in any 
     expect((await restart(machine)).lastIndex()).toBe(3);
   });
 
-  test('have ended when the database has them: from then on their file may be written over', async () => {
+  test('are flushed before they count as settled and their file is reused', async () => {
     const { machine, store } = await bootstrapped();
     await store.write({ entries: [entry(2, 1)] });
     flushesTake(machine, 50, 1);
@@ -273,7 +273,7 @@ describe('writes of which two are under way to the disk, which ends them in any 
     expect(isFlushed).toBe(true);
   });
 
-  test('are waited for by whoever has nothing for the journal himself', async () => {
+  test('delay an empty commit too', async () => {
     const machine = newMachine();
     const environment = openEnvironment(machine.dataDir);
     const queue = new CommitQueue(environment, await Journal.open(machine.dataDir, 1, environment), silentLogger);

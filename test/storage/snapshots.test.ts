@@ -44,7 +44,7 @@ async function readAll(source: SnapshotSource | undefined): Promise<Buffer> {
 }
 
 describe('taking', () => {
-  test('a snapshot is of one moment, while the state goes on changing', async () => {
+  test('a snapshot shows one moment while the state keeps changing', async () => {
     const store = await bootstrappedStore();
     const txn = store.beginApply();
     for (let i = 0; i < 20_000; i++) txn.put(bytes(`key ${String(i).padStart(6, '0')}`), bytes('before '.repeat(10)));
@@ -107,7 +107,7 @@ describe('taking', () => {
     expect((await store.snapshots.create()).index).toBe(5);
   });
 
-  test('two at once are one; the same state again is the same file', async () => {
+  test('concurrent calls share one snapshot, and an unchanged state reuses its file', async () => {
     const store = await storeAt(5);
     const [one, two] = await Promise.all([store.snapshots.create(), store.snapshots.create()]);
     expect(two).toBe(one);
@@ -115,14 +115,14 @@ describe('taking', () => {
     expect(store.snapshots.list()).toEqual([one]);
   });
 
-  test('one that is asked for behind a newer flush has what was flushed', async () => {
+  test('a snapshot includes all writes that were flushed before the call', async () => {
     const store = await storeAt(5);
     const first = store.snapshots.create();
     await store.write({ entries: run(6, 6, 1), applied: mark(store, 6, 1) });
     expect([(await first).index, (await store.snapshots.create()).index]).toEqual([5, 6]);
   });
 
-  test('two are kept, over a restart as well, and a reader of one that is removed reads it to its end', async () => {
+  test('two are kept, even across a restart, and a reader can finish a removed one', async () => {
     const store = await storeAt(5);
     await store.snapshots.create();
     const reading = store.snapshots.open(5)?.chunks()[Symbol.asyncIterator]();
@@ -139,7 +139,7 @@ describe('taking', () => {
     expect((await restart(store)).snapshots.list()).toEqual(infos);
   });
 
-  test('a node without a cluster has nothing to take one of', async () => {
+  test('a node without a cluster cannot take a snapshot', async () => {
     const { dataDir } = (await bootstrappedStore()).status();
     const fresh = await openTestStore(join(dataDir, 'other'));
     await expect(fresh.snapshots.create()).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED' });
@@ -153,13 +153,13 @@ describe('taking', () => {
     expect(() => store.snapshot(10, 1)).toThrow('snapshot is temporarily unavailable');
     await store.snapshots.create();
     expect(store.snapshot(10, 1).metadata?.index).toBe(40);
-    // A node that the snapshot does not know would take it for somebody else's.
+    // A node refuses a snapshot that does not list it.
     expect(() => store.snapshot(10, 9)).toThrow('snapshot is temporarily unavailable');
   });
 });
 
 describe('keeping', () => {
-  test('a file whose body rots is noticed by who reads it, put aside, and taken anew', async () => {
+  test('a damaged file is noticed when read, put aside, and written again', async () => {
     const store = await storeAt(5);
     const { bytes: length } = await store.snapshots.create();
     const folder = join(store.status().dataDir, 'snapshots');
@@ -174,7 +174,7 @@ describe('keeping', () => {
     expect((await readAll(store.snapshots.open(5))).length).toBe(again.bytes);
   });
 
-  test('so is one that somebody has cut short: whoever needs it would ask for it for ever', async () => {
+  test('a truncated file is put aside too, so that peers do not retry it forever', async () => {
     const store = await storeAt(5);
     const { bytes: length } = await store.snapshots.create();
     truncateSync(join(store.status().dataDir, 'snapshots', '5-1.snap'), length - 1);
@@ -204,7 +204,7 @@ describe('receiving', () => {
     records.slice(2999),
   ]);
 
-  test('what one node takes another one stages, byte for byte, whatever the pieces', async () => {
+  test('a receiver gets the exact state of the sender, whatever the size of the pieces', async () => {
     const property = fc.asyncProperty(stateArbitrary, fc.integer({ min: 1, max: 5000 }), async (state, pieceBytes) => {
       const [source, target] = [await bootstrappedStore(), await bootstrappedStore()];
       const txn = source.beginApply();
@@ -222,7 +222,7 @@ describe('receiving', () => {
     await fc.assert(property, { numRuns: 10 });
   });
 
-  test('a value that changed before the file was written is found to be damaged, and given to nobody', async () => {
+  test('a value that was damaged before the file was written is detected and never served', async () => {
     const store = await bootstrappedStore();
     const chunk = [{ ...record('bad', 'as it became'), checksum: 12345 }, record('good', 'as it was')];
     await receive(store, metadataOf(50, 2), snapshotFile({ index: 50, term: 2 }, [chunk]));
@@ -274,7 +274,7 @@ describe('receiving', () => {
     });
   });
 
-  test('one of another cluster, machine, position or configuration, or of no use, is refused', async () => {
+  test('a snapshot is refused if it is too old, or differs in cluster, machine, position or configuration', async () => {
     const store = await storeAt(20);
     const announced = metadataOf(50, 2);
     const cases: [Parameters<typeof snapshotFile>[0], string][] = [
@@ -293,7 +293,7 @@ describe('receiving', () => {
     expect(stateOf(store)).toEqual({ ...base, at: '20' });
   });
 
-  test('a newer one takes the place of one that is not complete', async () => {
+  test('a newer snapshot replaces an incomplete one', async () => {
     const store = await bootstrappedStore();
     const older = await store.snapshots.receive(metadataOf(40, 2));
     await older.write(file.subarray(0, 100));
@@ -311,7 +311,7 @@ describe('receiving', () => {
     expect(Object.keys(stateOf(store))).toHaveLength(3000);
   });
 
-  test('its file is not kept: who is asked for one takes it from the state that was installed', async () => {
+  test('the received file is not kept: the node writes its own on demand', async () => {
     const store = await bootstrappedStore();
     await receive(store, metadataOf(50, 2), file);
     await store.write({ snapshot: metadataOf(50, 2), entries: [] });
@@ -322,7 +322,7 @@ describe('receiving', () => {
     expect(store.snapshot(0, 1).metadata).toMatchObject({ index: 50, term: 2 });
   });
 
-  test('one that is damaged is refused before all of it is there', async () => {
+  test('a damaged snapshot is refused before its end arrives', async () => {
     const store = await bootstrappedStore();
     const sink = await store.snapshots.receive(metadataOf(50, 2));
     const damaged = Buffer.from(file);
@@ -335,7 +335,7 @@ describe('receiving', () => {
     expect(readdirSync(join(store.status().dataDir, 'snapshots'))).toEqual([]);
   });
 
-  test('one that waits until an older state is swept away does not keep the store from closing', async () => {
+  test('a snapshot that waits for a sweep does not keep the store from closing', async () => {
     const store = await bootstrappedStore();
     const txn = store.beginApply();
     for (let i = 0; i < 50_000; i++) txn.put(bytes(`old ${i}`), bytes('value'));
@@ -344,7 +344,7 @@ describe('receiving', () => {
     await store.write({ snapshot: metadataOf(50, 2), entries: [] });
     const next = await store.snapshots.receive(metadataOf(60, 2));
     const writing = next.write(snapshotFile({ index: 60, term: 2 }, [[record('new', 'value')]]));
-    // Now it is read, as far as its first records.
+    // Lets the store read up to the first records.
     await nextTurn();
     await Promise.all([store.close(), writing.catch(() => undefined)]);
     const environment = openEnvironment(store.status().dataDir, 'reading');
@@ -353,7 +353,7 @@ describe('receiving', () => {
     expect(Math.max(...left)).toBeGreaterThan(10_000);
   });
 
-  test('one that was given up leaves nothing behind', async () => {
+  test('an aborted snapshot leaves no file and cannot be installed', async () => {
     const store = await bootstrappedStore();
     const sink = await store.snapshots.receive(metadataOf(50, 2));
     await sink.write(file);
@@ -373,7 +373,7 @@ const stateArbitrary: fc.Arbitrary<StateRecord[]> = fc.array(
   { maxLength: 200, size: 'max' },
 );
 
-/** Where each frame but the last ends. */
+/** The end offsets of all frames but the last. */
 function frameEnds(file: Uint8Array): number[] {
   const view = new DataView(file.buffer, file.byteOffset, file.length);
   const ends: number[] = [];

@@ -5,7 +5,7 @@ import { SortedKeys } from '../../src/storage/state/overlay.js';
 const aKey = fc.nat({ max: 3000 }).map((number) => String(number).padStart(4, '0'));
 
 describe('sorted keys', () => {
-  it('find the neighbours of any key as a sorted array does, whatever was there from the start and what was added', () => {
+  it('find the same neighbours as a sorted array, for initial and added keys', () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(aKey, { minLength: 200, maxLength: 1500 }),
@@ -23,16 +23,13 @@ describe('sorted keys', () => {
     );
   });
 
-  it.each([0, 2500])(
-    'have every key once, in order, after as many as need several blocks, %d of them at once',
-    (first) => {
-      const numbers = Array.from({ length: 5000 }, (_, position) => (position * 2_654_435_761) % 2 ** 32);
-      const expected = numbers.map((number) => String(number).padStart(10, '0'));
-      const keys = new SortedKeys(expected.slice(0, first));
-      for (const key of expected.slice(first)) keys.add(key);
-      const walked: string[] = [];
-      for (let key = keys.atOrAfter(''); key !== undefined; key = keys.atOrAfter(`${key}\0`)) walked.push(key);
-      expect(walked).toEqual(expected.toSorted());
-    },
-  );
+  it.each([0, 2500])('keep every key once and in order across several blocks, with %d initial keys', (first) => {
+    const numbers = Array.from({ length: 5000 }, (_, position) => (position * 2_654_435_761) % 2 ** 32);
+    const expected = numbers.map((number) => String(number).padStart(10, '0'));
+    const keys = new SortedKeys(expected.slice(0, first));
+    for (const key of expected.slice(first)) keys.add(key);
+    const walked: string[] = [];
+    for (let key = keys.atOrAfter(''); key !== undefined; key = keys.atOrAfter(`${key}\0`)) walked.push(key);
+    expect(walked).toEqual(expected.toSorted());
+  });
 });

@@ -16,13 +16,13 @@ export interface StorageUnderTest {
   install(index: number, term: number): Promise<void>;
   /** Takes a snapshot of applied state at the end of the log. */
   takeSnapshot(): Promise<void>;
-  /** The process ends and starts again; the same where there is no disk. */
+  /** Restarts the process. Does nothing for a storage without a disk. */
   restart(): Promise<StorageUnderTest>;
 }
 
 const context = { kind: 'empty', canAsync: false } as const;
 
-/** What a `Storage` owes the core, whoever implements it. Each opens with a log that is compacted behind entry 1 of term 1. */
+/** The contract of every `Storage`. Each starts with a log that is compacted up to entry 1 of term 1. */
 export function describeStorage(name: string, open: () => Promise<StorageUnderTest>): void {
   describe(name, () => {
     test('an empty log has a term before its first entry', async () => {
@@ -32,7 +32,7 @@ export function describeStorage(name: string, open: () => Promise<StorageUnderTe
       expect(() => storage.term(2)).toThrow(UnavailableError);
     });
 
-    test('what was compacted away is refused as compacted, what is not there yet as unavailable', async () => {
+    test('old indexes are refused as compacted, and future ones as unavailable', async () => {
       const { storage, append, compact } = await open();
       await append(run(2, 10, 1));
       await compact(5);
@@ -44,7 +44,7 @@ export function describeStorage(name: string, open: () => Promise<StorageUnderTe
       expect([storage.term(5), storage.term(6), storage.term(10)]).toEqual([1, 1, 1]);
     });
 
-    test('a size limit is obeyed, but for the first entry', async () => {
+    test('a size limit applies to all entries but the first', async () => {
       const { storage, append } = await open();
       const entries = run(2, 6, 1);
       await append(entries);
@@ -65,7 +65,7 @@ export function describeStorage(name: string, open: () => Promise<StorageUnderTe
       expect(() => storage.snapshot(10, 1)).toThrow(SnapshotTemporarilyUnavailableError);
     });
 
-    test('whatever is appended, cut off, compacted and replaced, the log is that of a plain array', async () => {
+    test('the log behaves like a plain array under appends, truncations, compactions and snapshots', async () => {
       await fc.assert(
         fc.asyncProperty(fc.array(step, { maxLength: 25 }), (steps) => runAgainstArray(open, steps)),
         { numRuns: 15 },
@@ -104,7 +104,7 @@ async function runAgainstArray(open: () => Promise<StorageUnderTest>, steps: rea
   let subject = await open();
   let first = 2;
   let firstTerm = 1;
-  // What is compacted was committed, and is never cut off.
+  // Compacted entries were committed, and are never truncated.
   let array: Entry[] = [];
   for (const [number, next] of steps.entries()) {
     const term = number + 2;

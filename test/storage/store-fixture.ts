@@ -11,21 +11,21 @@ import { clusterSpec } from './snapshot-bytes.js';
 
 export { clusterSpec, snapshotFile } from './snapshot-bytes.js';
 
-/** A folder of its own, removed behind the test. */
+/** A new folder that is removed after the test. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'raftctl-storage-'));
   afterThisTest(() => rm(folder, { recursive: true, force: true }));
   return folder;
 }
 
-/** Opens a store that is closed behind the test at the latest. */
+/** Opens a store that is closed after the test. */
 export async function openTestStore(dataDir: string, options: Partial<StoreOptions> = {}): Promise<LmdbStore> {
   const store = await openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger, ...options });
   afterThisTest(() => store.close());
   return store;
 }
 
-/** Opens a copy of a directory as it is now: what a crash of the process at this moment would leave. */
+/** Opens a copy of a directory, as if the process had crashed now. */
 export function reopenCopy(dataDir: string, options: Partial<StoreOptions> = {}): Promise<LmdbStore> {
   return openTestStore(copyOf(dataDir), options);
 }
@@ -72,7 +72,7 @@ export function run(from: number, to: number, term: number): Entry[] {
   return Array.from({ length: to - from + 1 }, (_, i) => entry(from + i, term));
 }
 
-/** Where apply stands at `index`, with the cluster as it was bootstrapped. */
+/** The applied mark at `index`, with the bootstrap configuration. */
 export function mark(store: LmdbStore, index: number, term: number): AppliedMark {
   return { ...store.applied, index, term };
 }
@@ -98,7 +98,7 @@ export function stateOf(store: LmdbStore): Record<string, string | undefined> {
   return Object.fromEntries(records.map(({ key, value }) => [text(key), text(value)]));
 }
 
-/** What announces a snapshot of the test's cluster. */
+/** The metadata of a snapshot of the test's cluster. */
 export function metadataOf(index: number, term: number): SnapshotMetadata {
   return { index, term, confState: ConfState.create({ voters: clusterSpec.voters }) };
 }
@@ -115,7 +115,7 @@ export async function receive(
   await sink.finish();
 }
 
-/** Entries in a form that compares by what they say: some bytes come as a `Buffer`, some do not. */
+/** Entries as text, so that a `Buffer` and a `Uint8Array` with the same bytes compare equal. */
 export function shown(entries: readonly Entry[]): string[] {
   return entries.map(({ index, term, entryType, data }) => `${index} ${term} ${entryType} ${text(data)}`);
 }

@@ -2,7 +2,7 @@ import type { LmdbStore } from '../../src/storage/index.js';
 import type { StorageUnderTest } from './storage-contract.js';
 import { apply, metadataOf, receive, snapshotFile } from './store-fixture.js';
 
-/** A store of a node as the contract of storage wants it. @param restart ends the store, and opens it again */
+/** Adapts a store to the storage contract. @param restart closes the store and opens it again */
 export function storeUnderTest(store: LmdbStore, restart: (store: LmdbStore) => Promise<LmdbStore>): StorageUnderTest {
   return {
     storage: store,

@@ -25,7 +25,7 @@ export interface StoredIdentity extends NodeIdentity {
 }
 
 /**
- * Reads the identity; undefined if there is none. Files of old versions have an empty `instance`.
+ * Reads the identity, if the file exists. Files of old versions have an empty `instance`.
  * @throws RaftctlError E_CORRUPT if the file is damaged, E_IDENTITY if it has another format version
  */
 export async function readIdentity(dataDir: string): Promise<StoredIdentity | undefined> {
@@ -110,7 +110,7 @@ export interface RecoveryNote {
   readonly planId: string;
   /** A node refuses to start while this is `begun`. */
   readonly state: 'begun' | 'done';
-  /** Path of the copy that was made first; empty if there is none. */
+  /** Path of the copy that was made first; empty without a copy. */
   readonly backup: string;
 }
 

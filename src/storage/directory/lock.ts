@@ -145,7 +145,7 @@ export class DirectoryLock {
   }
 }
 
-/** HOST:PORT of the node that holds a data directory; undefined if there is none or it is not serving yet. */
+/** HOST:PORT of the node that holds a data directory; undefined unless such a node is serving. */
 export function addressOfHolder(dataDir: string): Promise<string | undefined> {
   return withFile(dataDir, 'r', async ({ fd }) => {
     const folder = await shortPath(dataDir, fd);

@@ -36,7 +36,7 @@ export class Journal {
   readonly #inFlight: Promise<void>[] = [];
   /** Resolves when no record started so far is in flight. */
   #flushed: Promise<void> = Promise.resolve();
-  /** One for each record in flight. A new buffer for each record costs a fifth more CPU time at 32 KiB. */
+  /** Reused buffers, one for each record in flight: its bytes must not change until it is written. */
   readonly #buffers = Array.from({ length: JOURNAL_RECORDS_IN_FLIGHT_MAX }, () => Buffer.allocUnsafe(BUFFER_BYTES));
 
   private constructor(

@@ -100,7 +100,7 @@ export class PageTrees {
     if (large === undefined) return page.subarray(dataAt, dataAt + size);
     const { first, pages } = large;
     const length = HEADER_BYTES + size;
-    // It may have more pages, left from a longer value that it replaced.
+    // The value may have more pages, left from a longer value that it replaced.
     if (pages < Math.ceil(length / this.file.pageSize)) {
       throw damaged(`the large value in page ${first} has only ${pages} pages`);
     }
