@@ -14,7 +14,7 @@ import type { AppliedMark, LinkStatus } from './ports.js';
 import { ReplicatedState } from './state/replicated-state.js';
 import { SESSIONS_MAX } from './state/sessions.js';
 
-/** What an operator can do with a node that is fenced off. */
+/** The hint for a node that is fenced off. */
 export const supersededHint =
   'if a plan names this node: stop it, and raftctl recover apply, or raftctl snapshot restore apply; otherwise raftctl node reset, and add it under a new id; if the other incarnation is only a copy, stop the copy, and raftctl node unfence';
 
@@ -134,7 +134,7 @@ export class NodeContext {
   stoppedError(): RaftctlError {
     const { id } = this.options;
     if (this.lost !== undefined) {
-      const message = `${describeLoss(`node ${id}`, this.lost)}: it takes part in nothing any more`;
+      const message = `${describeLoss(`node ${id}`, this.lost)}: it is out of service`;
       return new RaftctlError('E_STOPPED', message, { retryable: true, hint: `replace it: ${replaceCommand(id)}` });
     }
     if (this.supersededBy !== undefined) {

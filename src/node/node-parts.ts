@@ -230,7 +230,7 @@ export class NodeParts {
   private onFailure(reason: unknown): void {
     if (this.hasFailed) return;
     this.hasFailed = true;
-    this.options.logger.error('the node cannot go on', failureFields(reason));
+    this.options.logger.error('the node cannot continue', failureFields(reason));
     this.halt();
     for (const listener of this.fatalListeners) listener(reason);
   }

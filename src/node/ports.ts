@@ -246,7 +246,7 @@ export interface LinkStatus {
 export interface TransportEvents {
   /** Messages from a peer whose hello was accepted, in the order it sent them. */
   onMessages(messages: readonly Message[]): void;
-  /** What was sent to this peer may not have arrived. */
+  /** Messages to this peer may not have arrived. */
   onUnreachable(id: number): void;
   /** A peer offers a snapshot. Rejects if it is not wanted. `onSnapshotReceived` follows the sink's `finish`. */
   onSnapshotOffered(message: Message): Promise<SnapshotSink>;

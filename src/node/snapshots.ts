@@ -160,7 +160,7 @@ export class Snapshots {
     const commit = core.raft.raftLog.committed;
     if (metadata && message.term >= term && metadata.index <= commit) this.hooks.onRedundantOffer(message);
     if (metadata?.confState === undefined || message.term < term || metadata.index <= commit) {
-      const text = `a snapshot of index ${metadata?.index ?? 0} is of no use here: committed up to ${commit}`;
+      const text = `a snapshot of index ${metadata?.index ?? 0} is outdated: this node has committed up to ${commit}`;
       throw new RaftctlError('E_REFUSED', text);
     }
     space.requireForSnapshot(options.store.snapshots.stateBytes);

@@ -41,7 +41,7 @@ export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
     case 'list':
       return list(view, op.value);
     case undefined:
-      throw new RaftctlError('E_USAGE', 'the query asks for nothing that the kv state machine knows');
+      throw new RaftctlError('E_USAGE', 'the kv state machine does not know this query');
   }
 }
 

@@ -34,7 +34,7 @@ export class RegisterMachine implements StateMachine {
 
   read(view: StateView, query: Uint8Array): Uint8Array {
     if (query.length > 0) {
-      throw new RaftctlError('E_USAGE', `the query of the register is empty, not ${query.length} bytes`);
+      throw new RaftctlError('E_USAGE', `a register query must be empty, not ${query.length} bytes`);
     }
     return encode(RegisterValue, current(view));
   }

@@ -142,7 +142,7 @@ describe('a node', () => {
     expect(detail).toMatchObject({ code: 'E_OUTCOME_UNKNOWN', changed: Changed.UNKNOWN });
     await expect(daemon.failed).rejects.toThrow('this command breaks me');
     await daemon.stop();
-    expect(logger.errors.splice(0).map(({ message }) => message)).toEqual(['the node cannot go on']);
+    expect(logger.errors.splice(0).map(({ message }) => message)).toEqual(['the node cannot continue']);
   });
 
   test('limits the size of metadata', async () => {

@@ -52,7 +52,7 @@ describe('the history of a cluster', () => {
         node: leader.id,
         term: hardState?.term,
         cause: 'started',
-        text: `node ${leader.id} was elected: the first leader that it knows of since it started`,
+        text: `node ${leader.id} was elected (first leader since it started)`,
       },
     ]);
     const votes = elections(leader)[0]?.votes ?? [];
@@ -73,7 +73,7 @@ describe('the history of a cluster', () => {
     expect(terms).toBeGreaterThan(0);
     expect(elections(next)[1]).toMatchObject({ node: next.id, term: hardState?.term, cause: 'elected' });
     expect(elections(next)[1]?.text).toMatch(
-      new RegExp(`^node ${next.id} was elected: node ${leader.id} had not been heard of for \\d+\\.\\ds$`),
+      new RegExp(`^node ${next.id} was elected: node ${leader.id} was silent for \\d+\\.\\ds$`),
     );
     expect(others).toContain(next.id);
     expect(elections(next)[1]!.seq - before.log!.last).toBe(2);
@@ -109,9 +109,9 @@ describe('the history of a cluster', () => {
       {
         node: lost,
         cause: 'unreachable',
-        text: expect.stringMatching(/^node \d has been out of reach for \d+\.\ds: cut$/),
+        text: expect.stringMatching(/^node \d has been unreachable for \d+\.\ds: cut$/),
       },
-      { node: lost, cause: 'reachable', text: expect.stringMatching(/^node \d is in reach again, after \d+\.\ds$/) },
+      { node: lost, cause: 'reachable', text: expect.stringMatching(/^node \d is reachable again, after \d+\.\ds$/) },
     ]);
   });
 

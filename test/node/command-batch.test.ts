@@ -88,7 +88,7 @@ describe('proposals that share an entry', () => {
     expect(lengthOf(noOp, noOp)).toBe(1);
     expect(lengthOf(raw('a', 0, 0), raw('a', 1, 1)), 'a first one that is refused takes no other with it').toBe(1);
     expect(lengthOf(raw('a', 5, 6), raw('a', 6, 6))).toBe(1);
-    expect(lengthOf(raw('a', 5, 4), raw('a', 6, 7)), 'nor hides it one behind it').toBe(1);
+    expect(lengthOf(raw('a', 5, 4), raw('a', 6, 7)), 'also as the second proposal').toBe(1);
     expect(lengthOf(raw('a', Number.MAX_SAFE_INTEGER), raw('a', Number.MAX_SAFE_INTEGER + 1))).toBe(1);
   });
 

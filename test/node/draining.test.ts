@@ -97,7 +97,7 @@ describe('a drain', () => {
       code: 'E_REFUSED',
       exitCode: 9,
       changed: 'no',
-      message: `there is no other voter that node ${leader.id} could hand over to: it leads on`,
+      message: `there is no other voter that node ${leader.id} could hand over to: it remains the leader`,
       facts: others.map((id) => expect.stringContaining(`leadership transfer to node ${id} ended`)),
     });
     expect(leader.node.status()).toMatchObject({ drained: false, leader: leader.id });
@@ -112,7 +112,7 @@ describe('a drain', () => {
     const { node } = await cluster.leader();
     const refusal = {
       code: 'E_REFUSED',
-      message: 'node 1 is the only voter: nobody else could lead, and writes would stop',
+      message: 'node 1 is the only voter: no other node could lead, and writes would stop',
     };
     await expect(node.drain()).rejects.toMatchObject(refusal);
     await expect(node.setElections(true)).rejects.toMatchObject(refusal);
@@ -125,7 +125,7 @@ describe('a drain', () => {
     for (const id of others) await cluster.at(id).node.drain();
     await expect(leader.node.drain()).rejects.toMatchObject({
       code: 'E_REFUSED',
-      message: `no other voter wants to lead: with node ${leader.id} nobody would, and writes would stop`,
+      message: `no other voter wants to lead: without node ${leader.id}, writes would stop`,
       hint: `raftctl node undrain ${others[0]}, or raftctl node election resume ${others[0]}`,
     });
     expect(leader.node.status()).toMatchObject({ drained: false, leader: leader.id });

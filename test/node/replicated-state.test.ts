@@ -74,7 +74,7 @@ describe('replicated state', () => {
   it.each([
     ['the entry of a new leader', new Uint8Array()],
     ['a no-op', command(CommandKind.UNSPECIFIED, 'x')],
-    ['bytes that are no command', Uint8Array.of(0x0a, 0xff)],
+    ['bytes that are not a command', Uint8Array.of(0x0a, 0xff)],
   ])('skips %s without effect', (_, data) => {
     const keyspace = new MemoryKeyspace();
     const outcome = state.apply(keyspace, at(7, 2), data).outcomes[0];
@@ -122,6 +122,6 @@ describe('replicated state', () => {
     expect(state.describe(command(CommandKind.RAW, 'x'))).toBe('raw x');
     const session = { clientId: 'cli', sequence: 4, lowestPending: 4 };
     expect(state.describe(command(CommandKind.MACHINE, 'x', session))).toBe('machine x (client "cli" #4)');
-    expect(state.describe(Uint8Array.of(0x0a, 0xff))).toBe('2 bytes that are no command');
+    expect(state.describe(Uint8Array.of(0x0a, 0xff))).toBe('2 bytes that are not a command');
   });
 });

@@ -126,7 +126,7 @@ describe('the table of sessions', () => {
     log.propose('c', 1);
     expect(countSessions(log.keyspace)).toBe(2);
     expect(log.propose('a', 1)).toMatchObject({ duplicate: true });
-    expect(log.propose('b', 2, 2)).toHaveProperty('expired', 'the session of client b is not kept any more');
+    expect(log.propose('b', 2, 2)).toHaveProperty('expired', 'the session of client b has expired');
   });
 
   it('counts uses in close succession as one, and then evicts the older session', () => {
@@ -135,7 +135,7 @@ describe('the table of sessions', () => {
     log.propose('b', 1);
     log.propose('a', 1);
     log.propose('c', 1);
-    expect(log.propose('a', 2, 2)).toHaveProperty('expired', 'the session of client a is not kept any more');
+    expect(log.propose('a', 2, 2)).toHaveProperty('expired', 'the session of client a has expired');
   });
 
   it('leaves nothing of a session that it evicts', () => {

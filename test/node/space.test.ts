@@ -140,7 +140,7 @@ describe('a cluster', () => {
     for (const id of others) await setFree(id, full, FULL);
     await expect(put(leader, 'a', '"lost"')).rejects.toMatchObject({
       code: 'E_NO_SPACE',
-      message: expect.stringContaining('no majority has room'),
+      message: expect.stringContaining('no majority has space'),
     });
     expect(await get(leader, 'a', Consistency.LINEARIZABLE)).toBe('"first"');
     await setFree(others[0], ample, AMPLE);

@@ -104,12 +104,12 @@ export class Proposing {
 
   /** The next leader may or may not commit the entries in flight. */
   onLeadershipLost(): void {
-    this.pending.failAll(outcomeUnknown('the leader changed while the proposal was on its way'));
+    this.pending.failAll(outcomeUnknown('the leader changed while the proposal was in flight'));
     this.refuseWaiting(this.context.notLeaderError());
   }
 
   stop(): void {
-    this.pending.failAll(outcomeUnknown('the node stopped while the proposal was on its way'));
+    this.pending.failAll(outcomeUnknown('the node stopped while the proposal was in flight'));
     this.refuseWaiting(this.context.stoppedError());
   }
 
@@ -152,7 +152,7 @@ export class Proposing {
 
   private overloaded(reason: string): RaftctlError {
     this.context.options.metrics.refused('E_OVERLOADED');
-    return new RaftctlError('E_OVERLOADED', `the leader takes no more proposals for now: ${reason}`, {
+    return new RaftctlError('E_OVERLOADED', `the leader is overloaded: ${reason}`, {
       retryable: true,
     });
   }

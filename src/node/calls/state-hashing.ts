@@ -115,10 +115,10 @@ export class StateHashing implements HashTrigger {
     await conditions.until(() => {
       const now = options.clock();
       if (this.#running !== index || now - this.#polledMs > IDLE_MS_MAX) {
-        throw new RaftctlError('E_ABORTED', 'given up: its caller had not asked for it for some seconds');
+        throw new RaftctlError('E_ABORTED', 'cancelled: the caller stopped polling');
       }
       if (now - startedMs > HELD_MS_MAX) {
-        throw new RaftctlError('E_ABORTED', 'given up: it took longer than an hour. A higher rate may help');
+        throw new RaftctlError('E_ABORTED', 'cancelled: it took longer than an hour. A higher rate may help');
       }
       return now >= startedMs + pauseMs;
     });
@@ -147,7 +147,7 @@ function hashSlice(hash: StateHash, { view }: HeldState, start: Uint8Array): Uin
   return last && concatBytes(last, Uint8Array.of(0));
 }
 
-const reasonUnknown = 'the node did not hash its state there: it was restarted since, or came past it by a snapshot';
+const reasonUnknown = 'the node has no hash for this index: it was restarted, or skipped the index by a snapshot';
 
 const waiting: StateHashRecord = { phase: StateHashPhase.WAITING, hash: '', records: 0, bytes: 0, reason: '' };
 

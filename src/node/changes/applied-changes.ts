@@ -34,7 +34,7 @@ export class AppliedChanges {
   require(id: string): ChangeRecord {
     const record = id === '' ? this.running : this.find(id);
     if (record !== undefined) return record;
-    const message = id === '' ? 'no change of the members is running' : `there is no change ${id} of the members`;
+    const message = id === '' ? 'no membership change is running' : `there is no membership change ${id}`;
     throw new RaftctlError('E_NOT_FOUND', message, { hint: 'raftctl member change list' });
   }
 

@@ -7,7 +7,7 @@ import type { LinkStatus } from '../ports.js';
 /** Interval between two samples of a node's rate. */
 const SAMPLE_MS = 500;
 
-/** What the watch remembers about one node. */
+/** The progress of one node. */
 interface Tracked {
   /** The last log index when the current round began. The round ends when the node reaches it. */
   roundEnd: number;
@@ -80,7 +80,7 @@ export class CatchUpWatch {
     const why =
       stalled.length > 0
         ? `has made no progress for ${Math.round(stallMs / 1000)}s (${causes.join('; ')})`
-        : `is not ready after ${slow[0]?.rounds} rounds of catching up, the last one of ${slow[0]?.roundMs} ms: more is written than it takes in`;
+        : `is not ready after ${slow[0]?.rounds} rounds of catching up, the last one of ${slow[0]?.roundMs} ms: it cannot keep up with the writes`;
     const consequence = ids.every((id) => applied.confState.learners.includes(id))
       ? `${ids.length === 1 ? 'it stays a learner and does' : 'they stay learners and do'} not vote`
       : 'the voters stay as they are';

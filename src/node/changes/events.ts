@@ -45,7 +45,7 @@ export class ChangeEvents {
   /** Answers a request whose id is already recorded. @throws RaftctlError E_CONFLICT if the request differs */
   async *answerRetry(record: ChangeRecord, request: ChangeMembersRequest, call: CallOptions): ChangeStream {
     if (!sameChange(record.request, request)) {
-      const message = `request ${record.id} was another change of the members: this one needs its own id`;
+      const message = `request ${record.id} was a different change: use a new request id`;
       throw new RaftctlError('E_CONFLICT', message);
     }
     if (isUnchanged(record)) yield this.planned(planOf(record), true);
@@ -91,7 +91,7 @@ export class ChangeEvents {
 
   onRecord(record: ChangeRecord): void {
     const { id, phase, text } = record;
-    this.context.options.logger.info('change of the members', { change: id, phase: ChangePhase[phase], text });
+    this.context.options.logger.info('membership change', { change: id, phase: ChangePhase[phase], text });
     // Streams already begin with a `planned` event.
     if (phase === ChangePhase.PLANNED) return;
     for (const watcher of this.watchers) if (watcher.id === id) watcher.events.push(this.event(record));
@@ -118,6 +118,6 @@ function failureOf({ id, errorCode, text, addedLearners: [learner] }: ChangeReco
   const hint =
     learner === undefined
       ? `raftctl member change status ${id}`
-      : `put it right and give the same command again, or take it out: raftctl member remove ${learner}`;
+      : `fix the node and run the command again, or remove it: raftctl member remove ${learner}`;
   return new RaftctlError(code, text, { changed: 'yes', hint });
 }

@@ -23,7 +23,7 @@ import { leadershipLost, notWaiting, requireNoChange, staysJoint, tooLate, waitL
 import { situationOf } from './situation.js';
 
 /**
- * What an operator can ask of a running change: abort, promote, or leave the joint configuration. Each call records the
+ * An operator's requests to a running change: abort, promote, or leave the joint configuration. Each call records the
  * request, and the executor acts on it. An empty id means the running change.
  */
 export class OperatorSteps {
@@ -53,7 +53,7 @@ export class OperatorSteps {
     if (!canPropose) {
       if (!record.abortRequested) this.executor.notedAbort = value;
       const { change = record, abortObstacle } = situationOf(context, record, records.stillMs);
-      const text = `node ${context.options.id} takes it back once it leads: ${abortObstacle}`;
+      const text = `node ${context.options.id} will abort it if it becomes the leader: ${abortObstacle}`;
       return { change: { ...change, text }, notedOnly: true };
     }
     if (!record.abortRequested) {
@@ -112,7 +112,7 @@ export class OperatorSteps {
       result: ChangeResult.RUNNING,
       configIndex,
       startedMs: this.context.options.wallClock(),
-      text: 'the configuration is joint, and no change carries it on: it waits to be left',
+      text: 'the configuration is joint, but no change is running: leave it or abort it',
     });
   }
 

@@ -63,7 +63,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
   };
 }
 
-/** What each node reports about itself. Announcements are fresher than handshakes, so they take precedence. */
+/** The nodes' reports about themselves. Announcements are fresher than handshakes, so they take precedence. */
 function saidFacts(context: NodeContext, announcements: Announcements): Map<number, SaidFacts> {
   const { id: self, store, version, transport } = context.options;
   const { clusterId, incarnation, instance } = store.identity;
@@ -88,7 +88,7 @@ export function sameChange(first: ChangeMembersRequest | undefined, retry: Chang
 /** @throws RaftctlError E_CONFLICT if the request names a different plan */
 export function requirePlan(request: ChangeMembersRequest, { hash, configIndex }: ChangePlan): void {
   if (!request.planHash || request.planHash === hash) return;
-  const message = `the plan is stale: what would be done now is not what it says (the configuration is that of index ${configIndex})`;
+  const message = `the plan is stale: the change would now be different (the configuration index is ${configIndex})`;
   throw new RaftctlError('E_CONFLICT', message, { hint: 'plan again: raftctl member plan' });
 }
 
@@ -100,7 +100,7 @@ export function newChange(
   nowMs: number,
 ): ChangeRecord {
   const state = unchanged
-    ? { phase: ChangePhase.DONE, result: ChangeResult.DONE, text: 'nothing was to be changed', endedMs: nowMs }
+    ? { phase: ChangePhase.DONE, result: ChangeResult.DONE, text: 'nothing to change', endedMs: nowMs }
     : { phase: ChangePhase.PLANNED, result: ChangeResult.RUNNING, text: 'planned' };
   return ChangeRecord.fromPartial({
     id,

@@ -21,12 +21,12 @@ export function requireNoChange(running: ChangeRecord | undefined, jointCode: Er
   if (running === undefined) return;
   const { id } = running;
   if (staysJoint(running)) {
-    const hint = `raftctl member change leave ${id}, or back: raftctl member change abort ${id}`;
+    const hint = `raftctl member change leave ${id}, or undo it: raftctl member change abort ${id}`;
     throw new RaftctlError(jointCode, `the configuration is joint: change ${id} waits to be left`, { hint });
   }
-  const message = `change ${id} of the members is running`;
+  const message = `membership change ${id} is running`;
   if (waitsForPromotion(running)) {
-    const hint = `raftctl member change status ${id}, or back: raftctl member change abort ${id}`;
+    const hint = `raftctl member change status ${id}, or undo it: raftctl member change abort ${id}`;
     throw new RaftctlError('E_CHANGE_RUNNING', `${message}: ${running.text}`, { hint });
   }
   throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}` });
@@ -40,7 +40,7 @@ export function requireNoActiveChange(running: ChangeRecord | undefined): void {
 /** The error for an abort that comes too late. */
 export function tooLate({ id, result, phase }: ChangeRecord): RaftctlError {
   const state = result === ChangeResult.RUNNING ? ChangePhase[phase] : ChangeResult[result];
-  const message = `change ${id} cannot be taken back any more: it is ${state.toLowerCase()}`;
+  const message = `change ${id} can no longer be aborted: it is ${state.toLowerCase()}`;
   const details = result === ChangeResult.ABORTED ? {} : { hint: `raftctl member change revert ${id}` };
   return new RaftctlError('E_CONFLICT', message, details);
 }
@@ -49,7 +49,7 @@ export function tooLate({ id, result, phase }: ChangeRecord): RaftctlError {
 export function notWaiting(record: ChangeRecord): RaftctlError {
   const { id, phase, abortRequested } = record;
   const state = ChangePhase[phase].toLowerCase().replaceAll('_', '-');
-  return new RaftctlError('E_CONFLICT', `change ${id} does not wait to be promoted: it is ${state}`, {
+  return new RaftctlError('E_CONFLICT', `change ${id} is not waiting for promotion: it is ${state}`, {
     hint: isRunning(record) && !abortRequested ? `raftctl member change watch ${id}` : 'raftctl member change list',
   });
 }
@@ -65,7 +65,7 @@ export function waitLimits({ signal }: CallOptions): WaitLimits {
 }
 
 function outcomeUnknown(why: string): RaftctlError {
-  return new RaftctlError('E_OUTCOME_UNKNOWN', `${why}: the change may or may not go on`, {
+  return new RaftctlError('E_OUTCOME_UNKNOWN', `${why}: the change may or may not continue`, {
     changed: 'unknown',
     retryable: true,
     hint: 'raftctl member change status',

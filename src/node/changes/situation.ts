@@ -60,12 +60,12 @@ function isBroken({ voters, needed, missing }: QuorumAcks): boolean {
 
 /** Why an abort would fail now; empty if it would succeed. */
 function abortObstacle(context: NodeContext, record: ChangeRecord, quorums: readonly QuorumAcks[]): string {
-  if (record.abortRequested) return 'it is being taken back already';
+  if (record.abortRequested) return 'it is already being aborted';
   if (isBeyondAbort(record, context.applied.confState))
-    return 'its last configuration is made; the way back is another change';
+    return 'its final configuration is in force; only a new change can undo it';
   const needs = quorums.filter(isBroken).map(({ voters, needed, missing }) => {
     const names = missing.map((id) => context.memberById(id)?.name || `n${id}`).join(', ');
-    return `${needed} of {${voters.join(',')}}: ${names} ${missing.length === 1 ? 'is' : 'are'} not in reach`;
+    return `${needed} of {${voters.join(',')}}: ${names} ${missing.length === 1 ? 'is' : 'are'} unreachable`;
   });
   const action = context.isJoint ? 'leaving the joint configuration, forwards or back,' : 'that';
   if (needs.length > 0) return `${action} needs ${needs.join('; and ')}`;
@@ -80,12 +80,12 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     const half = set === 'voters' ? 'voters' : `${set} voters`;
     return `bring back ${which}${describe(missing)}: the ${half} need ${needed} of {${voters.join(',')}}`;
   });
-  if (absent.length > 0) advice.push(`bring back ${describe(absent)}, which is to vote`);
+  if (absent.length > 0) advice.push(`bring back ${describe(absent)}, which the change needs as a voter`);
   if (quorums.some(isBroken)) {
-    if (context.isJoint) advice.push('if they are lost for good, the last way: raftctl recover plan --from-joint');
+    if (context.isJoint) advice.push('if they are lost for good, as a last resort: raftctl recover plan --from-joint');
     return advice;
   }
-  if (!record.abortRequested) advice.push(`or take it back: raftctl member change abort ${record.id}`);
+  if (!record.abortRequested) advice.push(`or abort it: raftctl member change abort ${record.id}`);
   if (context.isLeader && !isAcknowledged(quorums)) {
     advice.unshift('all required nodes are reachable: wait for their acknowledgements');
   }

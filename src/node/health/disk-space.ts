@@ -69,10 +69,10 @@ export class SpaceWatch {
     if (fits && fullPeers.length === 0) return;
     const { id, store, metrics } = this.options;
     metrics.refused('E_NO_SPACE');
-    if (fits) throw noSpace(`no majority has room for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
+    if (fits) throw noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
     const free = `${this.freeBytes ?? 0} bytes free, less than its reserve of ${this.reserveBytes}`;
     const facts = [`data directory: ${store.status().dataDir}`];
-    throw noSpace(`the disk of node ${id} has ${free}: it takes no writes`, facts);
+    throw noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
   }
 
   /** @throws RaftctlError E_NO_SPACE if a snapshot of this size would use the reserve for entries */
@@ -80,7 +80,7 @@ export class SpaceWatch {
     const { id, config } = this.options;
     if (this.freeBytes === undefined || this.freeBytes - bytes >= config.appendReserveBytes) return;
     const free = `${this.freeBytes} bytes free, its reserve of ${config.appendReserveBytes} included`;
-    throw noSpace(`node ${id} takes no snapshot of about ${bytes} bytes: its disk has ${free}`);
+    throw noSpace(`node ${id} has no space for a snapshot of about ${bytes} bytes: its disk has ${free}`);
   }
 
   report(): SpaceStatus {

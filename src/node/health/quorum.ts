@@ -11,7 +11,7 @@ interface QuorumContext {
   readonly members: readonly Member[];
 }
 
-/** What this node's links say about its quorum. Every call asks, so the answers are cached until `invalidate`. */
+/** The quorum as seen over this node's links. Every call asks, so the answers are cached until `invalidate`. */
 export class QuorumWatch {
   #isReachable: boolean | undefined;
   #fullDisks: readonly number[] | undefined;

@@ -14,9 +14,9 @@ import { EventRate, PeerReach } from './peer-reach.js';
 
 /** The history's stable cause and its text for each disk level. */
 const spaceEvents = new Map<SpaceLevel | undefined, { cause: string; text: string }>([
-  [SpaceLevel.AMPLE, { cause: 'space-ample', text: 'has room again' }],
-  [SpaceLevel.LOW, { cause: 'space-low', text: 'has less room than its reserve' }],
-  [SpaceLevel.FULL, { cause: 'space-full', text: 'is all but full' }],
+  [SpaceLevel.AMPLE, { cause: 'space-ample', text: 'has enough space again' }],
+  [SpaceLevel.LOW, { cause: 'space-low', text: 'has less free space than its reserve' }],
+  [SpaceLevel.FULL, { cause: 'space-full', text: 'is almost full' }],
 ]);
 
 /**
@@ -102,8 +102,8 @@ export class HistoryRecording {
       const duration = ticks === undefined ? '' : seconds(ticks * context.options.config.tickMs);
       const error = context.linkTo(id)?.error;
       const text = reachable
-        ? `node ${id} is in reach again${duration && `, after ${duration}`}`
-        : `node ${id} has been out of reach for ${duration}${error ? `: ${error}` : ''}`;
+        ? `node ${id} is reachable again${duration && `, after ${duration}`}`
+        : `node ${id} has been unreachable for ${duration}${error ? `: ${error}` : ''}`;
       this.record({ type: EventType.HEALTH, node: id, cause: reachable ? 'reachable' : 'unreachable', text });
     }
   }
@@ -125,9 +125,9 @@ export class HistoryRecording {
       return { cause: 'transferred', text: `node ${id} took over from node ${this.lastLeader}` };
     }
     if (this.lastLeader === 0) {
-      return { cause: 'started', text: `node ${id} was elected: the first leader that it knows of since it started` };
+      return { cause: 'started', text: `node ${id} was elected (first leader since it started)` };
     }
-    const why = this.lastLeader === id ? 'there was no leader' : `node ${this.lastLeader} had not been heard of`;
+    const why = this.lastLeader === id ? 'there was no leader' : `node ${this.lastLeader} was silent`;
     return { cause: 'elected', text: `node ${id} was elected: ${why} for ${seconds(clock() - this.heardMs)}` };
   }
 

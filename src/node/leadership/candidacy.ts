@@ -157,7 +157,7 @@ export class Candidacy {
     const others = context.applied.confState.voters.filter((id) => id !== self);
     if (!context.isVoter(self) || others.some((id) => !context.linkTo(id)?.declinesLeadership)) return;
     if (others.length === 0) {
-      const message = `node ${self} is the only voter: nobody else could lead, and writes would stop`;
+      const message = `node ${self} is the only voter: no other node could lead, and writes would stop`;
       throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl member add' });
     }
     throw new RaftctlError('E_REFUSED', `no other voter wants to lead: without node ${self}, writes would stop`, {

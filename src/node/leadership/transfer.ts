@@ -139,7 +139,7 @@ function noSuccessorError({ options, applied }: NodeContext, failures: readonly 
     if (!link.connected) return `node ${link.id} is not connected: ${link.error || 'no connection'}`;
     return link.declinesLeadership ? `node ${link.id} does not want to lead` : [];
   });
-  const message = `there is no other voter that node ${options.id} could hand over to: it leads on`;
+  const message = `there is no other voter that node ${options.id} could hand over to: it remains the leader`;
   return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others], hint: 'raftctl status' });
 }
 

@@ -94,8 +94,7 @@ export class Applier {
 
 function answerOf(outcome: SessionOutcome): ProposalResult | RaftctlError {
   if ('result' in outcome) return outcome;
-  const hint =
-    'a client that is started again takes a new client id, or goes on after the highest sequence it has used';
+  const hint = 'after a restart, use a new client id or continue after the highest sequence used';
   return 'reused' in outcome
     ? new RaftctlError('E_SESSION_REUSED', outcome.reused, { hint })
     : new RaftctlError('E_SESSION_EXPIRED', outcome.expired, { changed: 'unknown', hint });

@@ -27,7 +27,7 @@ export function haltIfLost(context: NodeContext, lost = context.options.store.id
   context.lost = lost;
   context.halt();
   transport.setPeers([]);
-  logger.error('this node has lost entries, or the cluster has: it takes part in nothing any more', {
+  logger.error('this node has lost entries, or the cluster has: it is out of service', {
     what: describeLoss(`node ${id}`, lost),
     hint: `replace it: ${replaceCommand(id)}`,
   });

@@ -105,7 +105,7 @@ export class Fencing {
     const { logger, store } = this.context.options;
     this.context.supersededBy = incarnation;
     this.context.halt();
-    logger.error('the cluster was recovered without this node: it takes part in nothing any more', {
+    logger.error('the cluster was recovered without this node: it is out of service', {
       incarnation,
       own: store.identity.incarnation,
       hint: supersededHint,

@@ -102,7 +102,10 @@ function checkSpec(spec: BootstrapSpec): void {
     throw new RaftctlError('E_USAGE', 'node ids are 1 to 2^53-1');
   const members = new Set(spec.members.map((member) => member.id));
   if (spec.members.length !== ids.length || ids.some((id) => !members.has(id))) {
-    throw new RaftctlError('E_USAGE', 'each voter and learner needs one address, and nobody else has one');
+    throw new RaftctlError(
+      'E_USAGE',
+      'each voter and learner needs exactly one address, and no other node may have one',
+    );
   }
   const addresses = spec.members.map((member) => member.address);
   const shared = addresses.find((address, position) => addresses.indexOf(address) !== position);

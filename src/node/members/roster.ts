@@ -81,7 +81,7 @@ export class Announcements {
     this.byId.set(member.id, { member, said, atMs: this.clock() });
   }
 
-  /** What each node reported about itself. */
+  /** The nodes' reports about themselves. */
   said(): ReadonlyMap<number, SaidFacts> {
     this.forgetOld();
     return new Map([...this.byId].map(([id, { said }]) => [id, said]));

@@ -34,7 +34,7 @@ export class MemberUpdates {
     await this.context.untilLeaderReady({ signal: call.signal, onAbort: () => this.context.notLeaderError() });
     const { configIndex } = this.context.applied;
     if (request.ifConfigIndex !== 0 && request.ifConfigIndex !== configIndex) {
-      const message = `the configuration is that of index ${configIndex}, not ${request.ifConfigIndex}`;
+      const message = `the configuration index is ${configIndex}, not ${request.ifConfigIndex}`;
       throw new RaftctlError('E_CONFLICT', message, { hint: 'raftctl member list' });
     }
     const updated = updatedMember(this.context.members, change);
@@ -97,7 +97,7 @@ export class MemberUpdates {
     this.staleAddress = undefined;
     const { address, logger } = this.context.options;
     this.candidacy.save({ address }).catch((thrown: unknown) => {
-      logger.warn('the address of this node is not remembered', { reason: messageOf(thrown) });
+      logger.warn('could not save the address of this node', { reason: messageOf(thrown) });
     });
   }
 }
@@ -120,7 +120,7 @@ function isLocal(address: string): boolean {
 /** The update as it goes into the log. Empty and absent fields keep their values. */
 function changeOf({ id, address, name, zone, priority }: UpdateMemberRequest): Member {
   if ([address, name, zone, priority].every((field) => field === undefined)) {
-    throw new RaftctlError('E_USAGE', `nothing is to be changed of node ${id}`, {
+    throw new RaftctlError('E_USAGE', `nothing to update for node ${id}`, {
       hint: 'give an address, a name, a zone or a priority',
     });
   }

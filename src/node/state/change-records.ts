@@ -18,12 +18,11 @@ const ENDED_CHANGES_MAX = 128;
 export function beginChange(txn: StateTxn, at: AppliedMark, { record }: BeginChange): ControlOutcome {
   if (record === undefined || record.id === '') return { code: 'E_USAGE', message: 'the change has no id' };
   const known = readChanges(txn);
-  if (known.some(({ id }) => id === record.id)) return conflict(`change ${record.id} of the members is known already`);
+  if (known.some(({ id }) => id === record.id)) return conflict(`membership change ${record.id} already exists`);
   const running = known.find(isRunning);
-  if (running !== undefined)
-    return { code: 'E_CHANGE_RUNNING', message: `change ${running.id} of the members is running` };
+  if (running !== undefined) return { code: 'E_CHANGE_RUNNING', message: `membership change ${running.id} is running` };
   if (at.configIndex !== record.fromIndex) {
-    return conflict(`the configuration is that of index ${at.configIndex} by now, not ${record.fromIndex}`);
+    return conflict(`the configuration index is now ${at.configIndex}, not ${record.fromIndex}`);
   }
   const begun = { ...record, beginIndex: at.index };
   const alike = known.filter((other) => isUnchanged(other) === isUnchanged(begun));
@@ -43,7 +42,7 @@ export function beginChange(txn: StateTxn, at: AppliedMark, { record }: BeginCha
 export function applyChangeStep(txn: StateTxn, at: AppliedMark, step: ChangeStepCommand): ControlOutcome {
   const { id, atMs } = step.value;
   const running = runningChange(txn, id);
-  if (running === undefined) return conflict(`change ${id} of the members is not running`);
+  if (running === undefined) return conflict(`membership change ${id} is not running`);
   const record = { ...running, updatedMs: atMs };
   switch (step.$case) {
     case 'advanceChange':
@@ -52,7 +51,7 @@ export function applyChangeStep(txn: StateTxn, at: AppliedMark, step: ChangeStep
     case 'requestAbort': {
       if (record.abortRequested) break;
       if (isBeyondAbort(record, at.confState)) {
-        return conflict(`change ${id} has made its last configuration: it cannot be taken back any more`);
+        return conflict(`change ${id} has made its last configuration: it can no longer be aborted`);
       }
       const { by, reason } = step.value;
       const text = `the change is to be taken back${by && ` by ${by}`}${reason && `: ${reason}`}`;
@@ -62,7 +61,7 @@ export function applyChangeStep(txn: StateTxn, at: AppliedMark, step: ChangeStep
     }
     case 'requestPromotion': {
       if (record.promotionRequested) break;
-      if (!waitsForPromotion(record)) return conflict(`change ${id} does not wait to be promoted`);
+      if (!waitsForPromotion(record)) return conflict(`change ${id} is not waiting for promotion`);
       const { text, by, reason } = step.value;
       write(txn, { ...record, phase: ChangePhase.CATCHING_UP, text, promotionRequested: true });
       addHistory(txn, at, record, { cause: 'promotion-requested', atMs, text, by, reason });

@@ -158,7 +158,7 @@ const Table = { moment: 0, tombstone: 1 } as const;
 const MOMENT_KEY = Uint8Array.of(Table.moment);
 const FIRST_TOMBSTONE = Uint8Array.of(Table.tombstone);
 
-/** The time of a change. The automatic leave of a joint configuration has none (0), and uses that of the entry. */
+/** The time of a change. The automatic leave of a joint configuration carries 0, and reuses the previous time. */
 function timeOfChange(txn: StateTxn, atMs: number): number {
   const table = scopedTxn(txn, KeyspacePrefix.tombstones);
   if (atMs > 0) table.put(MOMENT_KEY, u64Bytes(atMs));

@@ -67,7 +67,7 @@ export class ReplicatedState {
   describe(data: Uint8Array): string {
     if (data.length === 0) return 'no-op';
     const command = tryDecode(Command, data);
-    if (command === undefined) return `${data.length} bytes that are no command`;
+    if (command === undefined) return `${data.length} bytes that are not a command`;
     if (command.kind === CommandKind.CONTROL)
       return `control ${decodeControl(command.payload).command?.$case ?? 'unknown'}`;
     const { kind, payloads } = proposalsOf(command);

@@ -15,7 +15,7 @@ export function readRevision(view: StateView): number {
 export function skipRevisions(txn: StateTxn, count: number): void {
   const revision = readRevision(txn);
   if (revision + count > Number.MAX_SAFE_INTEGER / 2) {
-    throw new RaftctlError('E_REFUSED', `the store is at revision ${revision}: ${count} more would leave it no room`);
+    throw new RaftctlError('E_REFUSED', `the store is at revision ${revision}: ${count} more would exceed the limit`);
   }
   txn.put(KEY, u64Bytes(revision + count));
 }

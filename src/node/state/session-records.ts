@@ -61,7 +61,7 @@ export function writeResult(txn: StateTxn, client: Uint8Array, sequence: number,
   txn.put(resultKey(client, sequence), concatBytes(u64Bytes(kept.index, kept.term, kept.digest), kept.result));
 }
 
-/** Results per record of a batch, so that each record fits into a snapshot. Must be the same on all nodes. */
+/** Result bytes per batch record, so that each record fits into a snapshot. Must be the same on all nodes. */
 const BATCH_RESULTS_BYTES = 256 * 1024;
 
 /** Stores the results of the sequences from `first` on. Returns the last sequence of each record written. */

@@ -90,7 +90,7 @@ export function applyOnce(
   const client = Buffer.from(session.clientId);
   const known = readSession(txn, client);
   if (known === undefined && session.lowestPending > 1) {
-    return { expired: `the session of client ${session.clientId} is not kept any more` };
+    return { expired: `the session of client ${session.clientId} has expired` };
   }
   if (known !== undefined && session.sequence < known.lowestPending) {
     return {

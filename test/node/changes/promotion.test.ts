@@ -65,7 +65,7 @@ describe('a change that waits to be promoted', () => {
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.ABORTED });
     expect(shape(await cluster.leader())).toBe('123///');
     const promoted = cluster.onLeader(({ node }) => node.promoteChange({ id, reason: '', by: '' }));
-    await expect(promoted).rejects.toThrow('does not wait to be promoted: it is aborted');
+    await expect(promoted).rejects.toThrow('is not waiting for promotion: it is aborted');
   });
 
   it('promotes automatically when a voter has been down long enough', async () => {
@@ -104,7 +104,7 @@ describe('a change that waits to be promoted', () => {
     const { node } = await cluster.leader();
     await cluster.until(() => (node.getChange(id).stuck && node.getChange(id).stillMs > 1500 ? true : undefined));
     expect(node.getChange(id)).toMatchObject({ change: { phase: ChangePhase.READY }, canAbort: true });
-    expect(node.getChange(id).advice[0]).toMatch(/^bring back n4 at .*, which is to vote$/);
+    expect(node.getChange(id).advice[0]).toMatch(/^bring back n4 at .*, which the change needs as a voter$/);
     await cluster.start(4);
     await cluster.until(() => (node.getChange(id).catchUp.some(({ ready }) => ready === true) ? true : undefined));
   });

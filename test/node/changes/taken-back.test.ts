@@ -124,11 +124,11 @@ describe('a joint configuration without one of its majorities', () => {
         { set: 'outgoing', voters: [1, 2, 3], needed: 2, acked: [], missing: [] },
       ]);
       expect(situation.abortObstacle).toBe(
-        'leaving the joint configuration, forwards or back, needs 2 of {3,4,5}: n4, n5 are not in reach',
+        'leaving the joint configuration, forwards or back, needs 2 of {3,4,5}: n4, n5 are unreachable',
       );
       expect(situation.advice).toEqual([
         'bring back one of n4 at 127.0.0.1:7004, n5 at 127.0.0.1:7005: the incoming voters need 2 of {3,4,5}',
-        'if they are lost for good, the last way: raftctl recover plan --from-joint',
+        'if they are lost for good, as a last resort: raftctl recover plan --from-joint',
       ]);
     }
   });
@@ -138,7 +138,7 @@ describe('a joint configuration without one of its majorities', () => {
     for (const node of [1, 2, 3]) {
       const { notedOnly, change: noted } = await abort(cluster.at(node), id);
       expect(notedOnly).toBe(true);
-      expect(noted?.text).toContain('n4, n5 are not in reach');
+      expect(noted?.text).toContain('n4, n5 are unreachable');
       expect(noted?.abortRequested).toBe(false);
     }
     // Only nodes that noted the abort can lead: the returning node has no longer log, and may not campaign.

@@ -65,7 +65,7 @@ export const nodeMutants: readonly Mutant[] = [
       },
       {
         file: 'node/calls/proposing',
-        from: "this.pending.failAll(outcomeUnknown('the leader changed while the proposal was on its way'));",
+        from: "this.pending.failAll(outcomeUnknown('the leader changed while the proposal was in flight'));",
         to: '',
       },
     ],

@@ -39,7 +39,7 @@ const SOMETIMES: readonly string[] = [
   'damaged log refused at start',
   'fault: disk wiped',
   'disk put back',
-  'said: this node has lost entries, or the cluster has: it takes part in nothing any more',
+  'said: this node has lost entries, or the cluster has: it is out of service',
   'fault: taken over by another cluster',
   'fault: wall clock jump',
   'fault: process pause',
