@@ -1,5 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
-
 /** Longer exponents cannot be computed with exactly. */
 const EXPONENT_DIGITS_MAX = 15;
 /** Fast path: these numbers need no normalization. */
@@ -10,11 +8,25 @@ const SHORT_INTEGER = /^-?[1-9]{1,9}$/;
  * are compared exactly, not as doubles. For a duplicate key the last value counts. `jsonProblem` limits the nesting.
  */
 export function sameJson(left: string, right: string): boolean {
-  return left === right || isDeepStrictEqual(parseExactly(left), parseExactly(right));
+  return left === right || same(parseExactly(left), parseExactly(right));
+}
+
+/** A JSON value whose numbers are strings. */
+type Tagged = string | boolean | null | Tagged[] | { [key: string]: Tagged };
+
+/** Deep equality. With `util.isDeepStrictEqual`, comparing nested values takes almost twice as long. */
+function same(left: Tagged | undefined, right: Tagged | undefined): boolean {
+  if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return left === right;
+  if (Array.isArray(left)) {
+    return Array.isArray(right) && left.length === right.length && left.every((item, at) => same(item, right[at]));
+  }
+  if (Array.isArray(right)) return false;
+  const keys = Object.keys(left);
+  return keys.length === Object.keys(right).length && keys.every((key) => same(left[key], right[key]));
 }
 
 /** Parses numbers into exact strings. The prefixes `n` and `s` tell them from real strings. */
-function parseExactly(text: string): unknown {
+function parseExactly(text: string): Tagged {
   const parts: string[] = [];
   let at = 0;
   while (at < text.length) {

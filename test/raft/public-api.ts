@@ -85,7 +85,7 @@ function show(checker: ts.TypeChecker, name: string, declaration: ts.Declaration
   return `${kind} ${name}: ${checker.typeToString(type, declaration, printing)}`;
 }
 
-const printing = ts.TypeFormatFlags.NoTruncation;
+const printing = ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope;
 
 function symbolOf(checker: ts.TypeChecker, declaration: ts.Declaration): ts.Symbol {
   const named = ts.getNameOfDeclaration(declaration);

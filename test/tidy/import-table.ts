@@ -91,7 +91,7 @@ export const areas: readonly Area[] = [
   {
     path: 'src/state-machine',
     areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
-    packages: ['@bufbuild/protobuf', 'node:util'],
+    packages: ['@bufbuild/protobuf'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
     synchronous: true,
   },
