@@ -1,95 +1,73 @@
+import { status } from '@grpc/grpc-js';
 import { messageOf } from '../base/errors.js';
-import {
-  ConnectRequest,
-  type PeerFrame,
-  SendSnapshotRequest,
-  type SnapshotHeader,
-  TransportServiceService,
-} from '../gen/raftctl/v1/transport.js';
-import {
-  decodeBatch,
-  encodeBatch,
-  fieldBytes,
-  LightReader,
-  messagePrefixBytes,
-  withMessagePrefix,
-  writeFieldHead,
-  writeMessagePrefix,
-} from '../wire/index.js';
+import type { PeerFrame, SnapshotHeader } from '../gen/raftctl/v1/transport.js';
+import { ConnectRequest, SendSnapshotRequest, TransportServiceService } from '../gen/raftctl/v1/transport.js';
+import * as wire from '../wire/index.js';
+import { StatusError } from './status-error.js';
 
 /** One frame of a peer stream: a hello, a batch or a ping. */
 export type Frame = NonNullable<PeerFrame['frame']>;
 /** One part of a snapshot stream: the header or a chunk. */
 export type SnapshotPart = NonNullable<SendSnapshotRequest['part']>;
 
-/** Decoded bytes, or why they could not be. Decoding never throws: gRPC would call that an internal error of the server. */
-export type Decoded<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };
-
-function decoding<T>(decode: (bytes: Uint8Array) => T | undefined): (bytes: Buffer) => Decoded<T> {
-  return (bytes) => {
-    try {
-      const value = decode(bytes);
-      return value === undefined ? { ok: false, reason: 'it says nothing' } : { ok: true, value };
-    } catch (thrown) {
-      return { ok: false, reason: messageOf(thrown) };
-    }
-  };
-}
-
-/** Tags of `frame` of ConnectRequest and ConnectResponse, which are the same on the wire, and of `batch` of PeerFrame within it. */
+/** The tags of `ConnectRequest.frame` and `PeerFrame.batch`. `ConnectResponse` has the same encoding. */
 const BATCH_ENVELOPES = [(1 << 3) | 2, (2 << 3) | 2];
+/** The tag of `SendSnapshotRequest.chunk`. */
+const CHUNK_TAG = (2 << 3) | 2;
 
-/** A frame as it goes over the wire, as a message of gRPC. */
+/** `TransportService` with the codecs of this file. */
+export const transportService = {
+  connect: {
+    ...TransportServiceService.connect,
+    requestDeserialize: (message: Buffer) => message,
+    // grpc-js adds its own prefix.
+    responseSerialize: (frame: Buffer) => frame.subarray(wire.messagePrefixBytes),
+  },
+  sendSnapshot: {
+    ...TransportServiceService.sendSnapshot,
+    requestDeserialize: safeDecoder('part', (bytes) => SendSnapshotRequest.decode(bytes).part),
+  },
+};
+
+/** Encodes a frame, including the gRPC prefix. */
 export function encodeFrame(frame: Frame): Buffer {
-  if (frame.$case !== 'batch') return withMessagePrefix(ConnectRequest.encode({ frame: { frame } }).finish());
-  const message = encodeBatch(frame.value.messages, { envelopes: BATCH_ENVELOPES, roomBefore: messagePrefixBytes });
-  writeMessagePrefix(message);
+  if (frame.$case !== 'batch') return wire.withMessagePrefix(ConnectRequest.encode({ frame: { frame } }).finish());
+  const message = wire.encodeBatch(frame.value.messages, BATCH_ENVELOPES, wire.messagePrefixBytes);
+  wire.writeMessagePrefix(message);
   return message;
 }
 
-/** What a message of gRPC holds, both envelopes of the protocol taken off. */
-export const decodeFrame: (message: Buffer) => Decoded<Frame> = decoding((bytes) => {
-  const reader = new LightReader(bytes);
-  if (isWithin(reader, BATCH_ENVELOPES)) return { $case: 'batch', value: { messages: decodeBatch(reader) } };
+/** Decodes a frame without the gRPC prefix. */
+export const decodeFrame = safeDecoder<Frame>('frame', (bytes) => {
+  const reader = new wire.LightReader(bytes);
+  const isOnlyBatch = BATCH_ENVELOPES.every(
+    (tag) => reader.pos < reader.len && reader.uint32() === tag && reader.uint32() === reader.len - reader.pos,
+  );
+  if (isOnlyBatch) return { $case: 'batch', value: { messages: wire.decodeBatch(reader) } };
   return ConnectRequest.decode(bytes).frame?.frame;
 });
 
-/** Goes to where the content of these fields begins, one within the other; false where there is anything else. */
-function isWithin(reader: LightReader, envelopes: readonly number[]): boolean {
-  return envelopes.every(
-    (tag) => reader.pos < reader.len && reader.uint32() === tag && reader.uint32() === reader.len - reader.pos,
-  );
-}
-
-/** Tag of `chunk` of SendSnapshotRequest. */
-const CHUNK_TAG = (2 << 3) | 2;
-
-/** The first message of a snapshot stream, as a message of gRPC. */
 export function encodeSnapshotHeader(value: SnapshotHeader): Buffer {
-  return withMessagePrefix(SendSnapshotRequest.encode({ part: { $case: 'header', value } }).finish());
+  return wire.withMessagePrefix(SendSnapshotRequest.encode({ part: { $case: 'header', value } }).finish());
 }
 
-/** What stands before a chunk of so many bytes, which make it a whole message of gRPC: so the chunk itself is not copied. */
-export function snapshotChunkHead(bytes: number): Buffer {
-  const length = fieldBytes(bytes);
-  const head = Buffer.alloc(messagePrefixBytes + length - bytes);
-  writeMessagePrefix(head, length);
-  writeFieldHead(head, messagePrefixBytes, CHUNK_TAG, bytes);
+/** The bytes that precede a chunk in its gRPC message. Writing them separately avoids a copy of the chunk. */
+export function snapshotChunkHead(chunkBytes: number): Buffer {
+  const length = wire.fieldBytes(chunkBytes);
+  const head = Buffer.alloc(wire.messagePrefixBytes + length - chunkBytes);
+  wire.writeMessagePrefix(head, length);
+  wire.writeFieldHead(head, wire.messagePrefixBytes, CHUNK_TAG, chunkBytes);
   return head;
 }
 
-/** Path of the peer stream. */
-export const connectPath = TransportServiceService.connect.path;
-
-/** The peer stream as the server sees it. grpc-js adds its own prefix to an encoded frame. */
-export const connectMethod = {
-  ...TransportServiceService.connect,
-  requestDeserialize: (message: Buffer) => message,
-  responseSerialize: (frame: Buffer) => frame.subarray(messagePrefixBytes),
-};
-
-/** The snapshot stream: header and chunks one way, one empty answer. */
-export const sendSnapshotMethod = {
-  ...TransportServiceService.sendSnapshot,
-  requestDeserialize: decoding((bytes) => SendSnapshotRequest.decode(bytes).part),
-};
+/** Makes a decoder return its error. grpc-js would report a thrown error as a fault of the server. */
+function safeDecoder<T>(name: string, decode: (bytes: Buffer) => T | undefined): (bytes: Buffer) => T | StatusError {
+  const invalid = (reason: string) => new StatusError(status.INVALID_ARGUMENT, `a ${name} cannot be read: ${reason}`);
+  return (bytes) => {
+    try {
+      return decode(bytes) ?? invalid('it is empty');
+    } catch (thrown) {
+      return invalid(messageOf(thrown));
+    }
+  };
+}

@@ -1,103 +1,65 @@
 import { status } from '@grpc/grpc-js';
 import { assert } from '../base/assert.js';
 import { messageOf } from '../base/errors.js';
-import type { Logger } from '../base/logger.js';
 import { otherInstance } from '../base/peer-facts.js';
-import type { QuietLog } from '../base/quiet-log.js';
-import type { Random } from '../base/random.js';
 import type { Message } from '../gen/raft/v1/raft.js';
-import type { Member, NodeAbilities } from '../gen/raftctl/v1/member.js';
 import type { PeerHello } from '../gen/raftctl/v1/transport.js';
-import type { LinkStatus, MonotonicClock, PeerIdentity, TransportEvents } from '../node/ports.js';
-import type { AcceptedStream } from './accepted-stream.js';
-import { admit } from './admission.js';
-import { BackOff } from './back-off.js';
-import type { Frame } from './frame-codec.js';
-import { checkHello, makeHello, type ToldCommit } from './hello.js';
-import { LiveStream, type Whereabouts } from './live-stream.js';
-import { PeerAddresses } from './peer-addresses.js';
+import type { LinkStatus } from '../node/ports.js';
+import type { TransportContext } from './context.js';
+import { admit, checkHello, makeHello, type ShownCertificate, type ToldCommit } from './hello.js';
+import { LiveStream } from './live-stream.js';
 import { PeerQueue } from './peer-queue.js';
-import type { PeerStream } from './peer-stream.js';
-import type { TransportConfig } from './transport-config.js';
+import { PeerStream } from './peer-stream.js';
+import { BackOff, PeerAddresses } from './reconnect.js';
+import type { CallStatus } from './status-error.js';
 
-/** What a link needs of the world. */
-export interface LinkContext {
-  readonly identity: PeerIdentity;
-  readonly events: TransportEvents;
-  readonly config: TransportConfig;
-  readonly clock: MonotonicClock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly quietLog: QuietLog;
-  readonly whereabouts: Whereabouts;
-  /** Opens a stream to an address, at which this node is expected. */
-  dial(address: string, id: number): PeerStream;
-}
-
-/** What a peer said of itself when it connected. */
-type PeerFacts = Pick<LinkStatus, 'instance' | 'version'>;
-
-/** A stream of the peer's, with the hello that was found good. */
-interface IntroducedStream {
-  readonly stream: AcceptedStream;
+/** A stream that the peer dialled, after its hello. */
+export interface InboundStream {
+  readonly stream: PeerStream;
   readonly hello: PeerHello;
+  readonly certificate: ShownCertificate | undefined;
 }
 
 type LinkState =
-  /** No stream: about to dial, or not allowed to. */
   | { readonly kind: 'idle' }
-  /** This node's hello is on its way; messages wait. `held` is a stream of the peer's that is taken if this one fails. */
-  | {
-      readonly kind: 'dialling';
-      readonly stream: PeerStream;
-      readonly address: string;
-      readonly timer: NodeJS.Timeout;
-      readonly held: IntroducedStream | undefined;
-    }
-  | {
-      readonly kind: 'live';
-      readonly live: LiveStream;
-      /** The address that was dialled; undefined if the peer dialled. */
-      readonly address: string | undefined;
-      readonly peer: PeerFacts;
-    }
-  /** The last attempt failed, or the last stream broke; the next attempt follows once there is something to send. */
+  /** Waiting for the peer's hello. `held` is the fallback if this stream fails. */
+  | { readonly kind: 'dialling'; readonly stream: PeerStream; readonly address: string; readonly held?: InboundStream }
+  /** `address` is undefined if the peer dialled. */
+  | { readonly kind: 'live'; readonly live: LiveStream; readonly address: string | undefined }
   | { readonly kind: 'backing-off'; readonly timer: NodeJS.Timeout }
   | { readonly kind: 'closed' };
 
-/** A peer that is well says something once a second. After so many milliseconds another process may have taken its place. */
+/** A healthy peer pings once per second. After this much silence, another process may replace it. */
 const silentMs = 3000;
 
 /**
- * The connection to one peer: at most one live stream, whoever dialled it, and the messages that wait for it.
+ * The link to one peer: a message queue and at most one live stream, which either side may have dialled.
  *
- * Where both nodes dial at once, the stream that the lower id dialled stays. It is settled at the hello, before a message is on either:
- *  1. a dialler sends its hello and then nothing until the other hello is there;
- *  2. the higher id takes the other's stream and gives up its own;
- *  3. the lower id lets the other's hello wait until its own dialling has succeeded, and then refuses it with ABORTED; or until it has
- *     failed, and then takes it: two nodes of which only one can reach the other are connected all the same.
- * So no message is ever on the stream that loses, and all wait in the one queue for the stream that wins.
+ * If both nodes dial at once, the stream of the lower id wins. The losing stream never carries a message:
+ *  1. A dialling node sends only its hello until it receives the peer's hello.
+ *  2. The higher id accepts the inbound stream and cancels its own.
+ *  3. The lower id holds the inbound stream. If its own dial succeeds, it refuses the held stream with ABORTED.
+ *     Otherwise it accepts it, so the nodes connect even if only one can reach the other.
  */
 export class PeerLink {
-  private state: LinkState = { kind: 'idle' };
   readonly addresses: PeerAddresses;
+  private state: LinkState = { kind: 'idle' };
   private readonly queue: PeerQueue;
   private readonly backOff: BackOff;
-  /** A message did not fit, and the queue has not been empty since. */
+  /** Whether a message was dropped since the queue was last empty. */
   private overflowing = false;
-  private lastSeenAt: number | undefined;
-  /** As the peer said when it last connected. */
-  private abilities: NodeAbilities | undefined;
-  /** As the peer last told, connected or not: it is told when it comes back. */
-  private told: ToldCommit | undefined;
-  /** Why there was no stream the last time; undefined before. */
+  /** The current or most recent live stream. */
+  private latest: LiveStream | undefined;
+  /** The last commit that the peer reported. The next hello returns it, so that the peer can detect lost entries. */
+  private peerCommit: ToldCommit | undefined;
+  /** Why the last stream or dial ended. */
   private error: string | undefined;
 
-  /** @param address undefined for a node that is no member: it is answered, never dialled */
+  /** @param address undefined if the peer is not a member; it is then never dialled */
   constructor(
     readonly id: number,
     address: string | undefined,
-    private readonly context: LinkContext,
+    private readonly context: TransportContext,
   ) {
     const { config, random } = context;
     this.addresses = new PeerAddresses(address);
@@ -105,259 +67,217 @@ export class PeerLink {
     this.backOff = new BackOff(config.backOffMinMs, config.backOffMaxMs, random);
   }
 
+  get isMember(): boolean {
+    return this.addresses.listed !== undefined;
+  }
+
   get isLive(): boolean {
     return this.state.kind === 'live';
   }
 
-  /** Whether a stream is up or being made. */
   get inUse(): boolean {
-    return this.state.kind === 'live' || this.state.kind === 'dialling';
+    return this.isLive || this.state.kind === 'dialling';
   }
 
-  /** Queues a message; one that does not fit is dropped, which is said once until the queue has been empty. */
+  /** Queues a message, or drops it if it does not fit. Reports only the first drop until the queue empties. */
   push(message: Message): void {
     const outcome = this.queue.push(message);
     if (outcome === 'queued') return;
-    if (outcome === 'too-large') {
-      this.context.quietLog.warn(`too-large ${this.id}`, 'message is too large to send', { peer: this.id });
-    }
+    const { quietLog, events } = this.context;
+    const peer = this.id;
+    if (outcome === 'too-large') quietLog.warn(`too-large ${peer}`, 'message is too large to send', { peer });
     if (this.overflowing) return;
     this.overflowing = true;
-    this.context.quietLog.warn(`full ${this.id}`, 'messages to a peer dropped', { peer: this.id, reason: outcome });
-    this.context.events.onUnreachable(this.id);
+    quietLog.warn(`full ${peer}`, 'messages to a peer dropped', { peer, reason: outcome });
+    events.onUnreachable(peer);
   }
 
   /**
-   * Sends what waits as far as there is room; dials where there is no stream. A member is dialled although nothing waits for it: a node
-   * tells from its links whether a quorum is there, and finds a candidate's stream open when the leader is gone.
+   * Sends queued messages, or dials. Dials even if the queue is empty: the links show whether a quorum is reachable,
+   * and an election must not wait for connections.
    */
   flush(): void {
     if (this.state.kind === 'live') {
       this.state.live.flush(this.queue);
     } else if (this.state.kind === 'idle') {
-      const address = this.addresses.next(this.context.whereabouts.seeds());
+      const address = this.addresses.next(this.context.freeSeeds());
       if (address === undefined) this.queue.clear();
       else this.dial(address);
     }
     if (this.queue.length === 0) this.overflowing = false;
   }
 
-  /**
-   * The peer is a member: takes its address. A peer that connected with another data directory before the members knew that is cut off.
-   */
-  setMember({ address }: Member): void {
-    const { state, context } = this;
-    const instance = context.identity.instanceOf(this.id);
-    if (state.kind === 'live' && instance !== undefined && instance !== state.peer.instance) {
-      const reason = otherInstance(this.id, state.peer.instance, instance);
-      state.live.abort(reason);
-      this.failed(`refused: ${reason}`);
+  /** Applies the member list. Disconnects a peer that turns out to have the wrong data directory. */
+  setMember(address: string): void {
+    const instance = this.context.identity.instanceOf(this.id);
+    if (this.state.kind === 'live' && instance !== undefined && instance !== this.state.live.hello.instance) {
+      const reason = otherInstance(this.id, this.state.live.hello.instance, instance);
+      this.state.live.abort(reason);
+      this.onFailure(`refused: ${reason}`);
     }
-    this.setAddress(address);
-  }
 
-  private setAddress(address: string): void {
     const { state } = this;
     if (address === this.addresses.listed || state.kind === 'closed') return;
     this.addresses.list(address);
-    // A stream that the peer dialled leads to it wherever it is.
+    // An inbound stream reaches the peer at any address.
     if (state.kind === 'live' && (state.address === undefined || state.address === address)) return;
-    const wasLive = state.kind === 'live';
-    this.leaveState('address changed');
+    this.reset('address changed');
     this.backOff.reset();
-    this.state = { kind: 'idle' };
-    if (wasLive) this.context.events.onUnreachable(this.id);
     this.flush();
   }
 
-  /** A stream of the peer, whose hello was found good: takes it, or refuses it where this node's own is preferred. */
-  accept(stream: AcceptedStream, hello: PeerHello): void {
-    const { state } = this;
-    const twin = this.twinOf(hello);
-    if (twin !== undefined) {
-      const reason = `node ${this.id} runs at ${twin}: a second process with a copy of its data takes no part`;
-      this.context.quietLog.warn(`twin ${this.id}`, 'peer refused', { peer: this.id, address: hello.address, reason });
+  /** Uses, holds or refuses an inbound stream whose hello has passed the checks. */
+  accept(inbound: InboundStream): void {
+    const { state, id, context } = this;
+    const { stream, hello } = inbound;
+    const isLower = context.identity.nodeId < id;
+    if (this.isDuplicateProcess(hello)) {
+      const reason = `node ${id} runs at ${this.addresses.present}: a second process with a copy of its data takes no part`;
+      context.quietLog.warn(`duplicate ${id}`, 'peer refused', { peer: id, address: hello.address, reason });
       stream.abort(status.FAILED_PRECONDITION, reason);
-      return;
-    }
-    const lower = this.context.identity.nodeId < this.id;
-    if (state.kind === 'dialling' && lower) {
+    } else if (state.kind === 'dialling' && isLower) {
       state.held?.stream.abort(status.ABORTED, 'replaced by a newer stream');
-      this.state = { ...state, held: { stream, hello } };
-    } else if (state.kind === 'closed' || (state.kind === 'live' && state.live.stream.dialled && lower)) {
-      this.refuse(stream);
+      this.state = { ...state, held: inbound };
+    } else if (state.kind === 'closed' || (state.kind === 'live' && state.live.stream.dialled && isLower)) {
+      this.refuse(inbound);
     } else {
-      this.take({ stream, hello });
+      this.use(inbound);
     }
   }
 
-  /** Where the peer runs, if the speaker is another process. One that was started elsewhere is heard once the old one is silent. */
-  private twinOf({ address }: PeerHello): string | undefined {
-    const { context, addresses, lastSeenAt } = this;
-    const isHeard = this.isLive && lastSeenAt !== undefined && context.clock() - lastSeenAt < silentMs;
-    const known = addresses.present;
-    return isHeard && known !== undefined && address !== '' && address !== known ? known : undefined;
-  }
-
-  /** Tells the peer whether this node wants to lead, where there is a stream; a new one begins with that. */
-  announceIntent(): void {
-    if (this.state.kind === 'live') this.state.live.announceIntent();
+  /** Sends this node's state without waiting for the next regular ping. */
+  pingNow(): void {
+    if (this.state.kind === 'live') this.state.live.pingNow();
   }
 
   status(): LinkStatus {
-    const { state } = this;
-    const connected = state.kind === 'live';
+    const { latest } = this;
+    const live = this.isLive ? latest : undefined;
     return {
       id: this.id,
       address: this.addresses.listed ?? '',
-      connected,
-      lastSeenMs: this.lastSeenAt === undefined ? undefined : this.context.clock() - this.lastSeenAt,
-      rttMs: connected ? state.live.rttMs : undefined,
-      clockOffsetMs: connected ? state.live.clockOffsetMs : undefined,
-      error: connected ? '' : (this.error ?? (this.inUse ? 'dialled, no answer yet' : 'not dialled yet')),
-      isUntried: !connected && this.error === undefined,
-      declinesLeadership: connected ? state.live.declinesLeadership : undefined,
-      space: connected ? state.live.space : undefined,
-      saysAddress: connected ? this.addresses.elsewhere : undefined,
-      hasMoved: connected && state.live.hasMoved,
-      abilities: this.abilities,
-      ...(connected ? state.peer : {}),
+      connected: this.isLive,
+      error: live ? '' : (this.error ?? (this.inUse ? 'dialled, no answer yet' : 'not dialled yet')),
+      isUntried: !live && this.error === undefined,
+      lastSeenMs: latest && this.context.clock() - latest.lastSeenAt,
+      abilities: latest && (latest.hello.abilities ?? { features: [], certificateNames: [] }),
+      instance: live?.hello.instance,
+      version: live?.hello.version,
+      rttMs: live?.pulse.rttMs,
+      clockOffsetMs: live?.pulse.clockOffsetMs,
+      declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),
+      space: live?.lastPing?.space,
+      hasMoved: live?.lastPing?.hasMoved ?? false,
+      saysAddress: live && this.addresses.elsewhere,
     };
   }
 
-  /** Ends the stream once what was written is sent, and drops the queue. Resolves when the stream is over. */
+  /** Drops the queue and ends the stream gracefully. */
   async close(): Promise<void> {
     const { state } = this;
     this.queue.clear();
-    // The last ping tells how far this node has committed. The peer reminds it of that when it comes back.
-    if (state.kind === 'live') state.live.announceIntent();
-    if (state.kind !== 'live') this.leaveState('stopping');
+    // The last ping carries this node's commit index, which the peer returns after a restart.
+    if (state.kind === 'live') state.live.pingNow();
+    else this.reset('stopping');
     this.state = { kind: 'closed' };
     if (state.kind === 'live') await state.live.end();
   }
 
+  /** Whether the hello comes from another address while the peer still responds at its known one. */
+  private isDuplicateProcess({ address }: PeerHello): boolean {
+    const responds = this.state.kind === 'live' && this.context.clock() - this.state.live.lastSeenAt < silentMs;
+    const known = this.addresses.present;
+    return responds && known !== undefined && address !== '' && address !== known;
+  }
+
   private dial(address: string): void {
-    const { context } = this;
     let stream: PeerStream;
     try {
-      stream = context.dial(address, this.id);
+      stream = PeerStream.dial(address, this.context.tlsFor(this.id), this.context.config);
     } catch (thrown) {
-      this.failed(messageOf(thrown));
+      this.onFailure(messageOf(thrown));
       return;
     }
-    const timer = setTimeout(() => stream.fail(status.DEADLINE_EXCEEDED, 'no answer'), context.config.helloTimeoutMs);
-    this.state = { kind: 'dialling', stream, address, timer, held: undefined };
-    stream.listen({
-      onFrame: (frame) => {
-        try {
-          this.answered(stream, frame);
-        } catch (thrown) {
-          stream.fail(status.INTERNAL, messageOf(thrown));
-        }
-      },
-      onWritable: () => {},
-      onClosed: (reason, code, incarnation) => {
-        if (incarnation !== undefined && incarnation > context.identity.incarnation) {
-          context.events.onSuperseded?.(this.id, incarnation, { address, isDialled: true });
-        }
-        this.dialEnded(stream, reason, code);
-      },
-    });
-    stream.write({ $case: 'hello', value: makeHello(context.identity, this.id, this.told) });
+    this.state = { kind: 'dialling', stream, address };
+    stream.awaitHello(
+      (hello) => this.onDialAnswered(stream, hello),
+      (ended) => this.onDialEnded(stream, address, ended),
+    );
+    this.sendHello(stream);
   }
 
-  /** The other side's first frame is there. */
-  private answered(stream: PeerStream, frame: Frame): void {
-    if (frame.$case !== 'hello') {
-      stream.fail(status.INVALID_ARGUMENT, 'the first frame is not a hello');
-      return;
+  private onDialAnswered(stream: PeerStream, hello: PeerHello): void {
+    const verdict = admit(hello, this.context.identity, this.context.events, { dialled: this.id });
+    if (verdict.kind === 'refused') {
+      stream.fail(verdict.code, `refused: ${verdict.reason}`);
+    } else if (this.state.kind === 'dialling' && this.state.stream === stream) {
+      if (this.state.held !== undefined) this.refuse(this.state.held);
+      this.goLive(stream, hello, this.state.address);
     }
+  }
+
+  private onDialEnded(stream: PeerStream, address: string, { code, details, incarnation }: CallStatus): void {
     const { identity, events } = this.context;
-    const admission = admit(frame.value, identity, events, { dialled: this.id });
-    if (admission.kind === 'refused') {
-      stream.fail(admission.code, `refused: ${admission.reason}`);
-      return;
+    if (incarnation !== undefined && incarnation > identity.incarnation) {
+      events.onSuperseded?.(this.id, incarnation, { address, isDialled: true });
     }
     if (this.state.kind !== 'dialling' || this.state.stream !== stream) return;
-    const { timer, held, address } = this.state;
-    clearTimeout(timer);
-    if (held !== undefined) this.refuse(held.stream);
-    this.goLive(stream, frame.value, address);
-  }
-
-  private dialEnded(stream: PeerStream, reason: string, code: status): void {
-    if (this.state.kind !== 'dialling' || this.state.stream !== stream) return;
-    const { timer, held, address } = this.state;
-    clearTimeout(timer);
+    const { held } = this.state;
     this.state = { kind: 'idle' };
     if (code !== status.ABORTED) this.addresses.failed();
-    // What is known of the members may be another now than when the stream was found good.
-    if (held?.stream.isOpen && this.isStillGood(held)) this.take(held);
-    // The peer dials this node itself: what waits goes over that stream.
-    else if (code === status.ABORTED) this.restFor(reason);
-    // That it is not at one of the other addresses is no news.
-    else this.failed(address === this.addresses.listed ? reason : (this.error ?? reason));
+    // Check the hello again, because the membership may have changed while the stream was held.
+    if (held?.stream.isOpen && checkHello(held.hello, identity, held).kind === 'accepted') this.use(held);
+    // The peer is dialling this node, so keep the queue for its stream.
+    else if (code === status.ABORTED) this.retryLater(details);
+    // The error at the listed address is more useful than one at a guessed address.
+    else this.onFailure(address === this.addresses.listed ? details : (this.error ?? details));
   }
 
-  private refuse(stream: PeerStream): void {
+  private refuse({ stream }: InboundStream): void {
     stream.abort(status.ABORTED, `node ${this.context.identity.nodeId} dials node ${this.id} itself`);
   }
 
-  /** Makes the peer's stream the live one, in place of whatever there was, and answers its hello. */
-  private take({ stream, hello }: IntroducedStream): void {
-    const wasLive = this.state.kind === 'live';
-    this.leaveState('replaced by a newer stream');
-    if (wasLive) this.context.events.onUnreachable(this.id);
-    stream.write({ $case: 'hello', value: makeHello(this.context.identity, this.id, this.told) });
+  private use({ stream, hello }: InboundStream): void {
+    this.reset('replaced by a newer stream');
+    this.sendHello(stream);
     this.goLive(stream, hello, undefined);
   }
 
-  /** Whether a hello that was found good is so still. */
-  private isStillGood({ stream: { certificate }, hello }: IntroducedStream): boolean {
-    return checkHello(hello, this.context.identity, { certificate }).kind === 'accepted';
+  private sendHello(stream: PeerStream): void {
+    stream.write({ $case: 'hello', value: makeHello(this.context.identity, this.id, this.peerCommit) });
   }
 
-  /** @param address that was dialled; undefined if the peer dialled */
   private goLive(stream: PeerStream, hello: PeerHello, address: string | undefined): void {
-    const { context } = this;
     assert(stream.isOpen, 'a stream that goes live is open');
-    const live = new LiveStream(stream, this.id, context, {
-      onHeard: (nowMs) => {
-        this.lastSeenAt = nowMs;
-      },
+    const live = new LiveStream(stream, hello, this.context, {
       onCommitted: (entry) => {
-        this.told = { ...entry, instance: hello.instance };
+        this.peerCommit = { ...entry, instance: hello.instance };
       },
-      onRoom: () => this.flush(),
-      onBroken: (reason) => {
-        if (this.state.kind === 'live' && this.state.live === live) this.failed(reason);
+      flush: () => this.flush(),
+      onClosed: (reason) => {
+        if (this.isLive && this.latest === live) this.onFailure(reason);
       },
     });
-    const { instance, version } = hello;
-    this.abilities = hello.abilities ?? { features: [], certificateNames: [] };
-    this.state = { kind: 'live', live, address, peer: { instance, version } };
+    this.state = { kind: 'live', live, address };
+    this.latest = live;
     this.addresses.answered(address, hello.address);
-    this.lastSeenAt = context.clock();
     this.backOff.reset();
-    context.logger.info('peer connected', { peer: this.id, dialled: stream.dialled });
+    this.context.logger.info('peer connected', { peer: this.id, dialled: stream.dialled });
     stream.resume();
     this.flush();
   }
 
-  /** There was a stream, or an attempt at one, and now there is none: what waited is dropped, for Raft sends again what is newer. */
-  private failed(reason: string): void {
+  /** Drops the queue, because Raft resends anything that is still needed. */
+  private onFailure(reason: string): void {
     const { quietLog, events } = this.context;
-    quietLog.warn(`down ${this.id} ${reason}`, 'peer not connected', {
-      peer: this.id,
-      address: this.addresses.listed,
-      reason,
-    });
+    const fields = { peer: this.id, address: this.addresses.listed, reason };
+    quietLog.warn(`down ${this.id} ${reason}`, 'peer not connected', fields);
     this.queue.clear();
-    this.restFor(reason);
+    this.retryLater(reason);
     events.onUnreachable(this.id);
   }
 
-  private restFor(reason: string): void {
+  private retryLater(reason: string): void {
     this.error = reason;
     const timer = setTimeout(() => {
       this.state = { kind: 'idle' };
@@ -366,15 +286,19 @@ export class PeerLink {
     this.state = { kind: 'backing-off', timer };
   }
 
-  /** Ends what the present state holds. The caller says what comes next. */
-  private leaveState(why: string): void {
+  /** Cancels the streams or the timer of the current state, and becomes idle. */
+  private reset(reason: string): void {
     const { state } = this;
-    if (state.kind === 'dialling' || state.kind === 'backing-off') clearTimeout(state.timer);
-    if (state.kind === 'dialling') {
-      state.stream.abort(status.ABORTED, why);
-      state.held?.stream.abort(status.ABORTED, why);
+    this.state = { kind: 'idle' };
+    this.error = reason;
+    if (state.kind === 'backing-off') {
+      clearTimeout(state.timer);
+    } else if (state.kind === 'dialling') {
+      state.stream.abort(status.ABORTED, reason);
+      state.held?.stream.abort(status.ABORTED, reason);
+    } else if (state.kind === 'live') {
+      state.live.abort(reason);
+      this.context.events.onUnreachable(this.id);
     }
-    if (state.kind === 'live') state.live.abort(why);
-    this.error = why;
   }
 }

@@ -1,65 +1,110 @@
 import type { Readable, Writable } from 'node:stream';
-import { status } from '@grpc/grpc-js';
+import { Metadata, type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { deferred } from '../base/deferred.js';
-import { decodeFrame, encodeFrame, type Frame } from './frame-codec.js';
-import { describeStatus } from './link-error.js';
+import { messageOf } from '../base/errors.js';
+import type { PeerHello } from '../gen/raftctl/v1/transport.js';
+import { MessageReader } from '../wire/index.js';
+import type { PeerTls } from './context.js';
+import { DialledCall } from './dialled-call.js';
+import { decodeFrame, encodeFrame, type Frame, transportService } from './frame-codec.js';
+import { type CallStatus, describeStatus, incarnationKey, StatusError } from './status-error.js';
+import { FRAME_BYTES_MAX, type TransportConfig } from './transport-config.js';
 
-/** What a stream tells whoever holds it. */
-export interface StreamListener {
+/** The server side of a `Connect` call. Its messages are encoded frames. */
+export type ConnectCall = ServerDuplexStream<Buffer, Buffer>;
+
+interface StreamListener {
   onFrame(frame: Frame): void;
-  /** There is room again after `canWrite` was false. */
-  onWritable(): void;
-  /**
-   * It is over, and not by this side. Called once at most, and never after `end` or `abort`.
-   * @param incarnation of the side that refused this one, where it says so
-   */
-  onClosed(reason: string, code: status, incarnation?: number): void;
+  /** `canWrite` has become true again. */
+  onWritable?(): void;
+  /** The stream has failed or the peer has ended it. Called at most once, and never after `end` or `abort`. */
+  onClosed(status: CallStatus): void;
 }
 
-/** Key of the trailing metadata by which a node tells whom it refuses which incarnation of the cluster it is of. */
-export const incarnationKey = 'raftctl-incarnation';
-
-/**
- * One gRPC stream between two nodes, the same for both sides but for how it begins and ends.
- * Holds the caller to what fits: HTTP/2 would buffer without end.
- * A frame that cannot be decoded ends the stream with INVALID_ARGUMENT.
- */
-export abstract class PeerStream {
-  /** Whether this node dialled it. */
-  abstract readonly dialled: boolean;
-  private listener: StreamListener | undefined;
+/** One side of a `Connect` call: frames in both directions, with a bounded send buffer. */
+export class PeerStream {
+  listener: StreamListener | undefined;
   private open = true;
   private unsentBytes = 0;
-  /** Somebody was told that there is no room. */
-  private awaited = false;
-  /** Resolves when nothing more happens on the stream, whoever ended it. */
-  private readonly over = deferred<void>();
+  /** Whether the listener waits for `onWritable`. */
+  private isBlocked = false;
+  private helloTimer: NodeJS.Timeout | undefined;
+  private readonly finished = deferred<void>();
 
-  protected constructor(
-    protected readonly stream: Readable & Writable,
-    private readonly unsentBytesMax: number,
+  private constructor(
+    /** Whether this node dialled. */
+    readonly dialled: boolean,
+    private readonly stream: Readable & Writable,
+    private readonly config: TransportConfig,
+    private readonly cancel: (status: CallStatus) => void,
   ) {
-    stream.on('close', () => this.over.resolve());
+    stream.on('close', () => this.finished.resolve());
   }
 
-  /** Ends it at once; the other side is told why where it dialled. */
-  protected abstract breakOff(code: status, details: string, incarnation?: number): void;
+  /** The client side. A failure to connect closes the stream. @throws RaftctlError E_USAGE for a malformed address */
+  static dial(address: string, tls: PeerTls | undefined, config: TransportConfig): PeerStream {
+    const call = new DialledCall(address, tls, transportService.connect.path, (status) => peer.onEnded(status));
+    const peer: PeerStream = new PeerStream(true, call.stream, config, () => call.hangUp());
+    const reader = new MessageReader(checkPrefix);
+    call.stream.on('data', (chunk: Buffer) => {
+      if (!peer.open) return;
+      reader.push(chunk);
+      try {
+        for (let message = reader.next(); message !== undefined; message = reader.next()) peer.onMessage(message);
+      } catch (thrown) {
+        if (!(thrown instanceof StatusError)) throw thrown;
+        peer.fail(thrown.code, thrown.details);
+      }
+    });
+    return peer;
+  }
 
-  /** False once it is over, or ended by this side. */
+  /** The server side. */
+  static accept(call: ConnectCall, config: TransportConfig): PeerStream {
+    const peer = new PeerStream(false, call, config, ({ code, details, incarnation }) => {
+      const metadata = new Metadata();
+      if (incarnation !== undefined) metadata.set(incarnationKey, String(incarnation));
+      call.emit('error', { code, details: details.toWellFormed(), metadata });
+    });
+    call.on('data', (message: Buffer) => peer.onMessage(message));
+    call.on('end', () => {
+      peer.onEnded({ code: status.OK, details: '' });
+      call.end();
+    });
+    call.on('close', () => peer.onEnded({ code: status.CANCELLED, details: '' }));
+    return peer;
+  }
+
   get isOpen(): boolean {
     return this.open;
   }
 
-  /** Says who is told from now on. */
-  listen(listener: StreamListener): void {
-    this.listener = listener;
+  /** Requires a hello as the first frame, within the hello timeout. An accepted stream then pauses until `resume`. */
+  awaitHello(onHello: (hello: PeerHello) => void, onClosed: StreamListener['onClosed'] = () => {}): void {
+    const silence = this.dialled ? 'no answer' : 'no hello came';
+    this.helloTimer = setTimeout(() => this.fail(status.DEADLINE_EXCEEDED, silence), this.config.helloTimeoutMs);
+    const onFrame = (frame: Frame) => {
+      clearTimeout(this.helloTimer);
+      if (!this.dialled) this.stream.pause();
+      try {
+        if (frame.$case === 'hello') onHello(frame.value);
+        else this.fail(status.INVALID_ARGUMENT, 'the first frame is not a hello');
+      } catch (thrown) {
+        this.fail(status.INTERNAL, messageOf(thrown));
+      }
+    };
+    this.listener = { onFrame, onClosed };
   }
 
-  /** Whether another frame may be written now; where not, `onWritable` follows. */
+  resume(): void {
+    this.stream.resume();
+  }
+
+  /** Whether the send buffer has space. If not, `onWritable` follows. */
   canWrite(): boolean {
-    const room = this.open && this.unsentBytes < this.unsentBytesMax;
-    if (!room) this.awaited = true;
-    return room;
+    const hasSpace = this.open && this.unsentBytes < this.config.unsentBytesMax;
+    if (!hasSpace) this.isBlocked = true;
+    return hasSpace;
   }
 
   write(frame: Frame): void {
@@ -68,69 +113,61 @@ export abstract class PeerStream {
     this.unsentBytes += bytes.length;
     this.stream.write(bytes, () => {
       this.unsentBytes -= bytes.length;
-      this.wake();
+      if (!this.isBlocked || !this.canWrite()) return;
+      this.isBlocked = false;
+      this.listener?.onWritable?.();
     });
   }
 
-  /** Stops reading: no `onFrame` until `resume`. */
-  pause(): void {
-    this.stream.pause();
-  }
-
-  resume(): void {
-    this.stream.resume();
-  }
-
-  /** Ends it once all that was written is sent, at the latest after `graceMs`. Resolves when it is over. */
-  async end(graceMs: number): Promise<void> {
-    if (!this.open) return;
-    this.open = false;
+  /** Ends the stream gracefully. Cancels it if that takes longer than `closeMs`. */
+  async end(): Promise<void> {
+    if (!this.markClosed()) return;
     this.stream.end();
-    const patience = deferred<void>();
     const timer = setTimeout(() => {
-      this.breakOff(status.ABORTED, 'ended');
-      patience.resolve();
-    }, graceMs);
-    await Promise.race([this.over.promise, patience.promise]);
+      this.cancel({ code: status.ABORTED, details: 'ended' });
+      this.finished.resolve();
+    }, this.config.closeMs);
+    await this.finished.promise;
     clearTimeout(timer);
   }
 
-  /**
-   * Ends it at once; the other side is told why where it dialled.
-   * @param incarnation of this node, where that is why
-   */
+  /** Ends the stream at once. The peer receives the status only if it dialled. */
   abort(code: status, details: string, incarnation?: number): void {
-    if (!this.open) return;
-    this.open = false;
-    this.breakOff(code, details, incarnation);
-    // What still comes is thrown away, so that the end of it is seen.
+    if (!this.markClosed()) return;
+    this.cancel({ code, details, incarnation });
+    // Discard the remaining input, so that the stream can finish.
     this.stream.resume();
   }
 
-  /** Ends it for what the other side did, and says so to both sides. */
+  /** Aborts the stream and notifies the listener. */
   fail(code: status, details: string): void {
     if (!this.open) return;
     this.abort(code, details);
-    this.listener?.onClosed(details, code);
+    this.listener?.onClosed({ code, details });
   }
 
-  /** The other side has ended it, or it broke. */
-  protected closed(code: status, details: string, incarnation?: number): void {
-    if (!this.open) return;
-    this.open = false;
-    this.listener?.onClosed(describeStatus(code, details).text, code, incarnation);
-  }
-
-  protected take(message: Buffer): void {
+  private onMessage(message: Buffer): void {
     if (!this.open) return;
     const frame = decodeFrame(message);
-    if (frame.ok) this.listener?.onFrame(frame.value);
-    else this.fail(status.INVALID_ARGUMENT, `a frame cannot be read: ${frame.reason}`);
+    if (frame instanceof StatusError) this.fail(frame.code, frame.details);
+    else this.listener?.onFrame(frame);
   }
 
-  private wake(): void {
-    if (!this.awaited || !this.open || this.unsentBytes >= this.unsentBytesMax) return;
-    this.awaited = false;
-    this.listener?.onWritable();
+  private onEnded(ended: CallStatus): void {
+    if (this.markClosed()) this.listener?.onClosed({ ...ended, details: describeStatus(ended).text });
   }
+
+  /** Returns false if the stream was already closed. */
+  private markClosed(): boolean {
+    const wasOpen = this.open;
+    this.open = false;
+    clearTimeout(this.helloTimer);
+    return wasOpen;
+  }
+}
+
+function checkPrefix(length: number, isCompressed: boolean): void {
+  if (isCompressed) throw new StatusError(status.UNIMPLEMENTED, 'messages of peers are not compressed');
+  if (length <= FRAME_BYTES_MAX) return;
+  throw new StatusError(status.RESOURCE_EXHAUSTED, `a frame of ${length} bytes is larger than ${FRAME_BYTES_MAX}`);
 }

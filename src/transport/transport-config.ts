@@ -1,66 +1,47 @@
 import type { ServerOptions } from '@grpc/grpc-js';
 
-/** Limits and times of the transport. Each has a unit in its name, or says it. */
-export interface TransportConfig {
-  /** Messages that wait for one peer, in each of its two lanes. */
-  readonly queueMessagesMax: number;
-  /** Encoded bytes that wait for one peer, in each of its two lanes. */
-  readonly queueBytesMax: number;
-  /** Encoded bytes of one frame of messages; a single message may be larger. */
-  readonly batchBytesMax: number;
-  /** Encoded bytes of one message; a larger one is never sent. Below gRPC's own default of 4 MiB for what a server receives. */
-  readonly messageBytesMax: number;
-  /** Bytes handed to gRPC and not yet to the socket. What is urgent waits behind so many, and one batch more. */
-  readonly unsentBytesMax: number;
-  /** From dialling, or from the opening of an inbound stream, to the hello of the other side. */
-  readonly helloTimeoutMs: number;
-  /** Between two pings on a stream. A stream on which nothing comes for two whole intervals is given up; a snapshot's has ten times as long. */
-  readonly pingIntervalMs: number;
-  /** Shortest and longest pause before a peer is dialled again. */
-  readonly backOffMinMs: number;
-  readonly backOffMaxMs: number;
-  /** A snapshot stream on which no chunk moves for so long is given up. Its receiver may first have to remove what an earlier one left. */
-  readonly snapshotIdleMs: number;
-  /** Bytes that all snapshots under way may send in a second, together. */
-  readonly snapshotBytesPerSecondMax: number;
-  /** How long the receiver may take to verify and stage a snapshot once it has all of it. */
-  readonly snapshotFinishMs: number;
-  /** How long `close` waits for streams to end by themselves. */
-  readonly closeMs: number;
-}
+export type TransportConfig = Readonly<typeof defaultTransportConfig>;
 
-export const defaultTransportConfig: TransportConfig = {
+export const defaultTransportConfig = {
+  /** Limits of each lane of a peer's queue. */
   queueMessagesMax: 4096,
   queueBytesMax: 64 * 1024 * 1024,
+  /** The size of a batch. A single message may exceed it. */
   batchBytesMax: 256 * 1024,
+  /** Larger messages are dropped. It must be below `FRAME_BYTES_MAX`. */
   messageBytesMax: 4 * 1024 * 1024 - 64 * 1024,
+  /** The send buffer of a stream. A heartbeat waits for at most this many bytes, plus one batch. */
   unsentBytesMax: 256 * 1024,
+  /** The time from opening a stream to the peer's hello. */
   helloTimeoutMs: 2000,
+  /** A stream is closed after two whole intervals without a frame. */
   pingIntervalMs: 1000,
+  /** The range of the delay before a peer is dialled again. */
   backOffMinMs: 100,
   backOffMaxMs: 500,
+  /** The timeout between chunks. It is long because the receiver may first have to delete an incomplete snapshot. */
   snapshotIdleMs: 60_000,
+  /** The rate limit for all outgoing snapshots together. */
   snapshotBytesPerSecondMax: Number.POSITIVE_INFINITY,
+  /** The time that the receiver has to verify and stage a snapshot after the last chunk. */
   snapshotFinishMs: 120_000,
+  /** How long `close` waits for streams to end gracefully. */
   closeMs: 500,
 };
 
-/** Largest frame that is sent or taken, in encoded bytes. */
+/** The maximum encoded size of a frame, in both directions. */
 export const FRAME_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Bytes that a sender may have under way on one stream. gRPC's default of 64 KiB would hold two nodes that are 50 ms apart to 1.3 MB/s; far
- * more would put a heartbeat behind too much of a slow line.
+ * The HTTP/2 window of a peer stream. The default of 64 KiB allows only 1.3 MB/s at a round trip of 50 ms. A much
+ * larger window would delay heartbeats on a slow link.
  */
 export const FLOW_CONTROL_WINDOW_BYTES = 256 * 1024;
 
-/** The same for a snapshot, which has a connection of its own. */
+/** The window of a snapshot, which has its own connection. */
 export const SNAPSHOT_WINDOW_BYTES = 1024 * 1024;
 
-/**
- * What the server needs that peers dial: its own limits hold for what it receives. Its keepalive frees the connections of peers that went
- * away without a word; that they are away is noticed sooner, by the pings on the streams.
- */
+/** Options for the node's server. Keepalive only frees dead connections: pings detect a dead peer sooner. */
 export const transportServerOptions: ServerOptions = {
   'grpc.max_receive_message_length': FRAME_BYTES_MAX,
   'grpc.max_send_message_length': FRAME_BYTES_MAX,

@@ -1,99 +1,49 @@
-import { Message } from '../gen/raft/v1/raft.js';
-import { encode } from './encode.js';
-import { decodeEntry, entryBytes } from './entry-bytes.js';
-import { fieldBytes, writeFieldHead } from './length-delimited.js';
-import { LightReader } from './light-reader.js';
+import { Entry, Message } from '../gen/raft/v1/raft.js';
+import { decode, LightReader } from './decode.js';
+import { encode, entryMemory, fieldBytes, writeFieldHead } from './encode.js';
 
-/** Tags of `messages` of PeerBatch, and of `entries` of Message: field number and wire type, with a length behind. */
+/** The tags of `PeerBatch.messages` and `Message.entries`: field number and wire type. */
 const MESSAGES_TAG = (1 << 3) | 2;
 const ENTRIES_TAG = (7 << 3) | 2;
 
-/** What a message is written from: all of it but the entries, which are small together, and then the entries. */
-interface MessageParts {
-  readonly head: Uint8Array;
-  readonly entries: readonly Uint8Array[];
-  /** Of the whole message, without its own tag and length. */
-  readonly bytes: number;
-}
-
-/** What a batch lies in. */
-export interface BatchSurroundings {
-  /** Tags of the fields around it, one within the other, from the outermost to the innermost. */
-  readonly envelopes?: readonly number[];
-  /** Bytes that are left free before all that. */
-  readonly roomBefore?: number;
-}
-
-/** Encodes a PeerBatch. Each entry is copied once. */
-export function encodeBatch(
-  messages: readonly Message[],
-  { envelopes = [], roomBefore = 0 }: BatchSurroundings = {},
-): Buffer {
+/**
+ * Encodes a PeerBatch, and copies each entry only once.
+ * @param envelopes the tags of the fields that enclose the batch, outermost first
+ * @param prefixBytes space to leave free at the start
+ */
+export function encodeBatch(messages: readonly Message[], envelopes: readonly number[] = [], prefixBytes = 0): Buffer {
   const parts = messages.map(partsOf);
-  let batchBytes = 0;
-  for (const { bytes } of parts) batchBytes += fieldBytes(bytes);
-  const lengths = envelopes.map(() => 0);
-  let bytes = batchBytes;
-  for (let inner = envelopes.length - 1; inner >= 0; inner--) {
-    lengths[inner] = bytes;
-    bytes = fieldBytes(bytes);
+  let total = 0;
+  for (const { bytes } of parts) total += fieldBytes(bytes);
+  const lengths: number[] = [];
+  for (; lengths.length < envelopes.length; total = fieldBytes(total)) lengths.push(total);
+
+  const target = Buffer.allocUnsafe(prefixBytes + total);
+  let at = prefixBytes;
+  for (const tag of envelopes) at = writeFieldHead(target, at, tag, lengths.pop() ?? 0);
+  for (const { head, entries, bytes } of parts) {
+    at = writeFieldHead(target, at, MESSAGES_TAG, bytes);
+    target.set(head, at);
+    at += head.length;
+    for (const entry of entries) {
+      at = writeFieldHead(target, at, ENTRIES_TAG, entry.length);
+      target.set(entry, at);
+      at += entry.length;
+    }
   }
-  const target = Buffer.allocUnsafe(roomBefore + bytes);
-  let at = roomBefore;
-  for (const [position, tag] of envelopes.entries()) at = writeFieldHead(target, at, tag, lengths[position] ?? 0);
-  for (const part of parts) at = writeMessage(target, at, part);
   return target;
 }
 
-function writeMessage(target: Buffer, start: number, { head, entries, bytes }: MessageParts): number {
-  let at = writeFieldHead(target, start, MESSAGES_TAG, bytes);
-  target.set(head, at);
-  at += head.length;
-  for (const entry of entries) {
-    at = writeFieldHead(target, at, ENTRIES_TAG, entry.length);
-    target.set(entry, at);
-    at += entry.length;
-  }
-  return at;
-}
-
-function partsOf(message: Message): MessageParts {
-  const head = encode(Message, message.entries.length === 0 ? message : withoutEntries(message));
+/** The encoded entries of a message, its other fields (`head`), and the total length. */
+function partsOf(message: Message) {
+  const head = encode(Message, message.entries.length === 0 ? message : { ...message, entries: [] });
   const entries = message.entries.map(entryBytes);
   let bytes = head.length;
   for (const entry of entries) bytes += fieldBytes(entry.length);
   return { head, entries, bytes };
 }
 
-/** Field by field, in the order that all messages have: V8 takes its time to spread an object and then change one field of it. */
-function withoutEntries(message: Message): Message {
-  return {
-    msgType: message.msgType,
-    to: message.to,
-    from: message.from,
-    term: message.term,
-    logTerm: message.logTerm,
-    index: message.index,
-    entries: [],
-    commit: message.commit,
-    snapshot: message.snapshot,
-    reject: message.reject,
-    rejectHint: message.rejectHint,
-    context: message.context,
-    requestSnapshot: message.requestSnapshot,
-    deprecatedPriority: message.deprecatedPriority,
-    commitTerm: message.commitTerm,
-    priority: message.priority,
-    matched: message.matched,
-    matchedTerm: message.matchedTerm,
-  };
-}
-
-/**
- * Decodes a PeerBatch. The entries are views of its bytes.
- * @param input as for what is generated: the bytes, or who reads them and has come to where it begins
- * @throws Error for bytes that are none
- */
+/** Decodes a PeerBatch. The entries are views of the input, not copies. @throws Error for malformed bytes */
 export function decodeBatch(input: Uint8Array | LightReader): Message[] {
   const reader = input instanceof LightReader ? input : new LightReader(input);
   const messages: Message[] = [];
@@ -117,7 +67,7 @@ function decodeMessage(reader: LightReader, end: number): Message {
   reader.pos = start;
   const message = Message.decode(reader, headEnd - start);
   while (reader.pos < end) {
-    // Somebody else's order of fields is as good as ours, only slower.
+    // Other encoders may write fields after the entries. Use the generated decoder for those.
     if (reader.uint32() !== ENTRIES_TAG) {
       reader.pos = start;
       return Message.decode(reader, end - start);
@@ -127,7 +77,7 @@ function decodeMessage(reader: LightReader, end: number): Message {
   return message;
 }
 
-/** Where the first entry begins, or the message ends. */
+/** The offset of the first entry, or the end of the message. */
 function endOfHead(reader: LightReader, end: number): number {
   while (reader.pos < end) {
     const start = reader.pos;
@@ -136,4 +86,21 @@ function endOfHead(reader: LightReader, end: number): number {
     reader.pass(tag);
   }
   return end;
+}
+
+const encodings = new WeakMap<Entry, Uint8Array>();
+
+/** The cached encoding of an entry. The entry must have its index and term, and must not change afterwards. */
+export function entryBytes(entry: Entry): Uint8Array {
+  const found = encodings.get(entry);
+  if (found !== undefined) return found;
+  const bytes = encode(Entry, entry, entryMemory);
+  encodings.set(entry, bytes);
+  return bytes;
+}
+
+function decodeEntry(bytes: Uint8Array): Entry {
+  const entry = decode(Entry, bytes);
+  encodings.set(entry, bytes);
+  return entry;
 }

@@ -1,15 +1,11 @@
-import type { BinaryReader } from '@bufbuild/protobuf/wire';
-import { LightReader } from './light-reader.js';
+import { BinaryReader, getTextEncoding } from '@bufbuild/protobuf/wire';
 
-/** What reads a message: the generated code has one for each. */
-export interface MessageDecoder<T> {
+/** The decoder of a generated message type. */
+interface MessageDecoder<T> {
   decode(input: BinaryReader | Uint8Array, length?: number): T;
 }
 
-/**
- * The message in these bytes. The generated code does the same by itself, with a reader that takes longer to make than a small message to read.
- * @throws Error for bytes that are none
- */
+/** Decodes a message with a `LightReader`. @throws Error for malformed bytes */
 export function decode<T>(codec: MessageDecoder<T>, bytes: Uint8Array): T {
   return codec.decode(new LightReader(bytes));
 }
@@ -20,5 +16,74 @@ export function tryDecode<T>(codec: MessageDecoder<T>, bytes: Uint8Array): T | u
     return decode(codec, bytes);
   } catch {
     return undefined;
+  }
+}
+
+/** A varint of up to 7 bytes has at most 49 bits, so a number holds it exactly. */
+const exactBytesMax = 7;
+
+/** Wire types: the low three bits of a tag. */
+const Wire = { varint: 0, lengthDelimited: 2 } as const;
+
+/** Methods that `BinaryReader` defines on the instance instead of the prototype. */
+interface Varints {
+  readonly uint32: () => number;
+  readonly varint64: () => void;
+}
+const varints = new BinaryReader(new Uint8Array()) as object as Varints;
+
+/** The fields of a `BinaryReader`, with a lazy DataView. Creating one takes longer than reading a small message. */
+class ReaderState {
+  readonly decodeUtf8 = getTextEncoding().decodeUtf8;
+  readonly uint32 = varints.uint32;
+  readonly varint64 = varints.varint64;
+  varint64Lo = 0;
+  varint64Hi = 0;
+  pos = 0;
+  readonly len: number;
+
+  constructor(readonly buf: Uint8Array) {
+    this.len = buf.length;
+  }
+
+  get view(): DataView {
+    return new DataView(this.buf.buffer, this.buf.byteOffset, this.len);
+  }
+}
+Object.setPrototypeOf(ReaderState.prototype, BinaryReader.prototype);
+
+/** A faster `BinaryReader`. Generated decoders accept it instead of bytes. */
+export class LightReader extends (ReaderState as object as new (bytes: Uint8Array) => BinaryReader) {
+  constructor(private readonly source: Uint8Array) {
+    super(source);
+  }
+
+  /** Returns a string, which the generated code converts to a number. This avoids a slow BigInt. */
+  override uint64(): bigint | string {
+    let value = 0;
+    let scale = 1;
+    const end = Math.min(this.len, this.pos + exactBytesMax);
+    for (let at = this.pos; at < end; at++) {
+      const byte = this.source[at] ?? 0;
+      value += (byte & 0x7f) * scale;
+      if (byte < 0x80) {
+        this.pos = at + 1;
+        return String(value);
+      }
+      scale *= 0x80;
+    }
+    return super.uint64();
+  }
+
+  /** Skips the field whose tag was just read. Unlike `skip`, it allocates no view. */
+  pass(tag: number): void {
+    const type = tag & 7;
+    if (type !== Wire.varint && type !== Wire.lengthDelimited) {
+      this.skip(type, tag >>> 3);
+      return;
+    }
+    const number = this.uint32();
+    if (type === Wire.lengthDelimited) this.pos += number;
+    if (this.pos > this.len) throw new RangeError('premature EOF');
   }
 }

@@ -1,23 +1,59 @@
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import { type Memory, passingMemory } from './shared-memory.js';
 
-/** What writes a message: the generated code has one for each. */
+/** Allocates uninitialized buffers. */
+interface Memory {
+  take(bytes: number): Buffer<ArrayBuffer>;
+}
+
+/** The same size as Node's buffer pool. */
+const slabBytes = 8192;
+
+/**
+ * A pool for buffers with similar lifetimes. Each buffer keeps its whole slab alive. In Node's shared pool, a cached
+ * entry of 100 bytes would retain 8 KiB of old responses.
+ */
+class SlabMemory implements Memory {
+  #slab = Buffer.allocUnsafeSlow(slabBytes);
+  #used = 0;
+
+  take(bytes: number): Buffer<ArrayBuffer> {
+    if (bytes > slabBytes / 2) return Buffer.allocUnsafeSlow(bytes);
+    if (this.#used + bytes > slabBytes) {
+      this.#slab = Buffer.allocUnsafeSlow(slabBytes);
+      this.#used = 0;
+    }
+    const start = this.#used;
+    this.#used += bytes;
+    return this.#slab.subarray(start, this.#used);
+  }
+}
+
+/** For short-lived data: messages and responses. */
+const transientMemory: Memory = { take: (bytes) => Buffer.allocUnsafe(bytes) };
+
+/** For log entries. The tail of the log is cached. */
+export const entryMemory: Memory = new SlabMemory();
+
+/** For state values. Recently written ones are cached. */
+export const stateMemory: Memory = new SlabMemory();
+
+/** The encoder of a generated message type. */
 export interface MessageCodec<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
 }
 
 const uint32Max = 2 ** 32 - 1;
-/** Up to here V8 has typed arrays on its heap, where making one is cheap. */
+/** V8 allocates typed arrays up to this size on its heap, which is cheap. */
 const heapBytesMax = 64;
 
 /**
- * Gives out what was written in memory that messages share. The one that it is made from allocates for each, which takes longer than the writing, and leaves V8
- * much to collect. It has no public way to what it has written so far; a version without this one gives it out itself, and a test fails.
+ * Returns its output in pooled memory, because a separate allocation takes longer than the encoding. It reads the
+ * private buffer of `BinaryWriter`. If a new version lacks that field, it falls back to `finish`, and a test fails.
  */
 class PooledWriter extends BinaryWriter {
-  memory = passingMemory;
+  memory = transientMemory;
 
-  /** Left alone it makes a BigInt of each. */
+  /** Avoids a BigInt for small numbers. */
   override uint64(value: string | number | bigint): this {
     return typeof value === 'number' && value <= uint32Max ? this.uint32(value) : super.uint64(value);
   }
@@ -37,17 +73,34 @@ function takeFrom(writer: object, memory: Memory): Buffer<ArrayBuffer> | undefin
   return bytes;
 }
 
-/** Shared: a new one for each message would grow its buffer anew, in several steps, which costs more than the rest. */
+/** Reused, because a new writer would have to grow its buffer for each message. */
 let writer = new PooledWriter();
 
-/** The bytes of a message. @param memory for what lives as long as they do */
-export function encode<T>(codec: MessageCodec<T>, message: T, memory = passingMemory): Uint8Array {
+/** Encodes a message. @param memory the pool that matches the lifetime of the result */
+export function encode<T>(codec: MessageCodec<T>, message: T, memory = transientMemory): Uint8Array {
   writer.memory = memory;
   try {
     return codec.encode(message, writer).finish();
   } catch (thrown) {
-    // The next one must not begin with what was written of this one.
+    // Discard the partial output.
     writer = new PooledWriter();
     throw thrown;
   }
+}
+
+/** The encoded size of a length-delimited field with a one-byte tag. */
+export function fieldBytes(length: number): number {
+  let bytes = 2 + length;
+  for (let rest = length; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes++;
+  return bytes;
+}
+
+/** Writes the tag and length of a field. @returns the offset of its content */
+export function writeFieldHead(target: Buffer, start: number, tag: number, length: number): number {
+  let at = start;
+  target[at++] = tag;
+  let rest = length;
+  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) target[at++] = (rest % 0x80) | 0x80;
+  target[at++] = rest;
+  return at;
 }

@@ -78,7 +78,7 @@ export function typeEscapes(tree: SourceTree): string[] {
 const privateInterfaceFiles: Readonly<Record<string, string>> = {
   'src/daemon/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
   'src/daemon/connections/receive-window.ts': 'grpc-js has no option for the flow control of a server',
-  'src/wire/light-reader.ts': 'extends the protobuf reader',
+  'src/wire/decode.ts': 'extends the protobuf reader',
 };
 
 const privateAccess = [

@@ -2,8 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
 import type { PeerIdentity } from '../../src/node/ports.js';
-import { checkHello, makeHello } from '../../src/transport/hello.js';
-import { shownCertificate } from '../../src/transport/shown-certificate.js';
+import { checkHello, makeHello, shownCertificate } from '../../src/transport/hello.js';
 import { TestNode } from './network.js';
 
 const [ours, theirs] = ['ab'.repeat(16), 'cd'.repeat(16)];
@@ -29,7 +28,7 @@ test.each([
     'a client’s, not a node’s',
   ],
   ['that of another cluster', node(2, theirs), `the certificate of node 2 is for cluster ${theirs}`],
-  ['none that says who it is', 'nobody' as const, 'node 2 has shown no certificate that says who it is'],
+  ['none that says who it is', 'anonymous' as const, 'node 2 has shown no certificate that says who it is'],
 ])('whoever shows %s is refused before anything else is looked at', (_, certificate, reason) => {
   expect(checkHello(makeHello(two, 1), one, { certificate })).toMatchObject({
     kind: 'refused',
@@ -49,6 +48,6 @@ test('a fresh node takes no cluster from a certificate for another one', () => {
 
 test('with TLS whoever shows nothing is nobody; without it nothing is asked', () => {
   const bare = { getAuthContext: () => ({}) };
-  expect(shownCertificate(bare, true)).toBe('nobody');
+  expect(shownCertificate(bare, true)).toBe('anonymous');
   expect(shownCertificate(bare, false)).toBeUndefined();
 });

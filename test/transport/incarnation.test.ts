@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { admit } from '../../src/transport/admission.js';
-import { makeHello } from '../../src/transport/hello.js';
+import { admit, makeHello } from '../../src/transport/hello.js';
 import { cluster, message, Nodes } from './network.js';
 
 const nodes = new Nodes();

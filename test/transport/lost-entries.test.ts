@@ -1,8 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { LostEntries } from '../../src/base/peer-facts.js';
 import type { PeerIdentity } from '../../src/node/ports.js';
-import { admit } from '../../src/transport/admission.js';
-import { makeHello } from '../../src/transport/hello.js';
+import { admit, makeHello } from '../../src/transport/hello.js';
 import { cluster, message, Nodes } from './network.js';
 
 const nodes = new Nodes();

@@ -114,7 +114,7 @@ describe('a peer that does not keep to the protocol', () => {
       status.INVALID_ARGUMENT,
       'cannot be read',
     ],
-    ['sends an empty frame', (peer) => peer.write(Buffer.alloc(0)), status.INVALID_ARGUMENT, 'it says nothing'],
+    ['sends an empty frame', (peer) => peer.write(Buffer.alloc(0)), status.INVALID_ARGUMENT, 'it is empty'],
     [
       'sends a number beyond 2^53 - 1',
       (peer) => peer.hello().write(hugeTerm()),
@@ -240,9 +240,9 @@ describe('a snapshot stream that does not keep to the protocol', () => {
     ['has noise in it', (node) => [header(node, good()), Buffer.from('ffffff', 'hex')], 'cannot be read'],
     ['has two headers', (node) => [header(node, good()), header(node, good())], 'second header'],
     ['has no message', (node) => [header(node, undefined)], 'lacks'],
-    ["is somebody else's", (node) => [header(node, { ...good(), from: 8 })], 'no snapshot from the speaker'],
-    ['is for somebody else', (node) => [header(node, { ...good(), to: 8 })], 'no snapshot from the speaker'],
-    ['is of another type', (node) => [header(node, message(9, 1))], 'no snapshot from the speaker'],
+    ["is somebody else's", (node) => [header(node, { ...good(), from: 8 })], 'not a snapshot from the sender'],
+    ['is for somebody else', (node) => [header(node, { ...good(), to: 8 })], 'not a snapshot from the sender'],
+    ['is of another type', (node) => [header(node, message(9, 1))], 'not a snapshot from the sender'],
     ['ends too soon', (node) => [header(node, good())], '0 bytes came'],
     ['is too long', (node) => [header(node, good()), chunk, chunk], 'more than the 10 bytes'],
   ];

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { PeerAddresses } from '../../src/transport/peer-addresses.js';
+import { PeerAddresses } from '../../src/transport/reconnect.js';
 import { Nodes, type TestNode } from './network.js';
 
 const nodes = new Nodes();

@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type Message, Message as MessageCodec, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { PROPOSAL_BYTES_LIMIT } from '../../src/node/options.js';
 import { defaultTransportConfig } from '../../src/transport/index.js';
-import { messageBytes } from '../../src/transport/message-size.js';
-import { PeerQueue } from '../../src/transport/peer-queue.js';
+import { messageBytes, PeerQueue } from '../../src/transport/peer-queue.js';
 import { append, message } from './network.js';
 
 const limits = { queueMessagesMax: 20, queueBytesMax: 10_000, messageBytesMax: 4000 };
@@ -56,13 +55,12 @@ describe('the queue of a peer', () => {
           if (step.kind === 'push') expect(queue.push(step.one)).toBe(model.push(step.one));
           else if (step.kind === 'take') {
             const messages = model.take(step.bytes);
-            expect(queue.takeBatch(step.bytes)).toEqual({ messages, bytes: sum(messages) });
+            expect(queue.takeBatch(step.bytes)).toEqual(messages);
           } else {
             queue.clear();
             model = new Model();
           }
           expect(queue.length).toBe(model.urgent.length + model.bulk.length);
-          expect(queue.bytes).toBe(sum(model.urgent) + sum(model.bulk));
         }
       }),
     );
@@ -109,7 +107,7 @@ describe('the queue of a peer', () => {
     queue.push(append(1, 2, 2, 10));
     queue.push(message(1, 2, { msgType: MessageType.HEARTBEAT }));
     queue.push(message(1, 2, { msgType: MessageType.REQUEST_VOTE }));
-    expect(queue.takeBatch(10_000).messages.map(({ msgType }) => msgType)).toEqual([
+    expect(queue.takeBatch(10_000).map(({ msgType }) => msgType)).toEqual([
       MessageType.HEARTBEAT,
       MessageType.REQUEST_VOTE,
       MessageType.APPEND,

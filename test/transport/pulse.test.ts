@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
-import { BackOff } from '../../src/transport/back-off.js';
 import { Pulse } from '../../src/transport/pulse.js';
+import { BackOff } from '../../src/transport/reconnect.js';
 
 const clocks = { own: 0, other: 0 };
 

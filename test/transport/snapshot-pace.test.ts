@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SnapshotPace } from '../../src/transport/snapshot-pace.js';
+import { SnapshotPace } from '../../src/transport/snapshot-sender.js';
 
 it('holds snapshots to a rate, all of them together, and makes up for chunks that came late', () => {
   let nowMs = 5000;

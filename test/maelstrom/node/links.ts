@@ -3,8 +3,7 @@ import type { Logger } from '../../../src/base/logger.js';
 import type { Member } from '../../../src/gen/raftctl/v1/member.js';
 import { PeerHello } from '../../../src/gen/raftctl/v1/transport.js';
 import type { LinkStatus, MonotonicClock, PeerIdentity, TransportEvents } from '../../../src/node/index.js';
-import { admit } from '../../../src/transport/admission.js';
-import { makeHello } from '../../../src/transport/hello.js';
+import { admit, makeHello } from '../../../src/transport/hello.js';
 import type { Body } from './protocol.js';
 
 /** A peer that is silent for this long counts as disconnected. */

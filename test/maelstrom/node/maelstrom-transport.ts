@@ -2,7 +2,7 @@ import { messageOf } from '../../../src/base/errors.js';
 import type { Message } from '../../../src/gen/raft/v1/raft.js';
 import type { Member } from '../../../src/gen/raftctl/v1/member.js';
 import type { LinkStatus, PeerIdentity, SnapshotSource, Transport, TransportEvents } from '../../../src/node/index.js';
-import { whyDropped } from '../../../src/transport/message-filter.js';
+import { whyDropped } from '../../../src/transport/live-stream.js';
 import { decodeBatch, encodeBatch } from '../../../src/wire/index.js';
 import type { Calls } from './calls.js';
 import { type LinkOptions, Links } from './links.js';

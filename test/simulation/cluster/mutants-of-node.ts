@@ -89,16 +89,15 @@ export const nodeMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'transport/hello',
-        from: 'if (hello.configIndex === 0 && identity.isVoter(hello.from)) {',
-        to: 'if (false) {',
+        from: 'if (hello.configIndex === 0 && identity.isVoter(hello.from))',
+        to: 'if (false)',
       },
-      { file: 'transport/hello', from: 'if (identity.configIndex === 0 && hello.hearerIsVoter) {', to: 'if (false) {' },
-      { file: 'transport/hello', from: 'if (hello.hearerIsVoter)\n', to: 'if (false)\n' },
-      { file: 'transport/hello', from: 'if (identity.isVoter(hello.from))\n', to: 'if (false)\n' },
+      { file: 'transport/hello', from: 'if (identity.configIndex === 0 && hello.hearerIsVoter)', to: 'if (false)' },
+      { file: 'transport/hello', from: 'if (!isVoter)', to: 'if (true)' },
       {
         file: 'transport/hello',
-        from: 'const wrongInstance = checkInstances(hello, identity);',
-        to: 'const wrongInstance = undefined;',
+        from: 'checkInstances(hello, identity) ??',
+        to: '',
       },
     ],
   },
@@ -110,8 +109,8 @@ export const nodeMutants: readonly Mutant[] = [
       { file: 'transport/hello', from: 'if (hello.clusterId !== identity.clusterId) {', to: 'if (false) {' },
       {
         file: 'transport/hello',
-        from: 'const wrongInstance = checkInstances(hello, identity);',
-        to: 'const wrongInstance = undefined;',
+        from: 'checkInstances(hello, identity) ??',
+        to: '',
       },
     ],
   },

@@ -2,9 +2,8 @@ import { Message } from '../../../src/gen/raft/v1/raft.js';
 import type { Member } from '../../../src/gen/raftctl/v1/member.js';
 import type { PeerHello } from '../../../src/gen/raftctl/v1/transport.js';
 import type { LinkStatus, PeerIdentity, SnapshotSource, Transport, TransportEvents } from '../../../src/node/ports.js';
-import { admit } from '../../../src/transport/admission.js';
-import { checkHello, makeHello, type ToldCommit } from '../../../src/transport/hello.js';
-import { whyDropped } from '../../../src/transport/message-filter.js';
+import { admit, checkHello, makeHello, type ToldCommit } from '../../../src/transport/hello.js';
+import { whyDropped } from '../../../src/transport/live-stream.js';
 import type { Machine } from './machine.js';
 import type { SimulatedNetwork } from './network.js';
 

@@ -1,0 +1,57 @@
+import type { PeerCertificate } from 'node:tls';
+import { ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
+import type { Logger } from '../base/logger.js';
+import type { QuietLog } from '../base/quiet-log.js';
+import type { Random } from '../base/random.js';
+import type { PeerAddress } from '../gen/raftctl/v1/transport.js';
+import type { MonotonicClock, PeerIdentity, TransportEvents } from '../node/ports.js';
+import type { TransportConfig } from './transport-config.js';
+
+export interface GrpcTransportOptions {
+  readonly logger: Logger;
+  readonly clock: MonotonicClock;
+  /** The source of the backoff jitter. */
+  readonly random: Random;
+  /** The current credentials for dialling a node; undefined for plain text. */
+  readonly tlsFor: (nodeId: number) => PeerTls | undefined;
+  /** Whether peers must present a node certificate. */
+  readonly secured: boolean;
+  /** Called with the remote HOST:PORT of each inbound connection that carries an admitted peer. */
+  readonly onPeerConnection?: (from: string) => void;
+  /** Addresses to try for members that do not answer at their own (`--join`). */
+  readonly seeds?: readonly string[];
+  /** Overrides `defaultTransportConfig`. */
+  readonly config?: Partial<TransportConfig>;
+}
+
+/** The state that all parts of a started transport share. */
+export interface TransportContext extends GrpcTransportOptions {
+  readonly config: TransportConfig;
+  readonly identity: PeerIdentity;
+  readonly events: TransportEvents;
+  readonly quietLog: QuietLog;
+  /** The seeds at which no peer is connected. */
+  freeSeeds(): readonly string[];
+  /** The connected members that advertise another address than the member list has. */
+  movedPeers(): readonly PeerAddress[];
+  /** A peer reports a moved member. The address is only a hint: the hello verifies it. */
+  onPeerMoved(moved: PeerAddress): void;
+}
+
+/** Mutual TLS credentials for dialling one peer. */
+export interface PeerTls {
+  readonly ca: Buffer;
+  readonly key: Buffer;
+  readonly cert: Buffer;
+  /** Returns an error unless the certificate belongs to the expected node. */
+  readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
+}
+
+/** Nodes connect to each other directly, even if the environment names an HTTP proxy. */
+export const nodeChannelOptions: ChannelOptions = { 'grpc.enable_http_proxy': 0 };
+
+/** Converts the credentials for a grpc-js client. */
+export function channelCredentials(tls: PeerTls | undefined): ChannelCredentials {
+  if (tls === undefined) return ChannelCredentials.createInsecure();
+  return ChannelCredentials.createSsl(tls.ca, tls.key, tls.cert, { checkServerIdentity: tls.checkServerIdentity });
+}
