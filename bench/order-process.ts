@@ -1,13 +1,13 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 
-/** An answer as it travels: one of the two. */
+/** A result or an error. */
 interface Answer {
   readonly report?: object;
   readonly error?: string;
 }
 
-/** A process of its own that carries out one order at a time, so that its event loop is not the one that is measured. */
+/** A child process that runs one job at a time, so that its work stays off the measured event loop. */
 export class OrderProcess<Order extends object> {
   readonly #child: ChildProcess;
   readonly #ended: Promise<never>;
@@ -18,11 +18,11 @@ export class OrderProcess<Order extends object> {
     this.#ended = once(this.#child, 'exit').then(() => {
       throw new Error(`${program} has ended`);
     });
-    // Who waits for an answer hears of it.
+    // The pending job reports the failure.
     this.#ended.catch(() => {});
   }
 
-  /** What came of the order; its type is the promise of the program. Rejects where it failed. */
+  /** Runs a job and returns its result. The result type is not checked. */
   async ask<Report extends object>(order: Order): Promise<Report> {
     const answered = once(this.#child, 'message') as Promise<[Answer & { readonly report?: Report }]>;
     this.#child.send(order);
@@ -38,7 +38,7 @@ export class OrderProcess<Order extends object> {
   }
 }
 
-/** The other end: answers each order with what `carryOut` makes of it. The process ends with the channel. */
+/** The child's side: responds to each job with the result of `carryOut`. The process ends with the channel. */
 export function carryOutOrders<Order extends object>(carryOut: (order: Order) => Promise<object>): void {
   process.on('message', (order: Order) => {
     carryOut(order).then(

@@ -1,6 +1,6 @@
 import { runCommand, UsageError } from '../test/command-line/options.js';
 
-/** Every benchmark, and what it tells. Each is `NAME/run.ts` here, with options of its own. */
+/** All benchmarks with their descriptions. Each is in `NAME/run.ts` and has its own options. */
 const benchmarks: Readonly<Record<string, string>> = {
   compare: 'throughput, latency and processor time beside etcd, by load; also by size of values and of the cluster',
   failover: 'how long writes stand still when the leader is killed',

@@ -12,12 +12,12 @@ else to do. --only takes those whose title has one of the texts in it; --quick m
 --readme puts the tables at the end of bench/README.md as well, each in the place of the one before; those that were not measured stay.
 `;
 
-/** One benchmark: its arguments, and what makes it as short as can be. */
+/** One benchmark, with its normal and its shortest arguments. */
 interface Step {
   readonly title: string;
   readonly command: readonly string[];
   readonly quick: readonly string[];
-  /** Which options of this program it takes. */
+  /** The options that are passed on to it. */
   readonly takes: readonly ('etcd' | 'coaty' | 'dir' | 'port')[];
 }
 
@@ -82,7 +82,7 @@ const steps: readonly Step[] = [
 
 const program = fileURLToPath(new URL('../run.js', import.meta.url));
 const readme = fileURLToPath(new URL('../../../bench/README.md', import.meta.url));
-/** What follows it there are the figures. */
+/** The figures follow this marker. */
 const heading = '\n## Figures\n';
 
 await runCommand(() => {
@@ -116,7 +116,7 @@ await runCommand(() => {
     const head = `### ${title}\n\n\`npm run bench -- ${command.join(' ')}\`, ${circumstances}\n\n`;
     if (status === 0) sections.set(title, `${head}${stdout}`);
     else failed.push(title);
-    // After each, so that what is measured stays where a later one is broken off.
+    // Write after each benchmark, so that an interruption loses no results.
     writeFileSync(join(out, 'figures.md'), inOrder(sections));
     if (values.readme) writeFileSync(readme, withSections(readFileSync(readme, 'utf8'), sections));
   }
@@ -132,7 +132,7 @@ function inOrder(sections: ReadonlyMap<string, string>): string {
   return steps.flatMap(({ title }) => sections.get(title) ?? []).join('\n');
 }
 
-/** A page that ends in sections, with new ones in the place of those of the same title. */
+/** Replaces the sections of a page that have the same titles. */
 function withSections(page: string, sections: ReadonlyMap<string, string>): string {
   const [before = '', ...old] = page.slice(page.indexOf(heading)).split(/^### /m);
   const kept = old.map((text) => [text.slice(0, text.indexOf('\n')), `### ${text.trimEnd()}\n`] as const);

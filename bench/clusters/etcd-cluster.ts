@@ -9,22 +9,21 @@ import { UnaryChannel } from '../generator/unary-channel.js';
 import { etcdPaths, isLeaderStatus } from './etcd-messages.js';
 import type { MeasuredCluster, MeasuredNode } from './measured-cluster.js';
 
-/** What a cluster of etcd is made of. */
 export interface EtcdClusterOptions {
-  /** The program. */
+  /** The path of the etcd binary. */
   readonly etcd: string;
   readonly nodes: number;
-  /** Two ports a node, from this one on. */
+  /** The first port. Each node uses two. */
   readonly portBase: number;
   readonly dir?: string | undefined;
 }
 
-/** The defaults of both systems, said all the same. */
+/** The defaults of both systems, set explicitly. */
 const settings = ['--heartbeat-interval', '100', '--election-timeout', '1000'];
 const startMsMax = 20_000;
 const lookMs = 50;
 
-/** "etcd" and its version. @throws UsageError where there is no such program */
+/** "etcd" and its version. @throws UsageError if the binary is missing */
 export function etcdVersion(etcd: string): string {
   const { status, stdout } = spawnSync(etcd, ['--version'], { encoding: 'utf8' });
   if (status === 0) return (stdout.split('\n', 1)[0] ?? '').replace(' Version:', '');
@@ -33,7 +32,7 @@ export function etcdVersion(etcd: string): string {
   );
 }
 
-/** Starts members of etcd, with fsync as they have it, and waits for their leader. */
+/** Starts etcd with its default fsync, and waits for a leader. */
 export async function startEtcd({ etcd, nodes, portBase, dir = tmpdir() }: EtcdClusterOptions): Promise<EtcdCluster> {
   const folder = mkdtempSync(join(dir, 'etcd-bench-'));
   const members = Array.from({ length: nodes }, (_, at) => ({

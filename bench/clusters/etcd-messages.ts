@@ -1,6 +1,6 @@
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 
-// The few messages of etcd's v3 API that the benchmarks need, field by field, written for this purpose.
+// Hand-written codecs for the few messages of etcd's v3 API that the benchmarks need.
 
 /** Methods of etcd that are called. */
 export const etcdPaths = {
@@ -14,7 +14,7 @@ export function putRequest(key: string, value: string): Uint8Array {
   return new BinaryWriter().uint32(10).string(key).uint32(18).string(value).finish();
 }
 
-/** A `RangeRequest` for one key. @param serializable from what the asked member has, without a look at the quorum */
+/** A `RangeRequest` for one key. @param serializable read locally, without a quorum */
 export function rangeRequest(key: string, serializable: boolean): Uint8Array {
   const writer = new BinaryWriter().uint32(10).string(key);
   return (serializable ? writer.uint32(56).bool(true) : writer).finish();

@@ -2,13 +2,13 @@ import { type Client, CommandKind } from '../../src/client/index.js';
 import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import { keyOf, valueText } from '../generator/calls.js';
 
-/** To a key-value machine it is an entry without effect. */
+/** The key-value machine ignores this entry. */
 const filler = { kind: CommandKind.RAW, payload: new Uint8Array() };
 
 /**
  * Writes keys 0 to `keys` - 1 once each, over one stream.
- * @param withLog makes as many entries, where puts would share some hundred times fewer: what is of another kind has an entry of its own
- * @throws where one of them is refused
+ * @param withLog alternates the command kind to prevent batching, so that the log grows with the keys
+ * @throws if a write is refused
  */
 export async function fillKeys(client: Client, keys: number, valueBytes: number, withLog = false): Promise<void> {
   const value = valueText(valueBytes);

@@ -5,10 +5,10 @@ export interface MeasuredNode {
   readonly processId: number;
 }
 
-/** Whose nodes they are. */
+/** The system under test. */
 export type System = 'raftctl' | 'etcd';
 
-/** A cluster of real processes on loopback, of whichever system, as far as a measurement needs it. */
+/** A cluster of real processes on loopback, of either system. */
 export interface MeasuredCluster {
   readonly system: System;
   nodes(): readonly MeasuredNode[];

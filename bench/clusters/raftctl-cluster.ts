@@ -7,23 +7,23 @@ import { LocalCluster } from '../../src/cli/node/playground.js';
 import { type Client, createClient, type NodeStatus } from '../../src/client/index.js';
 import type { MeasuredCluster, MeasuredNode } from './measured-cluster.js';
 
-/** What a cluster of a benchmark is made of; what is not said is as users have it. */
+/** The options of a benchmark cluster. All other settings have their defaults. */
 export interface RaftctlClusterOptions {
   readonly nodes: number;
   /** Node N listens on this port plus N. */
   readonly portBase: number;
-  /** How many nodes, the first ones, are bootstrapped; the others wait for a change of the members. Default: all. */
+  /** The first N nodes are bootstrapped, and the others wait to be added. Default: all. */
   readonly voters?: number;
   /** More flags of a node. */
   readonly flags?: (id: number) => readonly string[];
-  /** Folder whose disk is used. Default: that of temporary files. */
+  /** The parent of the data directories. Default: the temporary folder. */
   readonly dir?: string | undefined;
   /** Folder of another build. Default: this one. */
   readonly build?: string | undefined;
 }
 
 const lookMs = 20;
-/** An answer costs a node milliseconds of processor time that it needs to catch up. */
+/** Poll rarely: each response takes CPU time that the node needs to catch up. */
 const lookWhileBehindMs = 200;
 const thisBuild = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -89,7 +89,7 @@ export class RaftctlCluster implements MeasuredCluster {
     await Promise.all(ids.map((id) => this.#local.start(id, onExit)));
   }
 
-  /** Resolves when all nodes have looked through what they had at their start, which takes up to half of a processor for each. */
+  /** Waits until all nodes have finished their start-up scan, which uses up to half a core each. */
   async untilVerified(): Promise<void> {
     const isVerified = (id: number) =>
       readFileSync(this.#logFile(id)).subarray(this.#logBytes.get(id)).includes('the database is verified');
@@ -109,12 +109,12 @@ export class RaftctlCluster implements MeasuredCluster {
     while (await isBehind()) await pause(lookWhileBehindMs);
   }
 
-  /** As a power cut for that node. */
+  /** Kills the node without a shutdown. */
   kill(id: number): Promise<void> {
     return this.#local.kill(id);
   }
 
-  /** Ends all nodes as users do, and leaves their data for the next start. */
+  /** Stops all nodes gracefully, and keeps their data. */
   rest(): Promise<void> {
     return this.#local.stop();
   }

@@ -6,10 +6,10 @@ import type { LoadFigures } from './measure-load.js';
 /** One load that is put on both systems. */
 export type Load = Pick<LoadOrder, 'kind' | 'valueBytes' | 'inFlight'>;
 
-/** This build, and what takes its turns with it: etcd, or another build. */
+/** This build and its opponent: etcd or another build. */
 export type Contender = 'raftctl' | 'etcd' | 'other';
 
-/** What one of them did under one load in one round. */
+/** The result of one system under one load in one round. */
 export interface Run {
   readonly contender: Contender;
   readonly round: number;
@@ -17,16 +17,16 @@ export interface Run {
   readonly figures: LoadFigures;
 }
 
-/** One beside the other, round by round. */
+/** The ratio between the two systems over all rounds. */
 export interface Ratio {
   readonly median: number;
-  /** How far off the median may well be; undefined where there was one round. */
+  /** The standard error of the median; undefined after a single round. */
   readonly error: number | undefined;
   readonly lowest: number;
   readonly highest: number;
 }
 
-/** Ratios of the rounds in which both were measured; undefined where there is none. */
+/** The ratios of the rounds that measured both systems; undefined without such rounds. */
 export function ratioOf(runs: readonly Run[], pick: (figures: LoadFigures) => number): Ratio | undefined {
   const ratios = runs
     .filter(({ contender }) => contender === 'raftctl')
@@ -47,7 +47,7 @@ const titlesBeside = (opponent: Contender) => [
   ...['leader µs', 'followers µs', 'generator µs'],
 ];
 
-/** Medians of all rounds, one line a load. Processor times a call are those of raftctl, a slash, and those of its opponent. */
+/** The medians of all rounds, one line per load. CPU times per call are shown as raftctl / opponent. */
 export function comparisonTable(loads: readonly Load[], runs: readonly Run[]): string {
   const opponent = runs.find(({ contender }) => contender !== 'raftctl')?.contender ?? 'etcd';
   const rows = loads.map((load) => {
@@ -81,7 +81,7 @@ function withError({ median: ratio, error }: Ratio): string {
   return error === undefined ? ratio.toFixed(2) : `${ratio.toFixed(2)} ±${error.toFixed(2)}`;
 }
 
-/** One line for each kind of error that a run had; empty where all went well. */
+/** One line per kind of error in each run. */
 export function errorLines(runs: readonly Run[]): string {
   return runs
     .flatMap(({ contender, round, load, figures }) =>

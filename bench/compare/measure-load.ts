@@ -5,7 +5,7 @@ import { processorMs } from '../figures/process-usage.js';
 import type { Generators } from '../generator/generators.js';
 import type { LoadOrder } from '../generator/orders.js';
 
-/** What a cluster did under one load, and what each side paid for it. */
+/** The throughput, latency and CPU cost under one load. */
 export interface LoadFigures {
   readonly perSecond: number;
   readonly latenciesMs: LatencySummary;
@@ -25,7 +25,7 @@ export async function measureLoad(
 ): Promise<LoadFigures> {
   const address = await cluster.leader();
   const running = generators.run({ ...load, system: cluster.system, address });
-  // Whoever fails first is heard below.
+  // The first failure is thrown below.
   running.catch(() => {});
   const nodes = cluster.nodes();
   const used = () => nodes.map(({ processId }) => processorMs(processId));

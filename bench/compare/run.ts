@@ -69,7 +69,7 @@ async function main(): Promise<void> {
     if (against !== undefined) clusters.set('other', await startCluster({ ...beside, build: against }));
     const valueBytes = Math.max(...loads.map((load) => load.valueBytes));
     for (const cluster of clusters.values()) {
-      // What a node does with one call under way is other code than what it does with many.
+      // A node runs different code with one call in flight than with many.
       for (const inFlight of [64, 1]) {
         const first: Load = { kind: 'write', valueBytes, inFlight };
         await measureLoad(cluster, generators, { ...first, keys, warmUpMs: 0, measureMs: firstLoadMs });
@@ -81,7 +81,7 @@ async function main(): Promise<void> {
         for (const [contender, cluster] of contenders) {
           const asked = loadFor(cluster.system, load);
           if (asked === undefined) continue;
-          // What is new in a load is compiled first.
+          // Warm up the JIT for this load.
           const times = { warmUpMs: measureMs, measureMs };
           const figures = await measureLoad(cluster, generators, { ...asked, ...times, keys, perSecond });
           runs.push({ contender, round, load, figures });
@@ -98,7 +98,10 @@ async function main(): Promise<void> {
   writeResults(values.out, { etcd: version, nodes, rounds, measureMs, keys, perSecond, runs });
 }
 
-/** What is asked of a system under this load; undefined where it has nothing like it. Beside a stream etcd has single writes, as many as it does best with. */
+/**
+ * The workload for a system; undefined if it has no equivalent. A stream is compared with etcd's single writes at their
+ * best concurrency.
+ */
 function loadFor(system: System, load: Load): Load | undefined {
   if (system === 'etcd' && load.kind === 'stream') return { ...load, kind: 'write', inFlight: 256 };
   return system === 'etcd' && !(load.kind in callForms.etcd) ? undefined : load;

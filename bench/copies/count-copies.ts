@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 
-// Loaded into a process before its program (`--import`): counts how often it copies so many bytes at once, and how often it makes room for them. SIGUSR2 has it
-// begin, and write down what it has counted. What Node does within its own functions, and LMDB, is not seen.
+// Preloaded with `--import`. Counts large copies and allocations. SIGUSR2 starts the count and writes it out. Copies
+// inside Node and LMDB are not counted.
 
 const { COPIES_FILE = '', COPIES_BYTES = '0' } = process.env;
 const bytesMin = Number(COPIES_BYTES);
@@ -12,7 +12,7 @@ let allocations = 0;
 
 type Method = (...args: unknown[]) => unknown;
 
-/** Has a method counted. @param bytesOf how many bytes a call was about */
+/** Counts the calls of a method. @param bytesOf the size of one call */
 function watch(owner: object, name: string, count: () => void, bytesOf: (result: unknown, args: unknown[]) => number) {
   const original = Reflect.get(owner, name) as Method;
   const watched = function (this: unknown, ...args: unknown[]) {

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { UsageError } from '../../test/command-line/options.js';
 import type { Benchmark } from './harness.js';
 
-// @coaty/consensus.raft is a port of etcd's core to TypeScript. It brings a native database and a message broker along, so it is no
-// dependency: who wants to compare installs it somewhere and names the folder. Declared here is what is called of it.
+// The parts of @coaty/consensus.raft, a TypeScript port of etcd's core, that the benchmark calls. It is not a
+// dependency, because it needs a native database and a message broker. Install it separately and pass its folder.
 
 interface CoatyMessage {
   readonly to: string;
@@ -84,7 +84,7 @@ export function coatyBenchmarks(folder: string): Benchmark[] {
 
 class CoatyCluster {
   readonly #members: Map<string, { readonly node: CoatyNode; readonly storage: CoatyStorage }>;
-  /** A string: what is none the package turns into JSON number by number. */
+  /** Use a string: the package would encode bytes as a JSON array. */
   readonly #data = 'x'.repeat(256);
   #applied = 0;
 
@@ -112,7 +112,7 @@ class CoatyCluster {
     return (this.#applied - before) / ids.length;
   }
 
-  /** Empty but for the members, who stand in a snapshot of the first entry. */
+  /** Empty except for the members, which are in a snapshot at index 1. */
   #storage(): CoatyStorage {
     const { Snapshot, SnapshotMetadata, ConfState, Entry } = this.coaty.messages;
     const metadata = new SnapshotMetadata({ index: 1, term: 1, confState: new ConfState({ voters: ids }) });

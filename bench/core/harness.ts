@@ -5,17 +5,17 @@ import { median } from '../figures/median.js';
 /** One thing to measure. */
 export interface Benchmark {
   readonly name: string;
-  /** What is counted, in the singular. */
+  /** The unit of work, in the singular. */
   readonly unit: string;
   /** Sets everything up, outside of the measured time. */
   readonly prepare: () => Workload;
 }
 
-/** Work that can be done again and again. */
+/** Repeatable work. */
 export interface Workload {
-  /** A slice of work; some tens of microseconds, so that taking the time costs nothing beside it. @returns units done */
+  /** One slice of work, long enough (tens of microseconds) to hide the cost of timing. @returns units done */
   run(): number;
-  /** Makes ready for the next slice. Not measured. */
+  /** Prepares the next slice. Not measured. */
   between?(): void;
 }
 
@@ -26,15 +26,15 @@ export interface Gauge {
   measure(): number;
 }
 
-/** How long to measure, on the clock. */
+/** How long to measure, in wall time. */
 export interface Effort {
-  /** Each takes all benchmarks in turn, so that a machine whose speed drifts treats them alike. */
+  /** Each round runs all benchmarks, so a drift in machine speed affects them equally. */
   readonly rounds: number;
   readonly warmUpMs: number;
   readonly measureMs: number;
 }
 
-/** What was measured: the median of the rounds, and their extremes. */
+/** The median and the extremes of the rounds. */
 export interface Figure {
   readonly name: string;
   readonly unit: string;
@@ -74,14 +74,14 @@ function measure({ prepare }: Benchmark, { warmUpMs, measureMs }: Effort): numbe
   return spend(workload, measureMs);
 }
 
-/** Processor time between two looks at the clock, where it may be chosen, in microseconds. */
+/** The target CPU time between two clock readings, in microseconds. */
 const lookMicros = 2000;
 
 /** Works for that long, at least once. Only the work itself counts. @returns nanoseconds per unit */
 function spend(workload: Workload, forMs: number): number {
   let spent = 0;
   let units = 0;
-  // Many slices for one look at the clock, where nothing has to be made ready between them: a look costs as much as a slice.
+  // Reading the clock costs as much as a slice, so time many slices together if they need no preparation.
   let slices = workload.between === undefined ? 16 : 1;
   const until = performance.now() + forMs;
   do {
@@ -96,8 +96,8 @@ function spend(workload: Workload, forMs: number): number {
 }
 
 /**
- * Processor time of the process: what others do on the machine does not count, and what garbage collection does beside the work does. So
- * the figures are those of one core that the process has for itself, and rather too high than too low.
+ * The CPU time of this process. It excludes other processes and includes concurrent garbage collection, so the figures
+ * are an upper bound for a dedicated core.
  */
 function cpuMicroseconds(): number {
   const { user, system } = process.cpuUsage();
@@ -108,7 +108,7 @@ function figure(name: string, unit: string, kind: Figure['kind'], values: readon
   return { name, unit, kind, value: median(values), lowest: Math.min(...values), highest: Math.max(...values) };
 }
 
-/** The figures as a table: what one unit costs, how many that is in a second, and how far the rounds lay apart. */
+/** A table with the cost per unit, the rate, and the spread of the rounds. */
 export function tableOf(figures: readonly Figure[]): string {
   const rows = figures.map(({ name, unit, kind, value, lowest, highest }) => {
     const spread = value === 0 ? 0 : (100 * (highest - lowest)) / value;

@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import type { Gauge } from './harness.js';
 import { type Member, memberOf } from './memory-cluster.js';
 
-/** Memory of a node that has nothing to do: what a process with many groups pays for each. Storage in memory included. */
+/** The memory of an idle node with in-memory storage: the cost per group in a process with many groups. */
 export function idleMemory(groups: number): Gauge {
   return {
     name: 'memory: an idle follower of 3 voters, with its storage',

@@ -20,7 +20,7 @@ export function entriesOf(count: number, term: number, from = 1): Entry[] {
   return Array.from({ length: count }, (_, at) => entryAt(from + at, term, data));
 }
 
-/** Made as the core makes its own, so that to the machine they are of one kind. */
+/** Use the same field order as the core, so that V8 uses the same hidden class. */
 function entryAt(index: number, term: number, data: Uint8Array): Entry {
   const entry = newEntry(EntryType.NORMAL, data, EMPTY);
   entry.index = index;
@@ -42,17 +42,17 @@ export function memberOf(
   return memberOver(id, storage, last?.index ?? 0, settings);
 }
 
-/** A member that starts from what is in storage. */
+/** A member that starts from existing storage. */
 export function memberOver(id: number, storage: MemStorage, applied: number, settings: Partial<Config> = {}): Member {
   return { storage, node: new RawNode(benchConfig(id, { applied, ...settings }), storage) };
 }
 
 /**
- * Members in one process, each with its own storage in memory. Messages are handed over as objects: what is measured is the core and
- * nothing else, neither a codec nor a disk. Every node writes, acknowledges and applies each Ready before it takes the next.
+ * Members in one process with in-memory storage. Messages are passed as objects, so only the core is measured. Every
+ * node writes, acknowledges and applies each Ready before it takes the next.
  */
 export class MemoryCluster {
-  /** By their ids. Arrays, as what drives the core must cost little beside it. */
+  /** Indexed by id. Arrays keep the overhead of the driver small. */
   readonly #byId: (Member | undefined)[] = [];
   #waiting: Message[] = [];
   /** Committed entries that all members together have applied. */
@@ -95,7 +95,7 @@ export class MemoryCluster {
     return member;
   }
 
-  /** Lets everybody work until nobody has anything left to do. */
+  /** Runs until no node has work left. */
   settle(): void {
     for (;;) {
       let busy = false;

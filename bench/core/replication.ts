@@ -5,7 +5,7 @@ import { entriesOf, MemoryCluster, memberOf, memberOver } from './memory-cluster
 
 const DATA = new Uint8Array(16);
 
-/** Proposes batches on node 1, each committed and applied by everybody before the next. */
+/** Proposes batches on node 1. All nodes apply each batch before the next. */
 function replicating(cluster: MemoryCluster, members: number, batch: number, data = DATA): Workload {
   const leader = cluster.node(1);
   const proposals = Array.from({ length: batch }, () => ({ context: EMPTY, data }));
@@ -65,8 +65,8 @@ const jointCommit: Benchmark = {
 const REPAIRED = 10_000;
 
 /**
- * A follower whose uncommitted entries are all of other terms than the leader's: from the leader's election until it has the leader's log.
- * Terms change every 100 entries, so that it takes a hundred rounds of going back if terms are skipped, and ten thousand if not.
+ * Repairs a follower whose uncommitted entries all conflict with the leader's. The term changes every 100 entries, so
+ * the repair takes 100 rounds if terms are skipped, and 10,000 otherwise.
  */
 const conflictRepair: Benchmark = {
   name: `repair: follower with ${REPAIRED} conflicting entries`,
@@ -100,7 +100,7 @@ const conflictRepair: Benchmark = {
   },
 };
 
-/** A follower without a log gets a snapshot of a compacted one, installs it, and follows on. */
+/** A follower without a log installs a snapshot and resumes replication. */
 const snapshotPath: Benchmark = {
   name: 'snapshot: an empty follower is brought up to date',
   unit: 'snapshot',
@@ -145,7 +145,7 @@ const reads = (name: string, perRound: number, settings: Partial<Config>): Bench
   },
 });
 
-/** What happens between nodes. */
+/** Benchmarks with several nodes. */
 export const replicationBenchmarks: readonly Benchmark[] = [
   replication('replicate: 3 voters, batches of 64', 3, 64),
   replication('replicate: 3 voters, batches of 64, log of 10,000', 3, 64, 10_000),

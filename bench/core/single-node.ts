@@ -7,7 +7,7 @@ import { Progress } from '../../src/raft/tracker/progress.js';
 import type { Benchmark } from './harness.js';
 import { benchConfig, entriesOf, type Member, memberOf } from './memory-cluster.js';
 
-/** Repeats what is too short to be timed once. */
+/** Repeats work that is too short to time once. */
 function repeated(name: string, unit: string, times: number, prepare: () => () => void): Benchmark {
   return {
     name,
@@ -42,7 +42,7 @@ const construction = groups.map(([voters, learners]) =>
   }),
 );
 
-/** raft-rs `Raft::campaign`, on nodes that are there already: theirs are made within the measured time. */
+/** raft-rs `Raft::campaign`. Unlike in raft-rs, creating the nodes is not measured. */
 const campaigns = groups.slice(1).flatMap(([voters, learners]) =>
   (['', ', pre-vote', ', asked by the leader'] as const).map((way): Benchmark => {
     const timeoutNow = { ...newMessage(MessageType.TIMEOUT_NOW, 1), from: 2, term: 1 };
@@ -85,7 +85,7 @@ function drain({ node, storage }: Member): void {
   }
 }
 
-/** raft-rs `RawNode::leader_propose`: the call alone. What it appends is taken away between slices, so that it does not pile up. */
+/** raft-rs `RawNode::leader_propose`: only the call. The appended entries are removed between slices. */
 const KIB = 1024;
 const proposals = [0, 32, 128, 512, KIB, 4 * KIB, 16 * KIB, 128 * KIB, 512 * KIB, KIB * KIB].map(
   (size): Benchmark => ({
@@ -110,8 +110,8 @@ const proposals = [0, 32, 128, 512, KIB, 4 * KIB, 16 * KIB, 128 * KIB, 512 * KIB
 );
 
 /**
- * raft-rs `RawNode::ready` as it is advertised: 100 new and 100 committed entries of 32 KiB, and the messages for them. There the set-up
- * loses most of that; and no Ready, there or here, has a snapshot and committed entries at once.
+ * raft-rs `RawNode::ready` as documented: 100 new and 100 committed entries of 32 KiB, with their messages. The set-up
+ * in raft-rs loses most of these. In both, a Ready never has a snapshot together with committed entries.
  */
 const readyCall: Benchmark = {
   name: 'ready: 100 new and 100 committed entries of 32 KiB, 200 messages',
@@ -323,7 +323,7 @@ const idleTick: Benchmark = {
   },
 };
 
-/** What happens within one node. */
+/** Benchmarks with one node. */
 export const singleNodeBenchmarks: readonly Benchmark[] = [
   ...construction,
   ...campaigns,

@@ -22,7 +22,7 @@ class CountingStorage extends MemStorage {
   }
 }
 
-/** How often one entry, alone in its round, makes the only voter ask its storage: what etcd/raft's `BenchmarkRawNode` counts. */
+/** The storage calls of a single voter per entry, as counted by etcd/raft's `BenchmarkRawNode`. */
 export function storageReads(entries: number): Gauge {
   return {
     name: 'storage reads of one entry: 1 voter, one entry a round',

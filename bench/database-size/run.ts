@@ -16,13 +16,13 @@ One cluster for each number of keys, with as many entries in its log, filled onc
 and its memory, start the others, write once all have looked through their data, stop all.
 `;
 
-/** No snapshot shortens these logs: neither by their entries nor by their size. */
+/** Disables snapshots by entry count and by size. */
 const keepAll = ['--snapshot-entries', '1000000000', '--snapshot-log-size', '1000GiB'];
 const MIB = 1024 ** 2;
 
 interface Figures {
   readonly startMs: number;
-  /** Of one node, after its start and the most under load. */
+  /** The memory of one node: after its start, and the peak under load. */
   readonly startedBytes: number;
   readonly loadedBytes: number;
   readonly loadedOwnBytes: number;

@@ -7,7 +7,7 @@ export function markdownTable(titles: readonly string[], rows: readonly (readonl
   return `${line(titles)}${rule}${rows.map(line).join('')}`;
 }
 
-/** A figure with as many digits as say something: 12,345 but 0.12. */
+/** Rounds to a useful precision: 12,345 or 0.12. */
 export function short(value: number): string {
   const digits = Math.abs(value) >= 100 ? 0 : Math.abs(value) >= 10 ? 1 : 2;
   return value.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits });

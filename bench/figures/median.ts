@@ -1,11 +1,11 @@
-/** The middle one of the figures, or between both where their number is even. 0 where there is none. */
+/** The median; 0 for an empty list. */
 export function median(figures: readonly number[]): number {
   const sorted = [...figures].sort((a, b) => a - b);
   const half = sorted.length / 2;
   return ((sorted[Math.ceil(half) - 1] ?? 0) + (sorted[Math.floor(half)] ?? 0)) / 2;
 }
 
-/** How far off a median may well be, by the spread of its figures: the standard error for those of a normal distribution. One alone says nothing of it. */
+/** The standard error of the median, assuming a normal distribution. Needs at least two figures. */
 export function medianError(figures: readonly number[]): number | undefined {
   if (figures.length < 2) return undefined;
   const mean = figures.reduce((sum, figure) => sum + figure, 0) / figures.length;

@@ -3,7 +3,7 @@ import { memoryOf, type ProcessMemory } from './process-usage.js';
 
 const lookMs = 100;
 
-/** The most memory that each of some nodes had since the watch began. */
+/** Tracks the peak memory of each node. */
 export class MemoryWatch {
   readonly #most = new Map<string, ProcessMemory>();
   readonly #timer: NodeJS.Timeout;
@@ -17,7 +17,7 @@ export class MemoryWatch {
     return this.#most.get(address) ?? { residentBytes: 0, ownBytes: 0 };
   }
 
-  /** Of the node that had most. */
+  /** The highest peak of all nodes. */
   most(): ProcessMemory {
     const all = [...this.#most.values()];
     return {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 const millisecondsPerTick = 10;
 const KIB = 1024;
 
-/** User and system time that a process has used since it began, with all its threads, in milliseconds. Linux alone. */
+/** The user and system time of a process with all its threads, in milliseconds. Linux only. */
 export function processorMs(processId: number): number {
   return timesOf(processId, 11);
 }
@@ -14,7 +14,7 @@ export function endedChildrenMs(): number {
   return timesOf(process.pid, 13);
 }
 
-/** @param first place of the first of the two figures, behind the name of the program */
+/** @param first the position of the first of the two fields, counted after the program name */
 function timesOf(processId: number, first: number): number {
   const stat = readFileSync(`/proc/${processId}/stat`, 'utf8');
   // The name, in brackets, may hold anything.
@@ -22,14 +22,14 @@ function timesOf(processId: number, first: number): number {
   return (Number(fields[first]) + Number(fields[first + 1])) * millisecondsPerTick;
 }
 
-/** Memory that is a process's own, and what it has of files, in bytes. */
+/** The memory of a process, in bytes. */
 export interface ProcessMemory {
   readonly residentBytes: number;
-  /** Without pages of mapped files, such as the database, which the system takes back when it needs room. */
+  /** Excludes mapped files such as the database, which the kernel can reclaim. */
   readonly ownBytes: number;
 }
 
-/** What of a process is in memory now. Linux alone. */
+/** The resident memory of a process. Linux only. */
 export function memoryOf(processId: number): ProcessMemory {
   const status = readFileSync(`/proc/${processId}/status`, 'utf8');
   const bytes = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? 0) * KIB;

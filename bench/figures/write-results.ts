@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg, totalmem } from 'node:os';
 
-/** Writes what was measured as JSON, and on which machine; nothing where no file was asked for. */
+/** Writes the results and a description of the machine as JSON, if a file was requested. */
 export function writeResults(file: string | undefined, results: object): void {
   if (file === undefined) return;
   const machine = {
@@ -9,7 +9,7 @@ export function writeResults(file: string | undefined, results: object): void {
     cpu: cpus()[0]?.model,
     cores: cpus().length,
     memoryBytes: totalmem(),
-    // More than the number of cores: others worked meanwhile.
+    // A value above the number of cores means that other processes were busy.
     loadAverages: loadavg(),
   };
   writeFileSync(file, `${JSON.stringify({ machine, ...results }, null, 2)}\n`);

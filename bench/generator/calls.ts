@@ -3,7 +3,7 @@ import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { etcdPaths, putRequest, rangeRequest } from '../clusters/etcd-messages.js';
 import type { System } from '../clusters/measured-cluster.js';
 
-/** What is asked of a cluster. Reads are linearizable, answered in the leader's lease, or from what the asked node has. */
+/** The kind of request. Reads are linearizable, lease-based or local. */
 export const callKinds = ['write', 'read', 'read-lease', 'read-local'] as const;
 export type CallKind = (typeof callKinds)[number];
 
@@ -42,12 +42,12 @@ export const callForms: Readonly<Record<System, Partial<Record<CallKind, CallFor
   },
 };
 
-/** Names of keys are equally long, whatever their number. */
+/** All keys have the same length. */
 export function keyOf(number: number): string {
   return `key-${String(number).padStart(8, '0')}`;
 }
 
-/** JSON text of that many bytes, at least the two of its quotes. */
+/** A JSON string of the given size, at least 2 bytes. */
 export function valueText(bytes: number): string {
   return JSON.stringify('x'.repeat(Math.max(0, bytes - 2)));
 }

@@ -13,7 +13,7 @@ export class Generators {
     this.#processes = Array.from({ length: count }, () => new OrderProcess<LoadOrder>(program));
   }
 
-  /** Each process makes its share of the calls under way, and of the rate; where there are fewer calls than processes, some rest. */
+  /** Splits concurrency and rate among the processes. Some stay idle if there are fewer calls than processes. */
   async run(order: LoadOrder): Promise<LoadReport> {
     const busy = this.#processes.slice(0, order.inFlight);
     const reports = await Promise.all(

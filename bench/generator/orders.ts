@@ -1,20 +1,20 @@
 import type { System } from '../clusters/measured-cluster.js';
 import type { CallKind } from './calls.js';
 
-/** What a generator process is to do. It answers with a `LoadReport`. */
+/** The job of a generator process. It responds with a `LoadReport`. */
 export interface LoadOrder {
   readonly system: System;
   /** HOST:PORT of the node that is asked: the leader. */
   readonly address: string;
-  /** `stream`: proposals of the client library over its stream, for raftctl alone. */
+  /** `stream` uses the proposal stream of the client library, and exists only for raftctl. */
   readonly kind: CallKind | 'stream';
-  /** Of a value that is written, and the least that a read must bring. */
+  /** The size of a written value, and the minimum size of a read response. */
   readonly valueBytes: number;
   /** How many keys are used, one after the other. */
   readonly keys: number;
-  /** Calls under way at once; with a rate the most there may be. */
+  /** The number of calls in flight. With a rate, this is the maximum. */
   readonly inFlight: number;
-  /** Open loop: calls that are due a second. Without it each caller goes on when it is answered. */
+  /** Calls per second, in an open loop. If absent, each caller waits for its response. */
   readonly perSecond?: number | undefined;
   readonly warmUpMs: number;
   readonly measureMs: number;

@@ -2,11 +2,11 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, createClient } from '../../src/client/index.js';
 
-/** What a stretch of time looked like to those who write. Milliseconds. */
+/** The writers' latencies during one period, in milliseconds. */
 export interface Stretch {
   /** Longest time between two acknowledgements, of whichever writer. */
   readonly longestGapMs: number;
-  /** Longest time that one write took, with all that its client tried. */
+  /** The slowest write, including its retries. */
   readonly slowestWriteMs: number;
   readonly acknowledged: number;
   readonly perSecond: number;
@@ -24,14 +24,11 @@ interface LastWrite {
   readonly version: number;
 }
 
-/** A write that a client gives up on ends the measurement: no change may take that long. */
+/** A write that times out fails the measurement. */
 const writeMsMax = 30_000;
 const lookMs = 5;
 
-/**
- * Clients that write without a pause, each a key of its own: as soon as one write is acknowledged the next one is sent. Each has a session,
- * finds the leader by itself and sends a write that was not answered again, as every user of the client does.
- */
+/** Clients that write continuously, each to its own key. They use the normal sessions, leader discovery and retries. */
 export class SteadyWriters {
   private readonly acknowledgements: Acknowledgement[] = [];
   private readonly writers: readonly { readonly client: Client; readonly done: Promise<LastWrite> }[];
@@ -49,7 +46,7 @@ export class SteadyWriters {
     });
   }
 
-  /** Resolves when `count` more writes are acknowledged. @throws what a writer ended with */
+  /** Resolves when `count` more writes are acknowledged. @throws the error of a failed writer */
   async acknowledge(count: number): Promise<void> {
     const goal = this.acknowledgements.length + count;
     while (this.acknowledgements.length < goal) {
@@ -58,7 +55,7 @@ export class SteadyWriters {
     }
   }
 
-  /** Runs something, until writes are acknowledged after it as well, and tells what writing was like meanwhile. */
+  /** Runs an action, waits until writes succeed after it, and reports the latencies of that period. */
   async during(work: () => Promise<void>): Promise<Stretch> {
     const sinceMs = performance.now();
     await work();
@@ -67,8 +64,8 @@ export class SteadyWriters {
   }
 
   /**
-   * Lets the last writes end, and counts what became of all.
-   * @throws where the cluster has not just what was acknowledged: a write is missing, or was made twice
+   * Waits for the last writes and verifies all of them.
+   * @throws if an acknowledged write is missing or was applied twice
    */
   async stop(): Promise<void> {
     this.stopping = true;
@@ -96,7 +93,7 @@ export class SteadyWriters {
   }
 }
 
-/** What those acknowledgements tell of the time from `sinceMs` on; the one before begins the first gap. */
+/** Summarizes the acknowledgements since `sinceMs`. The first gap starts at the previous acknowledgement. */
 export function stretchOf(acknowledgements: readonly Acknowledgement[], sinceMs: number): Stretch {
   const first = acknowledgements.findIndex(({ atMs }) => atMs > sinceMs);
   const within = first === -1 ? [] : acknowledgements.slice(first);

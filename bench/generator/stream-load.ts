@@ -2,7 +2,7 @@ import { type BatchItem, CommandKind, createClient } from '../../src/client/inde
 import { type LoadReport, MeasuredWindow } from '../../src/load/index.js';
 import type { LoadOrder } from './orders.js';
 
-/** Proposals over the client library's stream, as many under way as it keeps there. */
+/** Sends proposals over the client library's stream, with a full window. */
 export async function streamLoad(order: LoadOrder): Promise<LoadReport> {
   const client = createClient({ endpoints: [order.address], timeoutMs: 30_000 });
   const window = new MeasuredWindow(order);

@@ -14,7 +14,7 @@ class StatusError extends Error {
   }
 }
 
-/** One connection of grpc-js that carries messages as bytes, whoever understands them: the same cost for every server. */
+/** A grpc-js connection that sends raw bytes, so the client's cost is the same for every server. */
 export class UnaryChannel {
   readonly #client: Client;
 

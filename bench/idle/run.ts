@@ -10,7 +10,7 @@ const USAGE = `npm run bench -- idle [--seconds 20] [--port BASE] [--out FILE]
 Processor time and memory of a three-node cluster that nobody asks for anything, from eight minutes after its start on.
 `;
 
-/** What a start leaves to do is done by then: V8 goes on with compiling what runs often. */
+/** Time for start-up work to finish, including V8's background compilation. */
 const settleMs = 480_000;
 const MIB = 1024 ** 2;
 

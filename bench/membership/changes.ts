@@ -2,18 +2,18 @@ import type { Client } from '../../src/client/index.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import type { RaftctlCluster } from '../clusters/raftctl-cluster.js';
 
-/** One change that writes go on through. */
+/** One membership change under write load. */
 export interface MeasuredChange {
   readonly name: string;
   readonly voters: readonly number[];
   readonly learners: readonly number[];
-  /** Who leads when it begins; by the plan it may leave. */
+  /** The leader at the start. The change may remove it. */
   readonly leader: number;
-  /** Members that are killed first, within what is measured. */
+  /** Members that are killed first, within the measured time. */
   readonly killed: readonly number[];
 }
 
-/** In this order, each from where the one before ended; the first one from the voters 1, 2 and 3. */
+/** Each change starts from the result of the previous one. The first starts from voters 1, 2 and 3. */
 export const measuredChanges: readonly MeasuredChange[] = [
   { name: '{1,2,3} -> {1,3}, learners {4,5}', leader: 1, voters: [1, 3], learners: [4, 5], killed: [] },
   { name: '{1,3} -> {3,4,5}, the leader leaves', leader: 1, voters: [3, 4, 5], learners: [], killed: [] },
@@ -24,13 +24,13 @@ export const measuredChanges: readonly MeasuredChange[] = [
   { name: 'two dead of five replaced', leader: 5, voters: [3, 4, 5, 6, 7], learners: [], killed: [1, 2] },
 ];
 
-/** Puts the leadership where a change is to find it. */
+/** Transfers the leadership to the node that the change starts with. */
 export async function lead(client: Client, id: number): Promise<void> {
   const { leader } = await client.leader();
   if (leader.id !== id) await client.transferLeader(id);
 }
 
-/** Carries a change out. @throws where it does not end as it should */
+/** Runs a change. @throws if it does not succeed */
 export async function carryOut(
   client: Client,
   cluster: RaftctlCluster,

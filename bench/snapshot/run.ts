@@ -27,12 +27,12 @@ const learner = 4;
 const joining = { name: 'a fourth node joins', voters: [1, 2, 3], learners: [learner], killed: [] };
 const undisturbedMs = 5000;
 const lookMs = 100;
-/** What is written while the member stands still. */
+/** The writes that the member misses while it is paused. */
 const missedMiB = 64;
 
 /** One installation. */
 interface Figures {
-  /** How long the leader took to write the snapshot, before. */
+  /** The time that the leader took to write the snapshot. */
   readonly takenMs: number;
   readonly installMs: number;
   readonly sender: Side;
@@ -43,9 +43,9 @@ interface Figures {
 }
 
 interface Side {
-  /** Memory of its own beyond what it had before, at the most. */
+  /** The peak growth of private memory. */
   readonly moreMiB: number;
-  /** Processor time for a MiB of the state, writes and all. */
+  /** CPU time per MiB of state, including concurrent writes. */
   readonly msPerMiB: number;
 }
 
@@ -100,7 +100,7 @@ function rowOf({ stateMiB, writers, rounds }: Measured): readonly string[] {
   ];
 }
 
-/** Fills a cluster. @returns what has the learner miss some writes, and take all of the state beside so many writers */
+/** Fills a cluster. @returns a function that makes the learner lag and then install a snapshot under write load */
 async function prepare(
   cluster: RaftctlCluster,
   stateMiB: number,
@@ -146,7 +146,7 @@ async function prepare(
   };
 }
 
-/** A leader's log keeps what a node lacks that is connected. */
+/** The leader does not compact entries that a connected node needs. */
 async function untilMissed(client: Client): Promise<void> {
   const isConnected = async () => {
     const { status } = await client.leader();
@@ -161,7 +161,7 @@ function nodeAt(cluster: RaftctlCluster, address: string): MeasuredNode {
   return node;
 }
 
-/** Begins to count what a node takes. @returns what tells it in the end */
+/** Starts measuring a node's resource use. @returns a function that stops and reports it */
 function spending({ address, processId }: MeasuredNode): (memory: MemoryWatch, stateMiB: number) => Side {
   const { ownBytes } = memoryOf(processId);
   const spentMs = processorMs(processId);

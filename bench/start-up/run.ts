@@ -16,13 +16,13 @@ const USAGE = `npm run bench:start-up -- [--rounds 11] [--port BASE] [--out FILE
 How long commands take beside \`node -e 0\`, in turns, and a node until it serves: on the clock (median) and in processor time (mean).
 `;
 
-/** What one start took, in milliseconds. */
+/** The duration of one start, in milliseconds. */
 interface Start {
   readonly clockMs: number;
   readonly processorMs: number;
 }
 
-// Where this is set Node reads and parses all certificates of the system when it starts, which takes it longer than everything else.
+// With this variable set, Node parses all system certificates at start-up, which dominates the time.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const program = fileURLToPath(new URL('../../../bin/raftctl.js', import.meta.url));
@@ -86,7 +86,7 @@ await runCommand(async () => {
   const figures = taken.map(({ name, starts: all }) => ({
     name,
     clockMs: median(all.map(({ clockMs }) => clockMs)),
-    // The system counts in hundredths of a second: only many starts together say more.
+    // The kernel counts in 10 ms steps, so only the total of many starts is precise.
     processorMs: all.reduce((sum, one) => sum + one.processorMs, 0) / all.length,
   }));
   const [base] = figures;

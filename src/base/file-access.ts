@@ -42,6 +42,6 @@ export function refuseOpenFile(
     facts: [accessText(file)],
     hint: isOwner(file, user)
       ? `chmod 600 ${path}`
-      : `user ${file.uid} can close it: chmod 640. In Kubernetes, give the volume defaultMode: 0440 and the pod an fsGroup`,
+      : `user ${file.uid} can restrict it: chmod 640. In Kubernetes, give the volume defaultMode: 0440 and the pod an fsGroup`,
   });
 }

@@ -9,7 +9,7 @@ import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
 import type { Answer, LedBy, Probe } from './routing/survey.js';
 import { errorAt, isAnswer, isRunning, leaderIn, newestFirst, probe, survey } from './routing/survey.js';
 
-/** One node as this client sees it: its own status, or why there is none. */
+/** One node as this client sees it: its own status, or an error. */
 export interface NodeView {
   readonly id: number;
   readonly name: string;
@@ -53,7 +53,7 @@ export interface ClusterView {
   readonly strangers: readonly Stranger[];
 }
 
-/** The view, or the reason why there is none at the moment. */
+/** The view, or the reason why it is unavailable. */
 export type ClusterSight = ClusterView | RaftctlError;
 
 /** The interval between probes of a node that is down. */

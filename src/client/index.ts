@@ -8,7 +8,7 @@
  *
  * The files in this folder are the API: start at `client.ts`. `routing/` delivers each call:
  *
- *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain why there is none
+ *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain its absence
  *        └──────► connection.ts, status-error.ts   send the request, and convert its error
  *
  * A write is resent only if it is idempotent, usually through a session (`routing/sessions.ts`) or a request id.

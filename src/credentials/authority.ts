@@ -71,8 +71,8 @@ export class CertificateAuthority {
   static load({ cert, key }: CertifiedKey): CertificateAuthority {
     const certificate = new X509Certificate(cert);
     const privateKey = createPrivateKey(key);
-    if (!certificate.checkPrivateKey(privateKey)) throw new Error('the key is not the one of the certificate');
-    if (!certificate.ca) throw new Error('the certificate is not the one of an authority');
+    if (!certificate.checkPrivateKey(privateKey)) throw new Error('the key does not match the certificate');
+    if (!certificate.ca) throw new Error('the certificate is not a CA certificate');
     const name = /^CN=(.*)$/.exec(certificate.subject)?.[1];
     if (name === undefined) throw new Error('the authority was not made by raftctl certs create');
     return new CertificateAuthority(name, cert, privateKey);

@@ -23,8 +23,8 @@ export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number): X
     parse(`the key of the certificate ${cert.name}`, () => certificate.publicKey),
   );
   if (!certificate.checkPrivateKey(privateKey)) {
-    throw refusal(`the certificate ${cert.name} is not that of the key ${key.name}`, {
-      hint: 'where the file holds a chain, the certificate itself comes first in it',
+    throw refusal(`the certificate ${cert.name} does not match the key ${key.name}`, {
+      hint: 'if the file holds a chain, the leaf certificate must come first',
     });
   }
   checkTimes(cert.name, certificate, nowMs);
@@ -39,7 +39,7 @@ export function checkAuthorities(file: PemFile): void {
 /** Parses the first certificate of the file. */
 function certificateIn({ name, bytes }: PemFile): X509Certificate {
   const text = Buffer.from(bytes).toString('latin1');
-  if (!text.includes('-----BEGIN ')) throw refusal(`${name} is no certificate: it is not a PEM file`);
+  if (!text.includes('-----BEGIN ')) throw refusal(`${name} is not a certificate: it is not a PEM file`);
   if (!/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----/.test(text)) {
     throw refusal(`${name} holds no certificate`, isKey(text) ? { hint: 'it holds a key: are the two swapped?' } : {});
   }
@@ -48,13 +48,13 @@ function certificateIn({ name, bytes }: PemFile): X509Certificate {
 
 function keyIn({ name, bytes }: PemFile): KeyObject {
   const text = Buffer.from(bytes).toString('latin1');
-  if (!text.includes('-----BEGIN ')) throw refusal(`${name} is no private key: it is not a PEM file`);
+  if (!text.includes('-----BEGIN ')) throw refusal(`${name} is not a private key: it is not a PEM file`);
   if (!isKey(text)) {
     const hint = text.includes('CERTIFICATE-----') ? 'it holds a certificate: are the two swapped?' : undefined;
     throw refusal(`${name} holds no private key`, { hint });
   }
   if (/-----BEGIN ENCRYPTED |Proc-Type: *4, *ENCRYPTED/.test(text)) {
-    throw refusal(`the private key ${name} is encrypted, and nobody is asked for its passphrase`, {
+    throw refusal(`the private key ${name} is encrypted, and passphrases are not supported`, {
       hint: `openssl pkey -in ${name} -out PLAIN, with mode 0600`,
     });
   }
@@ -77,7 +77,7 @@ function checkStrength(name: string, { asymmetricKeyType, asymmetricKeyDetails }
   const bits = asymmetricKeyDetails?.modulusLength;
   if (asymmetricKeyType !== 'rsa' || bits === undefined || bits >= rsaBitsMin) return;
   throw refusal(`the key of the certificate ${name} is too weak: RSA of ${bits} bits`, {
-    hint: `it takes ${rsaBitsMin} bits, or a key on an elliptic curve`,
+    hint: `use ${rsaBitsMin} bits or more, or an elliptic curve key`,
   });
 }
 

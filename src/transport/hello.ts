@@ -100,7 +100,7 @@ const quoted = (text: string) => JSON.stringify(text.slice(0, 64));
 function checkCertificate(hello: PeerHello, identity: PeerIdentity, { certificate }: SenderFacts): Refusal | undefined {
   const { from } = hello;
   if (certificate === undefined) return undefined;
-  if (certificate === 'anonymous') return denied(`node ${from} has shown no certificate that says who it is`);
+  if (certificate === 'anonymous') return denied(`node ${from} has presented no certificate with an identity`);
   if (certificate.kind !== 'node') return denied(`the certificate of ${certificate.name} is a client's, not a node's`);
   if (certificate.nodeId !== from) {
     return denied(`the certificate is of node ${certificate.nodeId}, and its holder says that it is node ${from}`);
@@ -112,7 +112,7 @@ function checkCertificate(hello: PeerHello, identity: PeerIdentity, { certificat
 }
 
 function checkIds({ from, to }: PeerHello, { nodeId }: PeerIdentity, { dialled }: SenderFacts): Refusal | undefined {
-  if (from === 0) return denied('node id 0 is no node');
+  if (from === 0) return denied('node id 0 is invalid');
   if (from === to || from === nodeId) return denied(`node ${from} speaks to itself: two nodes have one id`);
   if (dialled && from !== dialled) return refused(`node ${from} answers at this address, not node ${dialled}`);
   return to === nodeId ? undefined : refused(`this is node ${nodeId}, not node ${to}`);
@@ -185,7 +185,7 @@ function checkFresh(hello: PeerHello, identity: PeerIdentity): Refusal | undefin
   if (!isVoter) return undefined;
   return refused(
     `voter ${isSenderFresh ? hello.from : identity.nodeId} has no data: ` +
-      'either it is not bootstrapped yet, or it has lost them: then remove it and add it again as a new member',
+      'it is not bootstrapped yet, or has lost its data; if so, remove it and add it again as a new member',
   );
 }
 

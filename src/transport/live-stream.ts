@@ -102,7 +102,7 @@ export class LiveStream {
     try {
       if (accepted.length > 0) events.onMessages(accepted);
     } catch (thrown) {
-      this.stream.fail(status.INTERNAL, `messages were not taken: ${messageOf(thrown)}`);
+      this.stream.fail(status.INTERNAL, `the node rejected the messages: ${messageOf(thrown)}`);
     }
   }
 

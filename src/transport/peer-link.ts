@@ -132,7 +132,7 @@ export class PeerLink {
     const { stream, hello } = inbound;
     const isLower = context.identity.nodeId < id;
     if (this.isDuplicateProcess(hello)) {
-      const reason = `node ${id} runs at ${this.addresses.present}: a second process with a copy of its data takes no part`;
+      const reason = `node ${id} runs at ${this.addresses.present}: a second process with a copy of its data is refused`;
       context.quietLog.warn(`duplicate ${id}`, 'peer refused', { peer: id, address: hello.address, reason });
       stream.abort(status.FAILED_PRECONDITION, reason);
     } else if (state.kind === 'dialling' && isLower) {

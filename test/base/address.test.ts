@@ -9,7 +9,7 @@ test.each([
   ['2001:db8::1:40000', '2001:db8:0:0::/64'],
   ['::1:40000', '0:0:0:0::/64'],
   ['fe80::1%eth0:40000', 'fe80:0:0:0::/64'],
-])('for limits, %s is of %s', (peer, network) => {
+])('limits count %s as %s', (peer, network) => {
   expect(networkOf(hostOf(peer))).toBe(network);
 });
 

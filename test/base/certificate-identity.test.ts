@@ -17,7 +17,7 @@ test.each([
   ['another domain', `spiffe://other/${cluster}/admin/eve`],
   ['a short cluster id', 'spiffe://raftctl/abc/admin/eve'],
   ['a cluster id in capitals', `spiffe://raftctl/${cluster.toUpperCase()}/admin/eve`],
-  ['a role that there is not', `spiffe://raftctl/${cluster}/root/eve`],
+  ['an unknown role', `spiffe://raftctl/${cluster}/root/eve`],
   ['no name', `spiffe://raftctl/${cluster}/admin/`],
   ['more than a name', `spiffe://raftctl/${cluster}/admin/eve/mallory`],
   ['an escaped slash', `spiffe://raftctl/${cluster}/admin/eve%2Fx`],
@@ -25,7 +25,7 @@ test.each([
   ['a node id with a sign', `spiffe://raftctl/${cluster}/node/+1`],
   ['a node id above 2^53', `spiffe://raftctl/${cluster}/node/9007199254740992`],
   ['capitals in the scheme', `SPIFFE://raftctl/${cluster}/admin/eve`],
-])('%s is no identity', (_, text) => {
+])('a URI with %s is not an identity', (_, text) => {
   expect(parseIdentity(text)).toBeUndefined();
 });
 
@@ -41,10 +41,10 @@ describe('the alternative names of a certificate', () => {
     ['two identities', `URI:${uri}, URI:spiffe://raftctl/${cluster}/admin/eve`],
     ['a second one that is malformed', `URI:${uri}, URI:spiffe://raftctl/${cluster}/root/eve`],
     ['one that a host name pretends to hold', `DNS:"x, URI:${uri}"`],
-    ['one behind a quote that does not end', `DNS:"x, URI:${uri}`],
+    ['one after a quote that does not end', `DNS:"x, URI:${uri}`],
     ['one in quotes', `URI:"${uri}\\u0000"`],
-    ['one behind something that is not understood', `DNS:a"b, URI:${uri}`],
-  ])('say nobody with %s', (_, names) => {
+    ['one after something that is not understood', `DNS:a"b, URI:${uri}`],
+  ])('yield no identity with %s', (_, names) => {
     expect(identityIn(names)).toBeUndefined();
   });
 });

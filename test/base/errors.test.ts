@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 
-test('an error that another copy of the library made is one all the same', async () => {
+test('instanceof recognizes an error from another copy of the library', async () => {
   vi.resetModules();
   const copy = await import('../../src/base/errors.js');
   expect(copy.RaftctlError).not.toBe(RaftctlError);

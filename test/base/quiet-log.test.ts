@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { QuietLog } from '../../src/base/quiet-log.js';
 
-/** A quiet log on a clock that its test moves, and the fields of the lines that it wrote. */
+/** A log with a manual clock, and the fields of its lines. */
 function start() {
   const lines: object[] = [];
   const clock = { ms: 0 };
@@ -15,7 +15,7 @@ function start() {
   return { lines, clock, log: new QuietLog(logger, () => clock.ms) };
 }
 
-test('a kind of warning is written once an interval, with how often it happened', () => {
+test('each kind of warning is logged once per interval, with a count', () => {
   const { lines, clock, log } = start();
   for (let times = 0; times < 5; times++) log.warn('refused', 'peer refused', { times });
   log.warn('other', 'peer refused', {});
@@ -24,7 +24,7 @@ test('a kind of warning is written once an interval, with how often it happened'
   expect(lines).toEqual([{ times: 0 }, {}, { suppressed: 4 }]);
 });
 
-test('a caller that causes ever new kinds does not fill the log, and other warnings are still written', () => {
+test('many kinds of one warning neither flood the log nor suppress other warnings', () => {
   const { lines, clock, log } = start();
   for (let kind = 0; kind < 10_000; kind++) log.warn(`refused ${kind}`, 'peer refused', {});
   expect(lines).toHaveLength(16);

@@ -4,20 +4,20 @@ import { RenewedMap } from '../../src/base/renewed-map.js';
 import { collectGarbage } from '../collect-garbage.js';
 
 const kibibyte = 1024;
-/** So many that the young generation, of 32 MiB at the most, is collected several times. */
+/** Enough to fill the young generation (at most 32 MiB) several times. */
 const passing = 150_000;
 
-/** What a test needs of either map. */
+/** The methods that both maps share. */
 interface Table {
   set(key: number, value: unknown): unknown;
   delete(key: number): boolean;
 }
 
-/** Bytes of the old generation: V8 moves there what has outlived two collections of the young one. */
+/** The size of the old generation, which holds objects that survived two minor collections. */
 const oldBytes = () =>
   getHeapSpaceStatistics().find((space) => space.space_name === 'old_space')?.space_used_size ?? Number.NaN;
 
-/** By how many bytes the old generation grows, at the most, while calls of a kibibyte pass through a map that is there already, one after the other. */
+/** The peak growth of the old generation while values of 1 KiB pass through an old map, in bytes. */
 function grownBy(map: Table): number {
   map.set(0, undefined);
   collectGarbage();
@@ -31,18 +31,18 @@ function grownBy(map: Table): number {
   return most - before;
 }
 
-describe('what passes through a map', () => {
-  test('is given back while it is young', () => {
+describe('a short-lived value', () => {
+  test('in a RenewedMap is collected young', () => {
     expect(grownBy(new RenewedMap())).toBeLessThan(4 * kibibyte ** 2);
   });
 
-  // Where this fails, V8 has learnt it: then `RenewedMap` can go.
-  test('hangs on the former tables of a Map, and grows old with them', () => {
+  // If this test fails, V8 has fixed the problem and `RenewedMap` can be removed.
+  test('in a Map is retained by old tables and promoted', () => {
     expect(grownBy(new Map())).toBeGreaterThan(8 * kibibyte ** 2);
   });
 });
 
-test('is a map like any other, however often it is made anew', () => {
+test('behaves like a Map across renewals', () => {
   const map = new RenewedMap<number, string>();
   const expected = new Map<number, string>();
   for (let key = 0; key < 1000; key++) {
@@ -60,7 +60,7 @@ test('is a map like any other, however often it is made anew', () => {
   expect([map.size, ...map]).toEqual([0]);
 });
 
-test('who goes through it may delete what he finds', () => {
+test('allows deletion during iteration', () => {
   const map = new RenewedMap<number, true>();
   for (let key = 0; key < 10; key++) map.set(key, true);
   const seen: number[] = [];

@@ -167,16 +167,16 @@ describe('bad input 53: certificates, keys and tokens', () => {
   test.each<[string, string | Uint8Array, string | Uint8Array, RegExp]>([
     ['swapped', mine.key, mine.cert, /cert\.pem holds no certificate\nhint: .*swapped/],
     ['an encrypted key', mine.cert, encrypted.stdout, /key\.pem is encrypted/],
-    ['DER for a certificate', der(mine.cert), mine.key, /cert\.pem is no certificate: it is not a PEM file/],
-    ['DER for a key', mine.cert, der(mine.key), /key\.pem is no private key: it is not a PEM file/],
-    ['the key of another one', mine.cert, other.key, /cert\.pem is not that of the key .*key\.pem/],
+    ['DER for a certificate', der(mine.cert), mine.key, /cert\.pem is not a certificate: it is not a PEM file/],
+    ['DER for a key', mine.cert, der(mine.key), /key\.pem is not a private key: it is not a PEM file/],
+    ['the key of another one', mine.cert, other.key, /cert\.pem does not match the key .*key\.pem/],
     ['a chain in the wrong order', authority.cert + mine.cert, mine.key, /comes first/],
     ['a certificate that is cut', mine.cert.slice(0, 200), mine.key, /cert\.pem is damaged/],
     ['a key that is cut', mine.cert, mine.key.slice(0, 100), /key\.pem is damaged/],
     ['one that has expired', expired.cert, expired.key, /cert\.pem has expired on/],
     ['one that is not valid yet', early.cert, early.key, /cert\.pem is not valid before/],
     ['RSA of 1024 bits', weak, weak, /too weak: RSA of 1024 bits/],
-    ['nothing', '', mine.key, /cert\.pem is no certificate/],
+    ['nothing', '', mine.key, /cert\.pem is not a certificate/],
   ])('%s', async (_, cert, key, sentence) => {
     expectRefusal(await status(file('cert.pem', cert), file('key.pem', key)), sentence, 3);
   });

@@ -31,12 +31,12 @@ describe('bootstrap', () => {
     expect(nodes[0]?.bootstrapped).toMatchObject({ clusterId, name: 'lab', voters: [1, 2], learners: [] });
   });
 
-  test('the same again keeps the id and changes nothing', async () => {
+  test('is idempotent and keeps the cluster id', async () => {
     const { clusterId } = await client.bootstrap(plan());
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId, changed: false });
   });
 
-  test('writes nothing anywhere where one node does not answer', async () => {
+  test('writes nothing if one node does not answer', async () => {
     nodes[1]?.stop();
     const error = await errorOf(client.bootstrap(plan()));
     expect([error.code, error.changed]).toEqual(['E_CONN_REFUSED', 'no']);
@@ -44,20 +44,20 @@ describe('bootstrap', () => {
     expect(nodes[0]?.requests('bootstrap')).toEqual([]);
   });
 
-  test('writes nothing anywhere where one node will not take part', async () => {
+  test('writes nothing if one node refuses', async () => {
     nodes[1]?.on('prepareBootstrap', () => new RaftctlError('E_ALREADY_BOOTSTRAPPED', 'it belongs to another cluster'));
     expect((await errorOf(client.bootstrap(plan()))).code).toBe('E_ALREADY_BOOTSTRAPPED');
     expect(nodes[0]?.requests('bootstrap')).toEqual([]);
   });
 
-  test('finishes what an interrupted one left: a node that has it already names the cluster', async () => {
+  test('completes an interrupted bootstrap with the existing cluster id', async () => {
     const [first] = nodes;
     if (first === undefined) throw new Error('two nodes were started');
     first.status.clusterId = 'a'.repeat(32);
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId: 'a'.repeat(32), changed: true });
   });
 
-  test('does not take back a voter without data where the others have gone on: it may have forgotten its votes', async () => {
+  test('refuses an empty voter after the first election, because it may have forgotten its votes', async () => {
     const [first] = nodes;
     if (first === undefined) throw new Error('two nodes were started');
     first.status = NodeStatus.fromPartial({ id: 1, clusterId: 'a'.repeat(32), log: { last: 7 } });
@@ -69,7 +69,7 @@ describe('bootstrap', () => {
     expect(nodes[1]?.requests('bootstrap')).toEqual([]);
   });
 
-  test('takes in a voter that it only missed, though the others have gone on: its data directory is the one that was meant', async () => {
+  test('accepts a late voter that has the recorded data directory', async () => {
     const [first, second] = nodes;
     if (first === undefined || second === undefined) throw new Error('two nodes were started');
     for (const [place, { status }] of nodes.entries()) status.instance = `${place}`.repeat(32);
@@ -82,7 +82,7 @@ describe('bootstrap', () => {
     expect(second.bootstrapped).toEqual(first.bootstrapped);
   });
 
-  test('begins a late node with what the others began with, where they knew of no data directories', async () => {
+  test('gives a late node the original spec, even one without data directories', async () => {
     const [first, second] = nodes;
     if (first === undefined || second === undefined) throw new Error('two nodes were started');
     await client.bootstrap(plan());
@@ -93,7 +93,7 @@ describe('bootstrap', () => {
     expect(second.bootstrapped).toEqual(first.bootstrapped);
   });
 
-  test('is refused where the nodes belong to two clusters', async () => {
+  test('is refused if the nodes belong to two clusters', async () => {
     for (const [place, node] of nodes.entries()) node.status.clusterId = String(place).repeat(32);
     expect((await errorOf(client.bootstrap(plan()))).code).toBe('E_ALREADY_BOOTSTRAPPED');
   });

@@ -29,13 +29,13 @@ describe('a client of three nodes', () => {
     for (const node of nodes) node.stop();
   });
 
-  test('finds the leader from any one node, and asks nobody else', async () => {
+  test('finds the leader from any endpoint, and sends the request only there', async () => {
     nodes[0].on('put', () => written);
     expect(await client.kv.put('key', '1')).toMatchObject(written);
     expect(nodes[1].requests('put')).toEqual([]);
   });
 
-  test('follows the hint of a node that was thought to lead', async () => {
+  test('follows the hint of a former leader', async () => {
     nodes[0].on('put', () => notLeader(nodes[2]));
     nodes[2].on('put', () => written);
     expect(await client.kv.put('key', '1')).toMatchObject(written);
@@ -43,15 +43,15 @@ describe('a client of three nodes', () => {
     expect([nodes[0].requests('put').length, nodes[2].requests('put').length]).toEqual([1, 2]);
   });
 
-  test('does not run round in circles after hints, but ends when its time is over', async () => {
+  test('times out if hints form a cycle', async () => {
     const impatient = connect({ timeoutMs: 1500 });
     nodes[0].on('put', () => notLeader(nodes[2]));
     nodes[2].on('put', () => notLeader(nodes[0]));
-    // Unknown where its time was over while the last call was under way.
+    // The outcome is unknown if the last call was in flight at the deadline.
     expect(['E_NOT_LEADER', 'E_OUTCOME_UNKNOWN']).toContain((await errorOf(impatient.kv.put('key', '1'))).code);
   });
 
-  test('waits for an election that is under way', async () => {
+  test('waits for a running election', async () => {
     withoutLeader(nodes);
     nodes[2].on('put', () => written);
     let looks = 0;
@@ -64,7 +64,7 @@ describe('a client of three nodes', () => {
     expect(looks).toBeGreaterThanOrEqual(3);
   });
 
-  test('repeats a write whose answer was lost, as the same one', async () => {
+  test('retries a write with the same session if the response was lost', async () => {
     let first = true;
     nodes[0].on('put', () => {
       const answer = first ? 'lost' : written;
@@ -77,7 +77,7 @@ describe('a client of three nodes', () => {
     expect(again).toEqual(sent);
   });
 
-  test('is known again by its id where it makes the same write, and never takes another one for that', async () => {
+  test('reuses a session only for the same client id and the same write', async () => {
     nodes[0].on('put', () => written);
     const job = (key: string) => connect({ clientId: 'job-1' }).kv.put(key, '1');
     for (const key of ['a', 'a', 'b']) await job(key);
@@ -86,7 +86,7 @@ describe('a client of three nodes', () => {
     expect(other?.clientId).not.toBe(first?.clientId);
   });
 
-  test('numbers its writes, and says which answers it still waits for', async () => {
+  test('numbers its writes and reports the lowest pending one', async () => {
     nodes[0].on('put', () => written);
     await client.kv.put('key', '1');
     await client.kv.put('key', '2');
@@ -97,13 +97,13 @@ describe('a client of three nodes', () => {
     ]);
   });
 
-  test('does not repeat what the cluster refused for good', async () => {
+  test('does not retry a permanent refusal', async () => {
     nodes[0].on('put', () => new RaftctlError('E_NO_SPACE', 'the disk has too little room'));
     expect((await errorOf(client.kv.put('key', '1'))).code).toBe('E_NO_SPACE');
     expect(nodes[0].requests('put').length).toBe(1);
   });
 
-  test('says that the outcome of a write is unknown, and by which id it can be asked for again', async () => {
+  test('reports an unknown outcome with the request id for a retry', async () => {
     const brief = connect({ timeoutMs: 600 });
     nodes[0].on('put', () => 'lost');
     const error = await errorOf(brief.kv.put('key', '1'));
@@ -111,7 +111,7 @@ describe('a client of three nodes', () => {
     expect(error.hint).toContain(`--request-id ${brief.clientId}`);
   });
 
-  test('knows which changes it has sent that nobody has answered, and how each is repeated', async () => {
+  test('lists its unanswered writes with a hint for each', async () => {
     const seen: unknown[] = [];
     const look = () => seen.push(client.unanswered.map(({ hint }) => hint));
     nodes[0].on('get', () => {
@@ -128,7 +128,7 @@ describe('a client of three nodes', () => {
     expect(seen).toEqual([[], [expect.stringContaining(`--request-id ${client.clientId}`)], []]);
   });
 
-  test('takes a write that the node has ended by its own clock for one that may be carried out', async () => {
+  test('treats a server-side timeout of a write as an unknown outcome', async () => {
     const brief = connect({ timeoutMs: 600 });
     nodes[0].on('put', () => {
       withoutLeader(nodes);
@@ -137,7 +137,7 @@ describe('a client of three nodes', () => {
     expect(await errorOf(brief.kv.put('key', '1'))).toMatchObject({ code: 'E_OUTCOME_UNKNOWN', changed: 'unknown' });
   });
 
-  test('does not take a refusal of the repetition for one of the write that was lost', async () => {
+  test('keeps the outcome unknown if the retry of a lost write is refused', async () => {
     const denied = new RaftctlError('E_PERMISSION', 'the certificate has ended');
     let calls = 0;
     nodes[0].on('put', () => (++calls === 1 ? 'expired' : denied));
@@ -146,7 +146,7 @@ describe('a client of three nodes', () => {
     expect(error.facts.join()).toContain(`sent to ${nodes[0].address}`);
   });
 
-  test('does not send a refused write once more where its answer would come too late: a refusal stays one', async () => {
+  test('does not retry a refused write just before the deadline', async () => {
     const impatient = connect({ timeoutMs: 3000 });
     const overloaded = new RaftctlError('E_OVERLOADED', 'too much is under way', { retryable: true });
     nodes[0].on('put', () => new Promise((resolve) => setTimeout(() => resolve(overloaded), 220)));
@@ -154,7 +154,7 @@ describe('a client of three nodes', () => {
     expect(nodes[0].requests('put').length).toBeGreaterThan(1);
   });
 
-  test('does not wait its whole time for room on a full disk', async () => {
+  test('gives up early on a full disk', async () => {
     nodes[0].on('put', () => new RaftctlError('E_NO_SPACE', 'the disk is full', { retryable: true }));
     const patient = connect({ timeoutMs: 600_000 });
     expect(await errorOf(patient.kv.put('key', '1'))).toMatchObject({ code: 'E_NO_SPACE', changed: 'no' });
@@ -166,7 +166,7 @@ describe('a client of three nodes', () => {
     expect(nodes[0].requests('transferLeader').length).toBe(1);
   });
 
-  test('gives up soon where too few voters are there, and names each', async () => {
+  test('gives up early without a quorum, and lists the voters', async () => {
     withoutLeader(nodes);
     nodes[1].stop();
     nodes[2].stop();
@@ -194,7 +194,7 @@ describe('a client of three nodes', () => {
     ]);
   });
 
-  test('saves a snapshot that may be stale without a leader, on the node that is furthest', async () => {
+  test('saves a stale snapshot from the most up-to-date node if there is no leader', async () => {
     withoutLeader(nodes);
     for (const [place, applied] of [5, 7, 6].entries()) {
       const node = nodes[place];
@@ -210,20 +210,20 @@ describe('a client of three nodes', () => {
     expect(indexes).toEqual([7]);
   });
 
-  test('takes the leader of the highest term, where two say that they lead', async () => {
+  test('prefers the higher term if two nodes claim to lead', async () => {
     Object.assign(nodes[2].status, { role: Role.LEADER, leader: 3 });
     nodes[2].status.hardState = { term: 2, vote: 3, commit: 0 };
     expect((await client.view()).leader?.id).toBe(3);
   });
 
-  test('refuses another cluster than the one that is meant, before anything is sent', async () => {
+  test('refuses the wrong cluster before it sends anything', async () => {
     const pinned = connect({ clusterId: 'd'.repeat(32) });
     nodes[0].on('put', () => written);
     expect((await errorOf(pinned.kv.put('key', '1'))).code).toBe('E_WRONG_CLUSTER');
     expect(nodes[0].requests('put')).toEqual([]);
   });
 
-  test('sends nothing to the leader of another cluster that stands at the address of a member, whatever its term', async () => {
+  test('ignores the leader of another cluster at the address of a member', async () => {
     withoutLeader(nodes);
     for (const { status } of nodes) status.clusterId = 'a'.repeat(32);
     nodes[2].status = NodeStatus.fromPartial({
@@ -237,7 +237,7 @@ describe('a client of three nodes', () => {
     expect(await client.view()).toMatchObject({ clusterId: 'a'.repeat(32), strangers: [{ id: 3 }] });
   });
 
-  test('changes nothing if the endpoints are of two clusters, whichever answers first', async () => {
+  test('changes nothing if the endpoints belong to two clusters', async () => {
     const members = nodes.slice(0, 2).map(({ address }, at) => ({ id: at + 1, address }));
     for (const node of nodes.slice(0, 2)) {
       node.status = NodeStatus.fromPartial({ ...node.status, clusterId: 'a'.repeat(32), members });
@@ -254,7 +254,7 @@ describe('a client of three nodes', () => {
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
   });
 
-  test('nor to a leader of before a recovery, which some node has not heard of', async () => {
+  test('ignores the leader of an old incarnation', async () => {
     for (const { status } of nodes) Object.assign(status, { clusterId: 'a'.repeat(32), incarnation: 2, leader: 1 });
     Object.assign(nodes[2].status, { incarnation: 1, leader: 3, role: Role.LEADER, hardState: { term: 9 } });
     for (const node of nodes) node.on('put', () => written);
@@ -268,7 +268,7 @@ describe('a client of three nodes', () => {
     expect(nodes[2].requests('put')).toEqual([]);
   });
 
-  test('asks the node that is named and does not go on from there', async () => {
+  test('does not follow hints if a node is chosen', async () => {
     const pinned = connect({ node: 2 });
     nodes[1].on('put', () => notLeader(nodes[0]));
     expect((await errorOf(pinned.kv.put('key', '1'))).code).toBe('E_NOT_LEADER');
@@ -276,7 +276,7 @@ describe('a client of three nodes', () => {
     expect((await errorOf(client.nodeStatus(9))).code).toBe('E_NOT_FOUND');
   });
 
-  test('without discovery talks to the given endpoints alone', async () => {
+  test('uses only the endpoints if discovery is off', async () => {
     const confined = connect({ discover: false });
     const view = await confined.view();
     expect(view.nodes.map(({ id, status }) => [id, status !== undefined])).toEqual([
@@ -288,12 +288,12 @@ describe('a client of three nodes', () => {
   });
 });
 
-describe('what cannot be reached', () => {
+describe('an unusable endpoint', () => {
   test.each([
     ['an address that refuses', '127.0.0.1:1', 'E_CONN_REFUSED'],
     ['a socket that is not there', 'unix:/nowhere/at/all.sock', 'E_CONN_REFUSED'],
     ['a name without an address', 'no-such-host.invalid:7400', 'E_TLS|E_DNS'],
-  ])('is told apart: %s', async (_, endpoint, code) => {
+  ])('has its own error code: %s', async (_, endpoint, code) => {
     const client = createClient({ endpoints: [endpoint], timeoutMs: 3000 });
     const error = await errorOf(client.kv.get('key'));
     client.close();
@@ -302,7 +302,7 @@ describe('what cannot be reached', () => {
     expect(error.message).toContain(endpoint);
   });
 
-  test('is told apart: a server that speaks something else', async () => {
+  test('has its own error code: a server with another protocol', async () => {
     const server = createServer((_, response) => response.end('hello'));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -316,7 +316,7 @@ describe('what cannot be reached', () => {
   });
 
   test.each(['', 'host', 'host:', 'host:0', 'host:65536', ':7400', 'a b:1', '[::1]', 'unix:'])(
-    'is no address: %j',
+    'is rejected as malformed: %j',
     (text) => {
       expect(() => createClient({ endpoints: [text] })).toThrowError(/is not an address/);
     },

@@ -19,13 +19,13 @@ afterEach(() => {
 
 const event = (seq: number) => ({ event: HistoryEvent.fromPartial({ seq, type: EventType.LEADER, node: seq }) });
 
-/** Tells the events after the wanted one, and then is silent. */
+/** Streams the events after the requested one, and stays open. */
 async function* eventsAfter(since: number, last: number): AsyncGenerator<object> {
   for (let seq = since + 1; seq <= last; seq++) yield event(seq);
   await new Promise(() => {});
 }
 
-/** The first so many sequence numbers that a watcher is told. */
+/** The first sequence numbers that a watch yields. */
 async function take(count: number, watching: AsyncGenerator<HistoryEvent>): Promise<number[]> {
   const told: number[] = [];
   for await (const { seq } of watching) if (told.push(seq) === count) break;
@@ -33,7 +33,7 @@ async function take(count: number, watching: AsyncGenerator<HistoryEvent>): Prom
 }
 
 describe('watching events', () => {
-  test('begins after what has happened already where nothing else is said', async () => {
+  test('starts with future events by default', async () => {
     for (const node of nodes) {
       node.on('listEvents', () => ({ events: [event(41).event], oldest: 3 }));
       node.onStream('watchEvents', ({ since }: WatchEventsRequest) => eventsAfter(since ?? 0, 43));
@@ -41,7 +41,7 @@ describe('watching events', () => {
     expect(await take(2, client.watchEvents({}, stop().signal))).toEqual([42, 43]);
   });
 
-  test('goes on at another node where one dies, tells nothing twice and leaves nothing out', async () => {
+  test('resumes on another node without duplicates or gaps', async () => {
     const moves: string[] = [];
     for (const node of nodes) {
       node.onStream('watchEvents', ({ since }: WatchEventsRequest) => eventsAfter(since ?? 0, (since ?? 0) + 2));
@@ -58,7 +58,7 @@ describe('watching events', () => {
     expect(asked().map(({ address }) => address)).toContain(moves[0]);
   });
 
-  test('ends with the reason where no node is left', async () => {
+  test('fails with the reason if no node is left', async () => {
     for (const node of nodes) node.onStream('watchEvents', () => eventsAfter(0, 1));
     const watching = client.watchEvents({ since: 0 }, stop().signal);
     expect((await watching.next()).value).toMatchObject({ seq: 1 });
@@ -66,7 +66,7 @@ describe('watching events', () => {
     await expect(watching.next()).rejects.toMatchObject({ exitCode: 3 });
   });
 
-  test('does not try again what another try does not mend', async () => {
+  test('does not retry a permanent error', async () => {
     for (const node of nodes) {
       node.onStream('watchEvents', async function* () {
         yield new RaftctlError('E_USAGE', 'no such type');
@@ -75,7 +75,7 @@ describe('watching events', () => {
     await expect(take(1, client.watchEvents({ since: 0 }, stop().signal))).rejects.toMatchObject({ code: 'E_USAGE' });
   });
 
-  test('ends quietly when it is given up', async () => {
+  test('ends without an error when it is aborted', async () => {
     const gone = stop();
     for (const node of nodes)
       node.onStream('watchEvents', ({ since }: WatchEventsRequest) => eventsAfter(since ?? 0, 1));

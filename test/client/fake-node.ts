@@ -36,8 +36,8 @@ import {
 import { SnapshotServiceService } from '../../src/gen/raftctl/v1/snapshot.js';
 
 /**
- * An answer to a unary call: a message, an error, or `lost`: the call is taken and never answered; the connection breaks. `expired`: it is
- * taken, and ended by gRPC as its deadline has come by the clock of the node.
+ * The response to a unary call: a message or an error. With `lost` the node receives the call and drops the connection.
+ * With `expired` it receives the call and ends it with DEADLINE_EXCEEDED.
  */
 export type Answer<Response> = Response | RaftctlError | 'lost' | 'expired';
 
@@ -56,18 +56,15 @@ const services = [
   SnapshotServiceService,
 ] as readonly ServiceDefinition[];
 
-/** What a stream tells, and the error that it ends with; one that is to go on waits in its iteration. */
+/** The responses of a stream, and its final error. To stay open, the iterator must wait. */
 export type Telling = AsyncIterable<object | RaftctlError>;
 
-/**
- * A node on loopback that says what its test tells it to say: the generated services with handlers by method name. What it is not told
- * to answer it does not implement.
- */
+/** A scripted node on loopback. Tests set handlers by method name; other methods are unimplemented. */
 export class FakeNode {
   readonly calls: { method: string; request: unknown }[] = [];
   readonly handlers: Handlers = {};
   readonly tellers = new Map<string, (request: never) => Telling>();
-  /** Says what is said on streams of proposals. */
+  /** The handler for proposal streams. */
   onProposals: handleBidiStreamingCall<ProposeStreamRequest, ProposeStreamResponse> = (call) => {
     call.emit('error', { code: status.UNIMPLEMENTED, details: 'not told what to say to proposals' });
   };
@@ -96,7 +93,7 @@ export class FakeNode {
     (this.handlers as Record<string, typeof handler>)[method] = handler;
   }
 
-  /** Says what a method with a stream of answers tells. */
+  /** Sets the handler of a server-streaming method. */
   onStream<Request>(method: string, teller: (request: Request) => Telling): void {
     this.tellers.set(method, teller);
   }
@@ -106,7 +103,7 @@ export class FakeNode {
     return this.calls.filter((call) => call.method === method).map((call) => call.request as Request);
   }
 
-  /** Says what a fresh node says to a bootstrap, and keeps what it is given. */
+  /** Handles a bootstrap like a fresh node, and stores the spec. */
   acceptBootstrap(): void {
     this.on('prepareBootstrap', ({ nodeId }: PrepareBootstrapRequest) => ({
       nodeId,
@@ -121,7 +118,7 @@ export class FakeNode {
     });
   }
 
-  /** Listens, on the port that it had before where it had one. */
+  /** Listens, on the same port after a restart. */
   async listen(): Promise<void> {
     this.#server = new Server();
     for (const service of services) this.#server.addService(service, this.#implement(service));
@@ -248,7 +245,7 @@ export async function startTrio(): Promise<[FakeNode, FakeNode, FakeNode]> {
   return nodes;
 }
 
-/** Makes every node say that nobody leads. */
+/** Makes every node report that there is no leader. */
 export function withoutLeader(nodes: readonly FakeNode[]): void {
   for (const node of nodes) {
     node.status.leader = 0;
@@ -256,7 +253,7 @@ export function withoutLeader(nodes: readonly FakeNode[]): void {
   }
 }
 
-/** The error that a promise ends with; fails where it does not. */
+/** The error that a promise rejects with. Fails if it resolves. */
 export async function errorOf(promise: Promise<unknown>): Promise<RaftctlError> {
   const thrown = await promise.then(
     () => undefined,

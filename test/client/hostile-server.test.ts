@@ -15,7 +15,7 @@ import { type FakeNode, notLeader, startTrio } from './fake-node.js';
 type Raw = sendUnaryData<Buffer>;
 const ours = expect.objectContaining({ name: 'RaftctlError' });
 
-/** Whoever listens where a node should, and answers every unary call with whatever bytes a test wants. */
+/** A server that answers every unary call with bytes that the test chooses. */
 class Stranger {
   answer: (call: ServerUnaryCall<Buffer, Buffer>, answer: Raw) => void = () => undefined;
   readonly #server = new Server({ 'grpc.max_send_message_length': -1 });
@@ -45,7 +45,7 @@ class Stranger {
   }
 }
 
-describe('bad input 60: what a server answers', () => {
+describe('bad input 60: responses of a server', () => {
   let stranger: Stranger;
   let client: Client;
   beforeEach(async () => {
@@ -57,7 +57,7 @@ describe('bad input 60: what a server answers', () => {
     stranger.stop();
   });
 
-  test('random bytes, and messages of other kinds, are an error of ours', async () => {
+  test('random bytes and messages of other types become a RaftctlError', async () => {
     const random = seededRandom(1);
     for (let size = 1; size < 60; size++) {
       stranger.answer = (_, answer) => answer(null, Buffer.from(Array.from({ length: size }, () => random() * 256)));
@@ -69,12 +69,12 @@ describe('bad input 60: what a server answers', () => {
     }
   });
 
-  test('more than one message may have', async () => {
+  test('an oversized response', async () => {
     stranger.answer = (_, answer) => answer(null, Buffer.alloc(17 * 1024 * 1024));
     await expect(client.view()).rejects.toMatchObject({ code: 'E_TOO_LARGE', exitCode: 2 });
   });
 
-  test('nothing, for ever', async () => {
+  test('no response at all', async () => {
     await expect(client.view()).rejects.toMatchObject({ code: 'E_CONN_TIMEOUT', exitCode: 3 });
   });
 
@@ -84,17 +84,17 @@ describe('bad input 60: what a server answers', () => {
   });
 
   test.each([
-    ['is no detail', Buffer.from('\xff\xff\xff\xff not a message', 'latin1')],
+    ['is malformed', Buffer.from('\xff\xff\xff\xff not a message', 'latin1')],
     ['has a length beyond its end', Buffer.from([0x0a, 0xff, 0xff, 0x03])],
     ['is empty', Buffer.alloc(0)],
-  ])('a detail of an error that %s', async (_, bytes) => {
+  ])('an error detail that %s', async (_, bytes) => {
     const metadata = new Metadata();
     metadata.set('raftctl-error-bin', bytes);
     stranger.answer = (_call, answer) => answer({ code: status.ABORTED, details: 'lost', metadata });
     await expect(client.view()).rejects.toEqual(ours);
   });
 
-  test('an error of a thousand lines, of codes and addresses that are none', async () => {
+  test('an error with a thousand facts, an unknown code and a malformed address', async () => {
     const metadata = new Metadata();
     const detail = ErrorDetail.fromPartial({
       code: '__proto__',
@@ -112,7 +112,7 @@ describe('bad input 60: what a server answers', () => {
   });
 });
 
-describe('bad input 60: what a node says of others', () => {
+describe('bad input 60: addresses that a node reports', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   let client: Client;
   beforeEach(async () => {
@@ -124,7 +124,7 @@ describe('bad input 60: what a node says of others', () => {
     for (const node of nodes) node.stop();
   });
 
-  test('addresses that are none are not dialled, and ten thousand members not all', async () => {
+  test('malformed addresses are not dialled, and the number of members is limited', async () => {
     const bad = ['', 'nowhere', '127.0.0.1:0', 'unix:', '::', '\u0000:1', `${'x'.repeat(5000)}:1`, 'a:b@c:1'];
     nodes[0].status = NodeStatus.fromPartial({
       ...nodes[0].status,
@@ -142,7 +142,7 @@ describe('bad input 60: what a node says of others', () => {
     expect(seen.map(({ id }) => id)).toEqual([1, 2, 3]);
   });
 
-  test('leaders that name each other are followed for a while, and no longer', async () => {
+  test('a cycle of leader hints is followed only for a limited time', async () => {
     nodes[0].on('listMembers', () => notLeader(nodes[1]));
     nodes[0].on('updateMember', () => notLeader(nodes[1]));
     nodes[1].on('updateMember', () => notLeader(nodes[0]));
@@ -150,7 +150,7 @@ describe('bad input 60: what a node says of others', () => {
     await expect(client.updateMember(request)).rejects.toMatchObject({ code: 'E_NOT_LEADER' });
   });
 
-  test('a leader at an address that is none', async () => {
+  test('a leader hint with a malformed address', async () => {
     nodes[0].on('updateMember', () => {
       const error = notLeader(nodes[1]);
       return Object.assign(error, { leaderHint: { id: 2, address: 'not an address', term: 1 } });
@@ -160,7 +160,7 @@ describe('bad input 60: what a node says of others', () => {
   });
 });
 
-test('bad input 60: a log without an end is taken up to a bound', async () => {
+test('bad input 60: an endless log is read only up to a limit', async () => {
   const server = new Server();
   const entry = ListEntriesResponse.fromPartial({ entry: { index: 1, term: 1, data: Buffer.alloc(1024 * 1024) } });
   let sent = 0;

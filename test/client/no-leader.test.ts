@@ -7,13 +7,13 @@ import { Member } from '../../src/gen/raftctl/v1/member.js';
 const members = [1, 2, 3].map((id) => Member.create({ id, name: `n${id}`, address: `10.0.0.${id}:7400` }));
 const confState = ConfState.create({ voters: [1, 2, 3] });
 
-/** What node `id` answered. */
+/** A successful probe of node `id`. */
 function answer(id: number, clusterId: string, incarnation: number) {
   const status = NodeStatus.create({ id, clusterId, incarnation, members, confState, role: Role.PRE_CANDIDATE });
   return { address: `10.0.0.${id}:7400`, status, rttMs: 1, clockAheadMs: undefined, isForeign: clusterId !== 'ours' };
 }
 
-test('a voter that answers, and does not count, is said to be up, with the reason', () => {
+test('a voter of another cluster or incarnation is reported as up, with the reason', () => {
   const probes = [answer(1, 'ours', 2), answer(2, 'ours', 1), answer(3, 'theirs', 1)];
   expect(explainAbsence(probes, true)).toMatchObject({
     code: 'E_NO_QUORUM',

@@ -15,7 +15,7 @@ type Call = ServerDuplexStream<ProposeStreamRequest, ProposeStreamResponse>;
 
 let nodes: [FakeNode, FakeNode, FakeNode];
 let client: Client;
-/** Sequences that a leader has applied, in the order of its log: one that comes again is a duplicate. */
+/** The applied sequences in log order. A repeated one is a duplicate. */
 let log: number[];
 
 beforeEach(async () => {
@@ -38,7 +38,7 @@ function apply({ session }: Command): { index: number; duplicate: boolean } {
   return { index: log.push(sequence), duplicate: false };
 }
 
-/** Applies what comes, and answers message by message. */
+/** Applies all proposals, and responds once per message. */
 function answerAll(call: Call): void {
   call.on('data', ({ firstTag, commands }: ProposeStreamRequest) => {
     const [first, ...more] = commands.map(apply);
@@ -72,7 +72,7 @@ test('many proposals go in few messages, and each has its outcome', async () => 
   expect(messages).toBeLessThan(100);
 });
 
-test('where the connection breaks, what has no answer is sent again to the next leader, and nothing is applied twice', async () => {
+test('unanswered proposals are resent to the next leader and applied once', async () => {
   nodes[0].onProposals = (call) => {
     call.on('data', ({ firstTag, commands }: ProposeStreamRequest) => {
       const applied = commands.map(apply);
@@ -90,7 +90,7 @@ test('where the connection breaks, what has no answer is sent again to the next 
   expect(new Set(log).size).toBe(1500);
 });
 
-test('a refusal that hints at another leader moves all of it there; one for good is the outcome', async () => {
+test('a leader hint redirects the stream, and a permanent refusal becomes an outcome', async () => {
   const refusal = (code: string, retryable: boolean) =>
     ErrorDetail.fromPartial({ code, retryable, leaderHint: { id: 3, address: nodes[2].address, term: 2 } });
   nodes[0].onProposals = (call) => {
@@ -102,7 +102,7 @@ test('a refusal that hints at another leader moves all of it there; one for good
   nodes[2].onProposals = (call) => {
     call.on('data', () => {
       const applied = [{ firstTag: 2, firstIndex: 8, term: 1, results: [Buffer.of()], duplicate: false }];
-      // More than there are, as nobody honest would say.
+      // A dishonest count, larger than the number of proposals.
       const failed = [{ firstTag: 0, count: 2 ** 32 - 1, error: refusal('E_TOO_LARGE', false) }];
       call.write(ProposeStreamResponse.fromPartial({ applied, failed }));
     });
@@ -114,7 +114,7 @@ test('a refusal that hints at another leader moves all of it there; one for good
   ]);
 });
 
-test('outcomes are told while the next proposal is still to come, and its failure when all before it are told', async () => {
+test('outcomes do not wait for more input, and an input error comes after them', async () => {
   nodes[0].onProposals = answerAll;
   const next = deferred<void>();
   async function* slow() {

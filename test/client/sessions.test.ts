@@ -4,7 +4,7 @@ import { Sessions } from '../../src/client/routing/sessions.js';
 const hello = () => Buffer.from('hello');
 
 describe('the numbers of a client’s proposals', () => {
-  it('go up by one, and name the lowest that still waits', () => {
+  it('increase by one, and report the lowest pending one', () => {
     const sessions = new Sessions('ship');
     const first = sessions.open(hello);
     expect(first).toEqual({ clientId: expect.stringMatching(/^ship~/), sequence: 1, lowestPending: 1 });
@@ -18,7 +18,7 @@ describe('the numbers of a client’s proposals', () => {
     expect(sessions.open(hello)).toMatchObject({ sequence: 4, lowestPending: 3 });
   });
 
-  it('wait for everything while nothing was applied: a cluster would take a later start for a session that it has forgotten', () => {
+  it('report 1 as pending until one is applied, so that the session does not look expired', () => {
     const sessions = new Sessions('ship');
     sessions.done(sessions.open(hello), false);
     sessions.done(sessions.open(hello), false);
@@ -33,19 +33,19 @@ describe('the name of a session', () => {
   const nameOf = (id: string, ...contents: string[]) =>
     contents.map((content) => new Sessions(id).open(() => Buffer.from(content)).clientId);
 
-  it('is the same for the same id with the same first proposal, and for nothing else', () => {
+  it('depends on the client id and the first proposal', () => {
     const [first, again, other] = nameOf('job-1', 'put a 1', 'put a 1', 'put b 2');
     expect(again).toBe(first);
     expect(new Set([first, other, ...nameOf('job-2', 'put a 1')]).size).toBe(3);
   });
 
-  it('stays what it was for the proposals that follow', () => {
+  it('does not change with later proposals', () => {
     const sessions = new Sessions('job-1');
     const [first, second] = [sessions.open(hello), sessions.open(() => Buffer.from('more'))];
     expect(second).toEqual({ ...first, sequence: 2 });
   });
 
-  it('has 64 bytes at most, and begins with the id as far as there is room', () => {
+  it('has at most 64 bytes, and starts with as much of the id as fits', () => {
     const uuid = '0192f3a1-7e5c-7cc0-98c4-3f1f6a3b2c1d';
     expect(nameOf(uuid, 'a')[0]).toMatch(new RegExp(`^${uuid}~[-_\\w]{22}$`));
     const [long, longer] = ['x', 'y'].flatMap((end) => nameOf(`${'é'.repeat(31)}${end}`, 'a'));

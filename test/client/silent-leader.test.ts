@@ -20,13 +20,13 @@ afterEach(() => {
   for (const node of nodes) node.stop();
 });
 
-/** What the followers say of their connection to the leader. */
+/** Sets whether the followers report a connection to the leader. */
 function linkedToLeader(connected: boolean): void {
   for (const { status } of nodes.slice(1)) status.links = [PeerLink.fromPartial({ id: 1, connected })];
 }
 
 describe('a leader that other nodes follow, and that does not serve this client', () => {
-  test('is the leader, and the error says what it refuses', async () => {
+  test('is reported as the leader, with its refusal', async () => {
     linkedToLeader(true);
     nodes[0].on('getStatus', () => unknownToken);
     const view = await client.view();
@@ -37,7 +37,7 @@ describe('a leader that other nodes follow, and that does not serve this client'
     });
   });
 
-  test('is named to somebody who writes and cannot connect to it', async () => {
+  test('is named in the error of a write that cannot connect', async () => {
     linkedToLeader(true);
     nodes[0].stop();
     const error = await errorOf(client.kv.put('key', '1'));
@@ -45,7 +45,7 @@ describe('a leader that other nodes follow, and that does not serve this client'
     expect(error.message).toMatch(/^node 1 leads, but does not serve this client: /);
   });
 
-  test('leaves a reading call to the next node that answers', async () => {
+  test('is skipped by a read that any node can serve', async () => {
     linkedToLeader(true);
     nodes[0].stop();
     nodes[1].on('listMembers', () => ListMembersResponse.fromPartial({ members: [{ id: 2 }] }));

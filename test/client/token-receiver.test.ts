@@ -27,7 +27,7 @@ async function startThief(identity: CertificateIdentity | undefined) {
   return { tokens, address: `127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-/** Asks for the leader with a token; the error says what became of that. */
+/** Asks for the leader with a token, and returns the error. */
 async function askAt(endpoint: string, clusterId = testClusterId) {
   const client = createClient({
     endpoints: [endpoint],
@@ -41,13 +41,13 @@ async function askAt(endpoint: string, clusterId = testClusterId) {
 }
 
 test.each([
-  ['names nobody', undefined, 'its certificate names no node'],
-  ['names a node of another cluster', nodeOf('ee'.repeat(16)), `it is of another cluster, ${'ee'.repeat(16)}`],
+  ['has no identity', undefined, 'its certificate names no node'],
+  ['names a node of another cluster', nodeOf('ee'.repeat(16)), `it belongs to another cluster, ${'ee'.repeat(16)}`],
 ])('a server whose certificate %s gets no token', async (_, identity, reason) => {
   const { tokens, address } = await startThief(identity);
   expect(await askAt(address)).toMatchObject({
     code: 'E_TLS',
-    message: `${address} is not taken for a node: no token is sent to it: ${reason}`,
+    message: `${address} is not trusted as a node: no token is sent to it: ${reason}`,
   });
   expect(tokens).toEqual([]);
 });
@@ -58,7 +58,7 @@ test('a node of the cluster gets the token', async () => {
   expect(new Set(tokens)).toEqual(new Set(['Bearer a-token']));
 });
 
-test('at the address of a member, only that member is given a token: a node that was removed has a certificate, too', () => {
+test('at the address of a member, only that member gets the token', () => {
   const endpoints = ['10.0.0.1:7400'];
   const directory = new Directory(toSettings({ endpoints }));
   const members = [{ id: 2, address: '10.0.0.2:7400' }];

@@ -16,7 +16,7 @@ afterEach(() => {
   for (const node of nodes) node.stop();
 });
 
-/** Tells the status again as soon as somebody can have seen it, as long as somebody listens. */
+/** Streams the status continuously while a client listens. */
 async function* busy(node: FakeNode, onEnd = () => {}): AsyncGenerator<object> {
   try {
     for (;;) {
@@ -28,7 +28,7 @@ async function* busy(node: FakeNode, onEnd = () => {}): AsyncGenerator<object> {
   }
 }
 
-test('a node that comes back is seen again, however much the others have to tell', async () => {
+test('a restarted node is noticed even if the others send constant updates', async () => {
   const [leader, other, late] = nodes;
   for (const node of [leader, other, late]) node.onStream('watchStatus', () => busy(node));
   late.stop();
@@ -45,7 +45,7 @@ test('a node that comes back is seen again, however much the others have to tell
   stop.abort();
 });
 
-test('whoever looks no more is told no more, whether he said so or just left', async () => {
+test('the streams end when the caller aborts or stops iterating', async () => {
   const ends = nodes.map((node) => {
     const ended = deferred<void>();
     node.onStream('watchStatus', () => busy(node, ended.resolve));

@@ -9,7 +9,7 @@ const node = { kind: 'node', clusterId: 'ab'.repeat(16), nodeId: 3 } as const;
 const authority = CertificateAuthority.create({ name: 'lab', notBefore: from, notAfter: until });
 
 describe('an authority', () => {
-  test('certifies itself, for signing certificates alone', () => {
+  test('is self-signed, and valid only for signing', () => {
     const own = new X509Certificate(authority.cert);
     expect(own.ca).toBe(true);
     expect(own.subject).toBe('CN=lab');
@@ -17,7 +17,7 @@ describe('an authority', () => {
     expect(own.checkIssued(own)).toBe(true);
   });
 
-  test('certifies a node with its identity, its hosts and its times', () => {
+  test('certifies a node with its identity, hosts and validity', () => {
     const hosts = ['db-1.example', '10.0.0.1', '::1', '2001:db8::a:1'];
     const { cert, key } = authority.issue({ name: 'n3', identity: node, hosts, notBefore: from, notAfter: until });
     const certificate = new X509Certificate(cert);
@@ -34,21 +34,21 @@ describe('an authority', () => {
     expect(certificate.keyUsage).toEqual(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
   });
 
-  test('certifies a client that nobody can dial as a client alone', () => {
+  test('issues a client-only certificate if there are no hosts', () => {
     const { cert } = authority.issue({ name: 'ops', notBefore: from, notAfter: until });
     expect(new X509Certificate(cert).keyUsage).toEqual(['1.3.6.1.5.5.7.3.2']);
     expect(new X509Certificate(cert).subjectAltName).toBeUndefined();
   });
 
-  test('goes on from its files, and from no others', () => {
+  test('loads only a matching CA certificate and key', () => {
     const again = CertificateAuthority.load({ cert: authority.cert, key: authority.exportKey() });
     const { cert, key } = again.issue({ name: 'ops', notBefore: from, notAfter: until });
     expect(new X509Certificate(cert).checkIssued(new X509Certificate(authority.cert))).toBe(true);
-    expect(() => CertificateAuthority.load({ cert: authority.cert, key })).toThrow('not the one of the certificate');
-    expect(() => CertificateAuthority.load({ cert, key })).toThrow('not the one of an authority');
+    expect(() => CertificateAuthority.load({ cert: authority.cert, key })).toThrow('does not match the certificate');
+    expect(() => CertificateAuthority.load({ cert, key })).toThrow('not a CA certificate');
   });
 
-  test('gives each certificate a number of its own', () => {
+  test('gives each certificate a unique serial number', () => {
     const serials = Array.from({ length: 50 }, () => {
       const { cert } = authority.issue({ name: 'x', notBefore: from, notAfter: until });
       return new X509Certificate(cert).serialNumber;

@@ -63,7 +63,7 @@ describe('credentials', () => {
     [
       'of another key',
       () => authority.issue(join(folder, 'x'), node) && copyFileSync(join(folder, 'x/cert.pem'), tls.cert),
-      'is not that of the key',
+      'does not match the key',
     ],
     ['readable by others', () => chmodSync(tls.key, 0o604), 'is open to other users'],
     ['of another node', () => put({ ...node, nodeId: 2 }, 1), 'is that of node 2, not of node 1'],

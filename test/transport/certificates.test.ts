@@ -12,7 +12,7 @@ const one = identityOf(1);
 const two = identityOf(2);
 const node = (nodeId: number, clusterId = ours): CertificateIdentity => ({ kind: 'node', clusterId, nodeId });
 
-test('a node that is who its certificate says is heard, a fresh one too', () => {
+test('a node that matches its certificate is accepted, even a fresh one', () => {
   expect(checkHello(makeHello(two, 1), one, { certificate: node(2) })).toEqual({ kind: 'accepted' });
   const fresh = identityOf(2, { clusterId: '', configIndex: 0, isVoter: () => false });
   const leader = identityOf(1, { isVoter: () => false });
@@ -28,8 +28,8 @@ test.each([
     'a client’s, not a node’s',
   ],
   ['that of another cluster', node(2, theirs), `the certificate of node 2 is for cluster ${theirs}`],
-  ['none that says who it is', 'anonymous' as const, 'node 2 has shown no certificate that says who it is'],
-])('whoever shows %s is refused before anything else is looked at', (_, certificate, reason) => {
+  ['no identity', 'anonymous' as const, 'node 2 has presented no certificate with an identity'],
+])('a peer that presents %s is refused before any other check', (_, certificate, reason) => {
   expect(checkHello(makeHello(two, 1), one, { certificate })).toMatchObject({
     kind: 'refused',
     code: status.PERMISSION_DENIED,
@@ -37,7 +37,7 @@ test.each([
   });
 });
 
-test('a fresh node takes no cluster from a certificate for another one', () => {
+test('a fresh node does not join a cluster that differs from the certificate', () => {
   const fresh = identityOf(2, { clusterId: '', configIndex: 0, isVoter: () => false });
   const claims = { ...makeHello(one, 2), clusterId: theirs };
   expect(checkHello(claims, fresh, { certificate: node(1) })).toMatchObject({
@@ -46,7 +46,7 @@ test('a fresh node takes no cluster from a certificate for another one', () => {
   });
 });
 
-test('with TLS whoever shows nothing is nobody; without it nothing is asked', () => {
+test('a caller without a certificate is anonymous with TLS, and unchecked without', () => {
   const bare = { getAuthContext: () => ({}) };
   expect(shownCertificate(bare, true)).toBe('anonymous');
   expect(shownCertificate(bare, false)).toBeUndefined();

@@ -6,11 +6,11 @@ import { append, cluster, introduce, message, Nodes, RecordingLogger, type TestN
 const nodes = new Nodes();
 afterEach(() => nodes.stop());
 
-/** Pings itself only once a minute. */
+/** Sends a regular ping only once per minute. */
 const slow = { config: { pingIntervalMs: 60_000 } };
 
 describe('nodes that know each other', () => {
-  it('exchange messages both ways over the one stream that the first speaker dialled', async () => {
+  it('exchange messages in both directions over one stream', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2)];
     await cluster(one, two);
 
@@ -26,7 +26,7 @@ describe('nodes that know each other', () => {
     expect([one.unreachable, two.unreachable]).toEqual([[], []]);
   });
 
-  it('remember of each other what they can do, also when one is gone', async () => {
+  it('remember the abilities of a disconnected peer', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2)];
     await cluster(one, two);
     expect(one.link(2).abilities).toBeUndefined();
@@ -38,7 +38,7 @@ describe('nodes that know each other', () => {
     expect(one.link(2).abilities).toEqual(said);
   });
 
-  it('are three, and each hears what is for it and nothing else', async () => {
+  it('receive only their own messages', async () => {
     const all = [nodes.make(1), nodes.make(2), nodes.make(3)];
     await cluster(...all);
     for (const from of all) {
@@ -51,7 +51,7 @@ describe('nodes that know each other', () => {
     }
   });
 
-  it('get appends in the order in which they were sent, entries byte for byte', async () => {
+  it('receive appends in order and unchanged', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2)];
     await cluster(one, two);
     const sent = Array.from({ length: 2000 }, (_, i) => append(1, 2, i, 100));
@@ -61,7 +61,7 @@ describe('nodes that know each other', () => {
     expect(Buffer.from(two.received[9]?.entries[0]?.data ?? [])).toEqual(Buffer.alloc(100));
   });
 
-  it('measure the round trip and when they last heard of each other', async () => {
+  it('measure the round trip and the time since the last frame', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2)];
     await cluster(one, two);
     expect(one.link(2)).toMatchObject({ connected: false, rttMs: undefined, lastSeenMs: undefined });
@@ -72,7 +72,7 @@ describe('nodes that know each other', () => {
     expect(one.link(2).lastSeenMs).toBeGreaterThanOrEqual(0);
   });
 
-  it('tell each other whether they want to lead: with the first word, and at once when that changes', async () => {
+  it('report whether they decline to lead, on connecting and on each change', async () => {
     const [one, two, three] = [
       nodes.make(1, slow),
       nodes.make(2, { ...slow, identity: { declinesLeadership: true } }),
@@ -97,7 +97,7 @@ describe('nodes that know each other', () => {
     expect(one.link(2).declinesLeadership).toBeUndefined();
   });
 
-  it('settle on the stream that the lower id dialled where both dial at once, and lose no message', async () => {
+  it('keep the stream of the lower id if both dial at once, and lose no message', async () => {
     for (let turnsApart = 0; turnsApart < 12; turnsApart++) {
       const log = [new RecordingLogger(), new RecordingLogger()] as const;
       const [one, two] = [nodes.make(1, { logger: log[0] }), nodes.make(2, { logger: log[1] })];
@@ -121,7 +121,7 @@ describe('nodes that know each other', () => {
     }
   });
 
-  it('are connected even where only one of them can reach the other', async () => {
+  it('connect even if only one can reach the other', async () => {
     const mute = createServer();
     await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve));
     const [one, two] = [nodes.make(1, { config: { helloTimeoutMs: 100 } }), nodes.make(2)];
@@ -136,7 +136,7 @@ describe('nodes that know each other', () => {
     mute.close();
   });
 
-  it('survive a node that throws at what it is told', async () => {
+  it('survive a message handler that throws', async () => {
     const two = nodes.make(2, {
       onMessages: () => {
         throw new Error('no room in the inbox');
@@ -146,13 +146,13 @@ describe('nodes that know each other', () => {
     await cluster(one, two);
     one.transport.send([message(1, 2)]);
     await one.until(() => one.unreachable.length > 0);
-    expect(one.link(2).error).toBe('messages were not taken: no room in the inbox');
+    expect(one.link(2).error).toBe('the node rejected the messages: no room in the inbox');
     expect(two.link(1).connected).toBe(false);
   });
 });
 
 describe('a peer that goes away', () => {
-  it('is reported, dialled again with pauses, and reached once it is back', async () => {
+  it('is reported, redialled with backoff, and reconnected', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2)];
     await cluster(one, two);
     one.transport.send([message(1, 2)]);
@@ -175,7 +175,7 @@ describe('a peer that goes away', () => {
     expect(two.received).not.toContainEqual(stale);
   });
 
-  it('is cut off when it is no member any more, and what waits for it is dropped', async () => {
+  it('is disconnected and loses its queue when it is removed', async () => {
     const [one, two, three] = [nodes.make(1), nodes.make(2), nodes.make(3)];
     await cluster(one, two, three);
     one.transport.send([message(1, 2), message(1, 3)]);
@@ -190,7 +190,7 @@ describe('a peer that goes away', () => {
     expect(three.received.length).toBe(1);
   });
 
-  it('is dialled anew when its address changes', async () => {
+  it('is redialled when its address changes', async () => {
     const [one, old, moved] = [nodes.make(1), nodes.make(2), nodes.make(2)];
     await cluster(one, old);
     one.transport.send([message(1, 2)]);

@@ -6,7 +6,7 @@ const nodes = new Nodes();
 afterEach(() => nodes.stop());
 
 describe('nodes of two incarnations of a cluster', () => {
-  it('refuse each other, and the older one is told, whoever dials', async () => {
+  it('refuse each other and notify the older node, in both dial directions', async () => {
     for (const [older, newer] of [
       [1, 2],
       [2, 1],
@@ -14,7 +14,7 @@ describe('nodes of two incarnations of a cluster', () => {
       const lost = nodes.make(older);
       const survivor = nodes.make(newer, { identity: { incarnation: 2 } });
       await cluster(lost, survivor);
-      // The answer of the node that it dials counts, so it must be told apart.
+      // Only a response from a dialled node is trusted, so the event reports the direction.
       await lost.until(() => lost.superseded.some(({ isDialled }) => isDialled));
       expect(lost.superseded.find(({ isDialled }) => isDialled)).toEqual({
         ...{ by: newer, incarnation: 2 },
@@ -31,7 +31,7 @@ describe('nodes of two incarnations of a cluster', () => {
     }
   });
 
-  it('a stranger’s word of a later incarnation does not count, nor that of another cluster', async () => {
+  it('ignore a later incarnation from a non-member or another cluster', async () => {
     const told: number[] = [];
     const lost = nodes.make(1, { identity: { isKnown: (id) => id === 2 } });
     const events = { onSuperseded: (by: number) => void told.push(by) };

@@ -22,7 +22,7 @@ function endingAt(last: () => number): Partial<PeerIdentity> {
 }
 
 describe('a node that comes back', () => {
-  it('is told by its peers what it had committed, and refuses them if it has it no longer', async () => {
+  it('learns its last commit from its peers, and refuses them if it has lost that entry', async () => {
     let last = 9;
     const peer = nodes.make(1, { identity: { instanceOf: () => directory('2') } });
     const node = nodes.make(2, { identity: endingAt(() => last) });
@@ -43,7 +43,7 @@ describe('a node that comes back', () => {
     expect(peer.link(2).error).toBe('refused: node 2 has lost entries 8 to 9: replace it');
   });
 
-  /** What node 2, whose log ends at 7, makes of a hello that remembers entry 9. */
+  /** The verdict of node 2, whose log ends at 7, on a hello that remembers entry 9. */
   async function hears(speaker: Partial<PeerIdentity>, hearer: Partial<PeerIdentity> = {}): Promise<LostEntries[]> {
     const lost: LostEntries[] = [];
     const { identity } = nodes.make(1, { identity: { instanceOf: () => directory('2'), ...speaker } });
@@ -56,7 +56,7 @@ describe('a node that comes back', () => {
     return lost;
   }
 
-  it('believes no stranger, and nobody who means another data directory', async () => {
+  it('ignores claims from non-members, and claims about another data directory', async () => {
     expect(await hears({})).toHaveLength(1);
     expect(await hears({}, { isKnown: () => false })).toEqual([]);
     expect(await hears({ instanceOf: () => directory('3') })).toEqual([]);

@@ -32,7 +32,7 @@ const path = '/raftctl.v1.TransportService/Connect';
 const snapshotPath = '/raftctl.v1.TransportService/SendSnapshot';
 const asIs = (bytes: Buffer) => bytes;
 
-/** A peer stream of which every byte is the test's own. */
+/** A peer stream on which the test writes raw bytes. */
 class RawPeer {
   readonly frames: NonNullable<PeerFrame['frame']>[] = [];
   private readonly call: ClientDuplexStream<Buffer, Buffer>;
@@ -69,7 +69,7 @@ class RawPeer {
   }
 }
 
-/** A node that talks to another one all the while: whatever a raw peer does must not touch that. */
+/** A node with a healthy second peer, which the raw peer must not disturb. */
 async function busyNode(logger = new RecordingLogger()): Promise<{ node: TestNode; undisturbed: () => Promise<void> }> {
   const [node, other] = [nodes.make(1, { logger }), nodes.make(2)];
   await cluster(node, other);
@@ -86,7 +86,7 @@ async function busyNode(logger = new RecordingLogger()): Promise<{ node: TestNod
   };
 }
 
-/** A type that no node has heard of. */
+/** An unknown message type. */
 const unknownType: number = 99;
 
 /** A frame with one message whose term is 2^64 - 1. */
@@ -100,7 +100,7 @@ function hugeTerm(): Uint8Array {
   return nest(1, nest(2, nest(1, inner)));
 }
 
-describe('a peer that does not keep to the protocol', () => {
+describe('a peer that violates the protocol', () => {
   const cases: [string, (peer: RawPeer) => RawPeer, status, string][] = [
     [
       'sends noise',
@@ -130,7 +130,7 @@ describe('a peer that does not keep to the protocol', () => {
       'larger than max',
     ],
   ];
-  it.each(cases)('and %s loses its stream, and nobody else does', async (_, act, code, text) => {
+  it.each(cases)('and %s loses its stream, while other peers keep theirs', async (_, act, code, text) => {
     const { node, undisturbed } = await busyNode();
     const ended = await act(new RawPeer(node)).ended;
     expect(ended.code).toBe(code);
@@ -139,18 +139,18 @@ describe('a peer that does not keep to the protocol', () => {
     await undisturbed();
   });
 
-  it('and never says hello at all is not waited for', async () => {
+  it('and never sends a hello times out', async () => {
     const node = await nodes.make(1, { config: { helloTimeoutMs: 50 } }).start();
     expect((await new RawPeer(node).ended).code).toBe(status.DEADLINE_EXCEEDED);
   });
 
-  it('and speaks before it is answered is heard', async () => {
+  it('and sends messages before the handshake ends has them delivered', async () => {
     const node = await nodes.make(1).start();
     new RawPeer(node).hello().batch(message(9, 1));
     await node.until(() => node.received.length === 1);
   });
 
-  it('has its echo, its valid messages, and no others', async () => {
+  it('gets its echo, and only its valid messages are delivered', async () => {
     const logger = new RecordingLogger();
     const { node, undisturbed } = await busyNode(logger);
     const peer = new RawPeer(node).hello().frame({ $case: 'ping', value: { nonce: 77, echo: false, elsewhere: [] } });
@@ -177,7 +177,7 @@ describe('a peer that does not keep to the protocol', () => {
       $case: 'ping',
       value: { nonce: 77, echo: true, elsewhere: [], wallClockMs: 0 },
     });
-    // One line a kind, however many there were.
+    // One log line per kind.
     const dropped = logger.lines.filter((line) => line.message === 'message of a peer dropped');
     expect(dropped.map(({ fields }) => fields['reason']).sort()).toEqual([
       'it is for another node',
@@ -187,13 +187,13 @@ describe('a peer that does not keep to the protocol', () => {
     await undisturbed();
   });
 
-  it('and sends any bytes at all ends with a status of its own', async () => {
+  it('and sends random bytes gets an error status', async () => {
     const { node, undisturbed } = await busyNode();
     await fc.assert(
       fc.asyncProperty(fc.boolean(), fc.uint8Array({ maxLength: 64 }), async (introduced, bytes) => {
         const peer = new RawPeer(node);
         if (introduced) peer.hello();
-        // Bytes that happen to be a frame, or to skip as unknown fields, are followed by some that never are.
+        // Random bytes may happen to be valid, so invalid bytes follow.
         peer.write(bytes).write(Buffer.from('ff', 'hex'));
         expect((await peer.ended).code).not.toBe(status.UNKNOWN);
         return true;
@@ -204,8 +204,8 @@ describe('a peer that does not keep to the protocol', () => {
   });
 });
 
-describe('a snapshot stream that does not keep to the protocol', () => {
-  /** Sends parts, as they are, to node 1 and returns how that ended. */
+describe('a snapshot stream that violates the protocol', () => {
+  /** Sends raw parts to node 1 and returns the final status. */
   async function sendRaw(node: TestNode, ...parts: Uint8Array[]): Promise<ServiceError> {
     const client = new Client(`127.0.0.1:${node.port}`, credentials.createInsecure());
     clients.push(client);
@@ -234,19 +234,19 @@ describe('a snapshot stream that does not keep to the protocol', () => {
     });
 
   const cases: [string, (node: TestNode) => Uint8Array[], string][] = [
-    ['says nothing', () => [], 'not a header'],
+    ['is empty', () => [], 'not a header'],
     ['begins with a chunk', () => [chunk], 'not a header'],
     ['is noise', () => [Buffer.from('ffffff', 'hex')], 'cannot be read'],
     ['has noise in it', (node) => [header(node, good()), Buffer.from('ffffff', 'hex')], 'cannot be read'],
     ['has two headers', (node) => [header(node, good()), header(node, good())], 'second header'],
     ['has no message', (node) => [header(node, undefined)], 'lacks'],
-    ["is somebody else's", (node) => [header(node, { ...good(), from: 8 })], 'not a snapshot from the sender'],
-    ['is for somebody else', (node) => [header(node, { ...good(), to: 8 })], 'not a snapshot from the sender'],
+    ['names another sender', (node) => [header(node, { ...good(), from: 8 })], 'not a snapshot from the sender'],
+    ['is for another node', (node) => [header(node, { ...good(), to: 8 })], 'not a snapshot from the sender'],
     ['is of another type', (node) => [header(node, message(9, 1))], 'not a snapshot from the sender'],
     ['ends too soon', (node) => [header(node, good())], '0 bytes came'],
     ['is too long', (node) => [header(node, good()), chunk, chunk], 'more than the 10 bytes'],
   ];
-  it.each(cases)('and %s is refused, and its file given up', async (_, parts, text) => {
+  it.each(cases)('and %s is refused, and its file discarded', async (_, parts, text) => {
     let opened = 0;
     const abort = async () => {
       opened -= 1;
@@ -265,7 +265,7 @@ describe('a snapshot stream that does not keep to the protocol', () => {
 });
 
 describe('a node that dials', () => {
-  it('is not hurt by an address where something else answers', async () => {
+  it('survives a server with another protocol', async () => {
     const imposter = new Server();
     const method = { path, requestStream: true, responseStream: true } as const;
     const codec = {
@@ -289,7 +289,7 @@ describe('a node that dials', () => {
     imposter.forceShutdown();
   });
 
-  it('is not hurt by an address that is none', async () => {
+  it('survives a malformed address', async () => {
     const one = await nodes.make(1).start();
     one.transport.setPeers([{ id: 2, name: '', address: 'no such thing://', addedIndex: 1 }]);
     one.transport.send([message(1, 2)]);

@@ -27,10 +27,10 @@ describe('addresses at which a peer is dialled', () => {
 });
 
 describe('nodes that were all started at other addresses', () => {
-  /** A node that knows no present address of another one, but perhaps that of one to ask. */
+  /** A node that knows only outdated addresses, and optionally a seed. */
   async function lost(id: number, ...seeds: string[]): Promise<TestNode> {
     const node = nodes.make(id, { seeds });
-    // Says where it is, as a node does that others can dial.
+    // Advertises its real address.
     await node.start();
     Object.assign(node.identity, { address: node.member.address, hasMoved: true });
     const old = [1, 2, 3, 4].map((other) => ({ id: other, name: '', address: `127.0.0.${other}:1`, addedIndex: 1 }));
@@ -38,7 +38,7 @@ describe('nodes that were all started at other addresses', () => {
     return node;
   }
 
-  it('find each other through any one of them, and say where they are', async () => {
+  it('find each other through one seed, and report their addresses', async () => {
     const first = await lost(1);
     const at = first.member.address;
     const all = [first, await lost(2, at), await lost(3, at), await lost(4, at)];
@@ -63,7 +63,7 @@ describe('nodes that were all started at other addresses', () => {
     await second.until(() => second.link(1).connected);
   });
 
-  it('let no second process in that has a copy of the data of one that runs', async () => {
+  it('refuse a second process with a copy of the data of a running node', async () => {
     const [first, second, copy] = [nodes.make(1), nodes.make(2), nodes.make(2)];
     for (const node of [first, second, copy]) {
       await node.start();
@@ -78,7 +78,7 @@ describe('nodes that were all started at other addresses', () => {
     expect(second.link(1).connected).toBe(true);
   });
 
-  it('are not taken for each other where an address is that of another node now', async () => {
+  it('are not confused if an address now belongs to another node', async () => {
     const first = await lost(1);
     const second = await nodes.make(2).start();
     second.transport.setPeers([{ id: 3, name: '', address: first.member.address, addedIndex: 1 }]);

@@ -8,7 +8,7 @@ import { type Member, type PeerMembers, SpaceLevel } from '../../src/gen/raftctl
 import type { LinkStatus, PeerIdentity, PeerSighting, SnapshotSink, TransportEvents } from '../../src/node/ports.js';
 import { GrpcTransport, type TransportConfig, transportServerOptions } from '../../src/transport/index.js';
 
-/** A message with what a test cares about. */
+/** A message with defaults for all other fields. */
 export function message(from: number, to: number, fields: Partial<Message> = {}): Message {
   return Message.fromPartial({ msgType: MessageType.HEARTBEAT, from, to, term: 1, ...fields });
 }
@@ -20,7 +20,7 @@ export function append(from: number, to: number, index: number, bytes: number, c
   return message(from, to, { msgType: MessageType.APPEND, index, entries: Message.fromPartial({ entries }).entries });
 }
 
-/** Keeps log lines, for tests that ask what was said. */
+/** Records log lines. */
 export class RecordingLogger implements Logger {
   readonly lines: { message: string; fields: LogFields }[] = [];
   readonly debug = silentLogger.debug;
@@ -45,16 +45,16 @@ export interface NodeSetup {
 /** Short enough for a test to wait for, long enough for a busy machine. */
 const testConfig: Partial<TransportConfig> = { pingIntervalMs: 200, backOffMinMs: 10, backOffMaxMs: 50, closeMs: 200 };
 
-/** A transport on a server of its own, and all that it told its node. */
+/** A transport with its own server. Records all events. */
 export class TestNode {
   readonly received: Message[] = [];
   readonly unreachable: number[] = [];
   readonly staged: Message[] = [];
-  /** Who said that the cluster is of which later incarnation. */
+  /** Reports of later incarnations, with their senders. */
   readonly superseded: ({ readonly by: number; readonly incarnation: number } & PeerSighting)[] = [];
-  /** Who has told which members. */
+  /** Received member lists, with their senders. */
   readonly told: { readonly from: number; readonly members: PeerMembers }[] = [];
-  /** What hellos have shown to be lost. */
+  /** Lost entries that hellos revealed. */
   readonly lost: LostEntries[] = [];
   /** Emits `change` whenever one of the above grows. */
   private readonly news = new EventEmitter().setMaxListeners(0);
@@ -111,7 +111,7 @@ export class TestNode {
     this.server.forceShutdown();
   }
 
-  /** As a process that is killed and started again: other connections, same port. */
+  /** Simulates a crash and restart on the same port. */
   async restart(): Promise<void> {
     await this.stop();
     this.transport = this.newTransport();
@@ -125,7 +125,7 @@ export class TestNode {
     return found;
   }
 
-  /** Resolves once `condition` holds; looked at whenever something happens, and now and then for what happens silently. */
+  /** Resolves once `condition` holds. Checks after each event, and also polls. */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) {
       await Promise.race([once(this.news, 'change'), new Promise((resolve) => setTimeout(resolve, 5))]);

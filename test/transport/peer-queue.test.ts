@@ -46,7 +46,7 @@ const anyStep = fc.oneof(
 );
 
 describe('the queue of a peer', () => {
-  it('does what two plain arrays do', () => {
+  it('behaves like two plain arrays', () => {
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 200 }), (steps) => {
         const queue = new PeerQueue(limits);
@@ -66,7 +66,7 @@ describe('the queue of a peer', () => {
     );
   });
 
-  it('counts no message smaller than it is on the wire', () => {
+  it('never underestimates the encoded size of a message', () => {
     const u64 = fc.maxSafeNat();
     const bytes = fc.uint8Array({ maxLength: 300 });
     const entry = fc.record({
@@ -115,12 +115,12 @@ describe('the queue of a peer', () => {
     ]);
   });
 
-  it('takes the largest proposal that a node can be set to take', () => {
+  it('accepts the largest configurable proposal', () => {
     const queue = new PeerQueue(defaultTransportConfig);
     expect(queue.push(append(1, 2, 1, PROPOSAL_BYTES_LIMIT + 1024))).toBe('queued');
   });
 
-  it('still takes a heartbeat where the appends have filled their lane', () => {
+  it('accepts a heartbeat if the append lane is full', () => {
     const queue = new PeerQueue(limits);
     while (queue.push(append(1, 2, 1, 1000)) === 'queued');
     expect(queue.push(message(1, 2))).toBe('queued');

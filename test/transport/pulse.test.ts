@@ -12,7 +12,7 @@ describe('the pulse of a stream', () => {
     expect([pulse.beat(), pulse.beat(), pulse.beat()]).toEqual([false, false, true]);
   });
 
-  it('is kept by one frame an interval', () => {
+  it('is kept by one frame per interval', () => {
     const pulse = new Pulse();
     for (let interval = 0; interval < 10; interval++) {
       expect(pulse.beat()).toBe(false);
@@ -20,7 +20,7 @@ describe('the pulse of a stream', () => {
     }
   });
 
-  it('is not lost because this process stood still: one overdue beat is one interval', () => {
+  it('survives a pause of this process, which counts as one interval', () => {
     const pulse = new Pulse();
     pulse.beat();
     expect(pulse.beat()).toBe(false);
@@ -28,7 +28,7 @@ describe('the pulse of a stream', () => {
     expect(pulse.beat()).toBe(false);
   });
 
-  it('measures the round trip, smoothed, and believes no echo but that of its last ping', () => {
+  it('smooths the round-trip time, and accepts only the echo of the last ping', () => {
     const pulse = new Pulse();
     const first = pulse.ping(0);
     const second = pulse.ping(100);
@@ -44,7 +44,7 @@ describe('the pulse of a stream', () => {
 });
 
 describe('the other wall clock', () => {
-  it('is compared by quick round trips alone: after a pause nobody knows when the echo was sent', () => {
+  it('is measured only with fast round trips', () => {
     const pulse = new Pulse();
     pulse.echoed(pulse.ping(0), 20, { own: 1000, other: 1690 });
     expect(pulse.clockOffsetMs).toBe(700);
@@ -53,8 +53,8 @@ describe('the other wall clock', () => {
   });
 });
 
-describe('the pauses before dialling again', () => {
-  it('stay within their bounds, and grow no more than twofold from one to the next', () => {
+describe('redial delays', () => {
+  it('stay within their bounds, and at most double', () => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
         const backOff = new BackOff(100, 500, seededRandom(seed));

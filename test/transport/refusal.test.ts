@@ -6,7 +6,7 @@ import { cluster, introduce, message, type NodeSetup, Nodes, RecordingLogger } f
 const nodes = new Nodes();
 afterEach(() => nodes.stop());
 
-/** Node 1 dials node 2 until it knows why it may not; returns what its link says. */
+/** Lets node 1 dial node 2 until it is refused, and returns the link's error. */
 async function refusal(one: NodeSetup, two: NodeSetup): Promise<string> {
   const [dialler, hearer] = [nodes.make(1, one), nodes.make(2, two)];
   await cluster(dialler, hearer);
@@ -21,7 +21,7 @@ const fresh: Partial<PeerIdentity> = { clusterId: '', incarnation: 0 };
 const directory = (digit: string) => digit.repeat(32);
 const learners = { isVoter: () => false };
 
-describe('a stranger is refused, and told why', () => {
+describe('a peer is refused with a reason', () => {
   it('because it belongs to another cluster', async () => {
     expect(await refusal({}, { identity: { clusterId: 'c2' } })).toBe(
       'refused: node 2 belongs to cluster "c2", node 1 to "c1"',
@@ -40,13 +40,13 @@ describe('a stranger is refused, and told why', () => {
     );
   });
 
-  it('because it is no member', async () => {
+  it('because it is not a member', async () => {
     expect(await refusal({}, { identity: { configIndex: 7, isKnown: () => false } })).toBe(
       'refused: node 1 is not a member of the cluster since index 7 or before',
     );
   });
 
-  it('because no member has confirmed it, whatever it says of its configuration', async () => {
+  it('because no member has confirmed it, even if it claims a newer configuration', async () => {
     const says = { identity: { configIndex: 2 ** 52 } };
     expect(await refusal(says, { identity: { configIndex: 7, isKnown: () => false } })).toBe(
       'refused: node 1 is not a member as far as node 2 knows, and no member has told it otherwise: if all members that it knew are gone, start node 2 with --join HOST:PORT of another one',
@@ -73,7 +73,7 @@ describe('a stranger is refused, and told why', () => {
 
   it('because it is a voter without data, whichever side dials', async () => {
     const text =
-      'voter 2 has no data: either it is not bootstrapped yet, or it has lost them: then remove it and add it again as a new member';
+      'voter 2 has no data: it is not bootstrapped yet, or has lost its data; if so, remove it and add it again as a new member';
     expect(await refusal({}, { identity: fresh })).toBe(`refused: ${text}`);
     await nodes.stop();
     const [one, two] = [nodes.make(1), nodes.make(2, { identity: fresh })];
@@ -83,14 +83,14 @@ describe('a stranger is refused, and told why', () => {
     expect(two.link(1).error).toBe(`refused: ${text}`);
   });
 
-  it('because it was a voter and has lost its data, even where it does not know that it was one', () => {
+  it('because it is a voter that has lost its data and does not know it', () => {
     const [one, two] = [nodes.make(1), nodes.make(2, { identity: fresh })];
     expect(checkHello(makeHello(two.identity, 1), one.identity)).toMatchObject({ kind: 'refused' });
     const learner = { ...one.identity, isVoter: () => false };
     expect(checkHello(makeHello(two.identity, 1), learner)).toEqual({ kind: 'accepted' });
   });
 
-  it('because it was a voter and has lost its data, even where a node that lags behind has taken it in again', () => {
+  it('because it is a voter that has lost its data, even if a lagging node has adopted it', () => {
     const [one, two] = [nodes.make(1).identity, nodes.make(2, { identity: fresh }).identity];
     const lagging = { ...nodes.make(3).identity, isVoter: () => false };
     expect(checkHello(makeHello(lagging, 2), two)).toEqual({ kind: 'accepted' });
@@ -98,13 +98,13 @@ describe('a stranger is refused, and told why', () => {
     const reason = 'voter 2 has lost its data: remove it and add it again as a new member';
     expect(checkHello(makeHello(takenIn, 1), one)).toMatchObject({ kind: 'refused', reason });
     expect(checkHello(makeHello(one, 2), takenIn)).toMatchObject({ kind: 'refused', reason });
-    // A new member is no voter yet.
+    // A new member is not a voter yet.
     const leader = { ...one, isVoter: () => false };
     expect(checkHello(makeHello(takenIn, 1), leader)).toEqual({ kind: 'accepted' });
     expect(checkHello(makeHello(leader, 2), takenIn)).toEqual({ kind: 'accepted' });
   });
 
-  it('because it comes with another data directory than it is known by, and both sides are told, whoever dials', async () => {
+  it('because it has the wrong data directory, in both dial directions', async () => {
     const logger = new RecordingLogger();
     const reason =
       'node 2 has come with another data directory, ffffffff instead of 22222222: remove it and add it under a new id';
@@ -128,7 +128,7 @@ describe('a stranger is refused, and told why', () => {
     expect(refusals.map(({ fields }) => fields)).toContainEqual({ peer: 1, reason });
   });
 
-  it('because it comes fresh under the id of a member, so that it joins no cluster', () => {
+  it('because it is fresh but has the id of a member', () => {
     const knows = { ...nodes.make(1).identity, isVoter: () => false, instanceOf: () => directory('2') };
     const wiped = {
       ...nodes.make(2).identity,
@@ -144,7 +144,7 @@ describe('a stranger is refused, and told why', () => {
     expect(checkHello(silent, knows)).toMatchObject({ reason: expect.stringContaining('unknown instead of') });
   });
 
-  it('whatever it says of its configuration; but a node with an older one does not judge its hearer', () => {
+  it('regardless of its configuration index, but an outdated sender cannot judge the receiver', () => {
     const two = { ...nodes.make(2).identity, configIndex: 9, instance: directory('f') };
     const one = (configIndex: number) => ({ ...nodes.make(1).identity, configIndex, instanceOf: () => directory('2') });
     for (const [configIndex, kind] of [
@@ -162,7 +162,7 @@ describe('a stranger is refused, and told why', () => {
     expect(await refusal({ identity }, { identity })).toBe('refused: neither node 2 nor node 1 belongs to a cluster');
   });
 
-  it('once in the log, however often it comes back', async () => {
+  it('that is logged only once', async () => {
     const logger = new RecordingLogger();
     const [one, two] = [nodes.make(1), nodes.make(2, { logger, identity: { clusterId: 'c2' } })];
     await cluster(one, two);
@@ -175,7 +175,7 @@ describe('a stranger is refused, and told why', () => {
 });
 
 describe('a link', () => {
-  it('says which data directory its peer has, its version, and how its clock stands', async () => {
+  it('reports the data directory, version and clock offset of its peer', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2, { identity: { version: '1.2.3', wallClockMs: 700 } })];
     await cluster(one, two);
     await one.until(() => one.link(2).clockOffsetMs !== undefined);
@@ -187,7 +187,7 @@ describe('a link', () => {
     expect(one.link(2).instance).toBeUndefined();
   });
 
-  it('is cut where it becomes known that its peer has another data directory', async () => {
+  it('is closed if its peer turns out to have the wrong data directory', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2)];
     await cluster(one, two);
     await one.until(() => one.link(2).connected);
@@ -200,7 +200,7 @@ describe('a link', () => {
     expect(one.unreachable).toEqual([2]);
   });
 
-  it('tells the members that its node knows, and tells them again when they change', async () => {
+  it('sends the member list on connecting and on each change', async () => {
     const members = (configIndex: number) => ({
       configIndex,
       members: [{ id: 1, instance: directory('1') }, { id: 9 }],
@@ -216,7 +216,7 @@ describe('a link', () => {
 });
 
 describe('a fresh node', () => {
-  it('answers whoever asks, and belongs to no cluster before it has a whole snapshot', async () => {
+  it('accepts any sender, but joins a cluster only after a complete snapshot', async () => {
     const joined: string[] = [];
     const onAdopt = async (clusterId: string) => void joined.push(clusterId);
     const two = nodes.make(2, { identity: { clusterId: '' }, onAdopt });

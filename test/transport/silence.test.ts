@@ -41,7 +41,7 @@ describe('a peer that falls silent while its connection stays open', () => {
     expect(one.link(2).connected).toBe(true);
   });
 
-  it('or never says a word after the connection is made', async () => {
+  it('times out if it never sends a hello', async () => {
     const mute = createServer();
     await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve));
     const one = await nodes.make(1, { config: { helloTimeoutMs: 50 } }).start();
@@ -65,7 +65,7 @@ describe('a peer that reads slowly', () => {
     for (let i = 0; i < offered; i++) one.transport.send([append(1, 2, i, appendBytes)]);
     await one.until(() => one.unreachable.length > 0);
     expect(one.unreachable).toEqual([2]);
-    // gRPC has taken what it may; all that is left waits in the queue.
+    // The send buffer is full, and the rest waits in the queue.
     await new Promise((resolve) => setImmediate(resolve));
     one.transport.send([message(1, 2, { commit: 99 })]);
     wire.thaw();
@@ -73,7 +73,7 @@ describe('a peer that reads slowly', () => {
     await two.until(() => two.received.some(({ commit }) => commit === 99));
     const heartbeatAt = two.received.findIndex(({ commit }) => commit === 99);
     const taken = queueBytesMax / appendBytes;
-    // A batch and what gRPC has not sent yet, and what the flow-control window has let out: 768 KiB.
+    // One batch, the send buffer and the flow-control window add up to 768 KiB.
     expect(heartbeatAt).toBeLessThan(20);
     await two.until(() => two.received.at(-1)?.msgType === MessageType.APPEND && two.received.length > taken - 8);
     expect(two.received.length).toBeLessThan(taken + 32);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { SnapshotPace } from '../../src/transport/snapshot-sender.js';
 
-it('holds snapshots to a rate, all of them together, and makes up for chunks that came late', () => {
+it('limits the total snapshot rate, and compensates for late chunks', () => {
   let nowMs = 5000;
   const pace = new SnapshotPace(1000, () => nowMs);
   const send = (bytes: number) => {
@@ -10,10 +10,10 @@ it('holds snapshots to a rate, all of them together, and makes up for chunks tha
     return delayMs;
   };
 
-  // Who has not sent for long may send a tenth of a second's bytes at once, and a chunk more.
+  // After an idle time, the burst is 100 ms of data plus one chunk.
   expect([send(100), send(50), send(50), send(50)]).toEqual([0, 0, 50, 50]);
 
-  // The event loop was busy for 70 ms: what is due by then follows without a pause.
+  // The event loop was busy for 70 ms, so the overdue chunks follow without a pause.
   nowMs += 70;
   expect([send(50), send(50), send(50)]).toEqual([0, 30, 50]);
 

@@ -31,7 +31,7 @@ function snapshotMessage(from: number, to: number): Message {
   return message(from, to, { msgType: MessageType.SNAPSHOT, snapshot });
 }
 
-/** A sink that notes what happens to it. */
+/** A sink that records its calls. */
 class RecordingSink implements SnapshotSink {
   bytes = 0;
   checksum = 0;
@@ -78,7 +78,7 @@ describe('a snapshot', () => {
     expect(progress).toEqual(Array.from({ length: chunks }, (_, i) => (i + 1) * chunkBytes));
   });
 
-  it('goes at the pace of the disk that takes it, and messages pass it by', async () => {
+  it('is throttled by the receiving disk, and does not block messages', async () => {
     const gate = deferred<void>();
     const sink = new RecordingSink((bytes) => (bytes > 8 * chunkBytes ? gate.promise : Promise.resolve()));
     const [one, two] = await pair(sink);
@@ -105,7 +105,7 @@ describe('a snapshot', () => {
     expect(two.staged).toEqual([]);
   });
 
-  it('from a stranger is refused like any word of it', async () => {
+  it('from a non-member is refused', async () => {
     const [one, two] = await pair(new RecordingSink());
     Object.assign(one.identity, { clusterId: 'c2' });
     await expect(one.transport.sendSnapshot(snapshotMessage(1, 2), file(2), () => {})).rejects.toMatchObject({
@@ -115,7 +115,7 @@ describe('a snapshot', () => {
     expect(two.staged).toEqual([]);
   });
 
-  it('that the receiving disk cannot take is given up on both sides', async () => {
+  it('is aborted on both sides if the receiving disk fails', async () => {
     const sink = new RecordingSink(async (bytes) => {
       if (bytes > 3 * chunkBytes) throw new Error('no space left');
     });
@@ -126,7 +126,7 @@ describe('a snapshot', () => {
     expect([sink.calls, two.staged]).toEqual([['abort'], []]);
   });
 
-  it('that its receiver finds damaged is called so: who sent it did not look', async () => {
+  it('is reported as corrupt if the receiver finds damage', async () => {
     const sink = new RecordingSink(async () => {
       throw new RaftctlError('E_CORRUPT', 'the checksum of the frame at byte 0 does not match');
     });
@@ -137,7 +137,7 @@ describe('a snapshot', () => {
     });
   });
 
-  it('whose file cannot be read to its end leaves nothing behind', async () => {
+  it('is discarded if its file cannot be read completely', async () => {
     const sink = new RecordingSink();
     const [one, two] = await pair(sink);
     const torn = file(50, (index) => {
@@ -148,7 +148,7 @@ describe('a snapshot', () => {
     expect([sink.calls, two.staged]).toEqual([['abort'], []]);
   });
 
-  it('ends with the sender, or when its receiver is no member any more', async () => {
+  it('is aborted if the sender stops or the receiver is removed', async () => {
     for (const stop of [(one: TestNode) => one.transport.setPeers([]), (one: TestNode) => void one.transport.close()]) {
       const sink = new RecordingSink();
       const [one] = await pair(sink);
@@ -163,7 +163,7 @@ describe('a snapshot', () => {
     }
   });
 
-  it('may take longer than a stand-still, as long as it moves', async () => {
+  it('may outlast the idle timeout while it makes progress', async () => {
     const sink = new RecordingSink();
     const [one] = await pair(sink, { config: { snapshotIdleMs: 800 } });
     const slow = file(50, () => new Promise((resolve) => setTimeout(resolve, 25)));
@@ -171,7 +171,7 @@ describe('a snapshot', () => {
     expect(sink.calls).toEqual(['finish']);
   });
 
-  it('that stands still is given up by both sides', async () => {
+  it('that stalls is aborted on both sides', async () => {
     const sink = new RecordingSink();
     const [one] = await pair(sink, { config: { snapshotIdleMs: 1000 } });
     const stuck = deferred<void>();
@@ -184,7 +184,7 @@ describe('a snapshot', () => {
     expect(sink.calls).toEqual(['abort']);
   });
 
-  it('is given up where its receiver has gone without a word', async () => {
+  it('is aborted if the receiver stops responding', async () => {
     const sink = new RecordingSink();
     const [one, two] = await pair(sink, { config: { pingIntervalMs: 20 } });
     const wire = await Wire.to(two.port);
@@ -212,7 +212,7 @@ describe('a snapshot', () => {
     expect(two.staged.length).toBe(1);
   });
 
-  it('of another length than announced is no snapshot', async () => {
+  it('is refused if its length differs from the header', async () => {
     for (const [announced, text] of [
       [3 * chunkBytes, 'more than the'],
       [5 * chunkBytes, 'were announced'],
@@ -225,7 +225,7 @@ describe('a snapshot', () => {
     }
   });
 
-  it('for a node that is not there fails at once', async () => {
+  it('to an unreachable node fails at once', async () => {
     const [one, two] = await pair(new RecordingSink());
     await two.stop();
     await expect(one.transport.sendSnapshot(snapshotMessage(1, 2), file(2), () => {})).rejects.toMatchObject({
@@ -236,7 +236,7 @@ describe('a snapshot', () => {
     });
   });
 
-  it('makes a fresh node one of the cluster, in its incarnation, once all of it is there', async () => {
+  it('makes a fresh node join the cluster and its incarnation, once it is complete', async () => {
     const joined: unknown[][] = [];
     const sink = new RecordingSink();
     const onAdopt = async (...cluster: unknown[]) => {
@@ -252,7 +252,7 @@ describe('a snapshot', () => {
     expect(two.staged).toHaveLength(1);
   });
 
-  it('is not taken from a sender that was removed while it came', async () => {
+  it('is refused if the sender is removed during the transfer', async () => {
     const members = new Set([1, 2]);
     const sink = new RecordingSink(async () => void members.delete(1));
     const identity = { isKnown: (id: number) => members.has(id) };

@@ -1,7 +1,7 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import type { Member } from '../../src/gen/raftctl/v1/member.js';
 
-/** A wire that can be made to fall silent: connections stay open and nothing comes through, as with a frozen peer. */
+/** A TCP proxy that can freeze: connections stay open, but no data passes. */
 export class Wire {
   private readonly sockets = new Set<Socket>();
   private frozen = false;

@@ -22,7 +22,7 @@ const message: fc.Arbitrary<Message> = fc
 
 const plain = (messages: readonly Message[]) => messages.map((each) => Buffer.from(Message.encode(each).finish()));
 
-test('what is encoded here is what the protocol says, and the other way round', () => {
+test('encoding and decoding agree with the generated code', () => {
   fc.assert(
     fc.property(fc.array(message, { maxLength: 4 }), (messages) => {
       expect(plain(PeerBatch.decode(encodeBatch(messages)).messages)).toEqual(plain(messages));
@@ -32,7 +32,7 @@ test('what is encoded here is what the protocol says, and the other way round', 
   );
 });
 
-test('an entry is passed on as the bytes that it came in as', () => {
+test('an entry keeps the bytes that it was decoded from', () => {
   const sent = {
     ...newMessage(MessageType.APPEND, 2),
     entries: [{ ...Entry.create(), index: 7, data: Buffer.alloc(900, 'x') }],
@@ -45,14 +45,14 @@ test('an entry is passed on as the bytes that it came in as', () => {
   expect(Buffer.from(entryBytes(first))).toEqual(Buffer.from(Entry.encode(first).finish()));
 });
 
-test('bytes that are no batch are refused, cut off or spoilt anywhere', () => {
+test('a truncated or damaged batch is rejected', () => {
   const whole = encodeBatch([
     { ...newMessage(MessageType.APPEND, 2), entries: [{ ...Entry.create(), data: Buffer.alloc(50, 'x') }] },
   ]);
   for (let length = 1; length < whole.length; length++) expect(() => decodeBatch(whole.subarray(0, length))).toThrow();
 });
 
-test('a message whose last field goes beyond its end is refused, though another one follows', () => {
+test('a field that extends into the next message is rejected', () => {
   const message = { ...newMessage(MessageType.HEARTBEAT, 2), context: Buffer.from('read') };
   const batch = encodeBatch([message, message]);
   const lengthAt = 1;

@@ -5,7 +5,7 @@ import { encode, entryMemory, stateMemory } from '../../src/wire/index.js';
 const record = (value: string) => ({ value, version: 1, modifiedIndex: 7 });
 
 test.each([1, 20, 62, 200, 5000])(
-  'a message with a value of %d bytes is what the generated code makes of it, and stays so when others follow',
+  'a value of %d bytes encodes as in the generated code, and later messages do not overwrite it',
   (bytes) => {
     const first = encode(KvRecord, record('a'.repeat(bytes)));
     for (const other of ['b', 'c']) encode(KvRecord, record(other.repeat(bytes)));
@@ -13,13 +13,13 @@ test.each([1, 20, 62, 200, 5000])(
   },
 );
 
-test('messages share memory: one of its own for each costs more than the writing', () => {
+test('encoded messages share pooled memory', () => {
   const [first, second] = [1, 2].map(() => encode(KvRecord, record('a'.repeat(200))));
   expect(first?.buffer.byteLength).toBeGreaterThan(200 * 2);
   expect(second?.buffer.byteLength).toBeGreaterThan(200 * 2);
 });
 
-test('what is kept shares memory with nothing that is gone at once, which would stay as long', () => {
+test('long-lived data shares no slab with short-lived data', () => {
   const memories = [undefined, entryMemory, stateMemory].map(
     (memory) => encode(KvRecord, record('a'.repeat(200)), memory).buffer,
   );
@@ -29,7 +29,7 @@ test('what is kept shares memory with nothing that is gone at once, which would 
   expect(encode(KvRecord, record('a'.repeat(5000)), entryMemory).buffer.byteLength).toBeLessThan(6000);
 });
 
-test('what was written before something could not be encoded is in no other message', () => {
+test('a failed encoding leaves no bytes in the next message', () => {
   const unreadable = { ...record('a'.repeat(100)), version: Number.NaN };
   expect(() => encode(KvRecord, unreadable)).toThrow();
   expect(KvRecord.decode(encode(KvRecord, record('b')))).toEqual(record('b'));

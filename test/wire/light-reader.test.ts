@@ -5,7 +5,7 @@ import { decode, LightReader } from '../../src/wire/index.js';
 
 type Read = (reader: BinaryReader) => unknown;
 
-/** What both readers make of the same bytes, or why they make nothing of them. */
+/** The result or error of both readers for the same bytes. */
 function bothRead(bytes: Uint8Array, read: Read) {
   return [new BinaryReader(bytes), new LightReader(bytes)].map((reader) => {
     try {
@@ -41,19 +41,19 @@ describe('it reads each type of field as the library does', () => {
     expect(ours).toHaveProperty('value');
   });
 
-  test.each(cases)('%s, cut off', (_, bytes, read) => {
+  test.each(cases)('%s, truncated', (_, bytes, read) => {
     const [library, ours] = bothRead(Buffer.from(bytes.subarray(0, bytes.length - 1)), read);
     expect(ours).toEqual(library);
   });
 });
 
-test('a number without an end is refused', () => {
+test('an unterminated varint is rejected', () => {
   const [library, ours] = bothRead(Buffer.alloc(20, 0xff), (reader) => reader.uint64());
   expect(ours).toEqual(library);
   expect(ours).toHaveProperty('error');
 });
 
-test('it goes past fields of all types, as skipping does', () => {
+test('pass agrees with skip for all wire types', () => {
   const fields = written((w) =>
     w
       .tag(1, 0)
@@ -78,7 +78,7 @@ test('it goes past fields of all types, as skipping does', () => {
   expect(() => cut.pass(2)).toThrow('premature EOF');
 });
 
-test('generated code takes it in the place of bytes', () => {
+test('generated decoders accept the reader', () => {
   const request = PutRequest.create({ key: 'colour', value: '"green"', omitPrev: true });
   expect(decode(PutRequest, PutRequest.encode(request).finish())).toEqual(request);
 });

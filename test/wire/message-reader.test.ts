@@ -9,7 +9,7 @@ function prefixed(content: Uint8Array): Buffer {
   return bytes;
 }
 
-test('messages come out as they went in, wherever the stream was cut', () => {
+test('messages are reassembled from chunks of any size', () => {
   const contents = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 });
   fc.assert(
     fc.property(contents, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (sent, cuts) => {
@@ -27,7 +27,7 @@ test('messages come out as they went in, wherever the stream was cut', () => {
   );
 });
 
-test('what a message will be like is told once, before the rest of it has come, and can be refused', () => {
+test('the prefix is reported once, before the body arrives, and can be refused', () => {
   const told: [number, boolean][] = [];
   const reader = new MessageReader((length, isCompressed) => {
     told.push([length, isCompressed]);

@@ -160,7 +160,7 @@ function tlsCredentials(address: string, { tls, token }: Settings, directory: Di
 /** Even a local address needs `insecure`: another user could listen on the port of a stopped node. */
 function checkPlainTextToken(address: string, { insecure }: Settings): void {
   if (insecure && isLocalAddress(address)) return;
-  const override = isLocalAddress(address) ? '; --insecure sends it all the same' : '';
+  const override = isLocalAddress(address) ? '; --insecure sends it anyway' : '';
   throw new RaftctlError('E_TLS_REQUIRED', `a token is not sent to ${address} in plain text`, {
     hint: `secure the connection with --cacert FILE${override}`,
   });

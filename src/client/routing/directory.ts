@@ -57,7 +57,7 @@ export class Directory {
   /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
   objectionTo(address: string, { clusterId, nodeId }: { clusterId: string; nodeId: number }): string | undefined {
     this.#certifiedId ??= clusterId;
-    if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it is of another cluster, ${clusterId}`;
+    if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it belongs to another cluster, ${clusterId}`;
     const expected = [...this.#addressOf].filter(([, known]) => known === address).map(([id]) => id);
     if (expected.length === 0 || expected.includes(nodeId)) return undefined;
     return `it is node ${nodeId}, and node ${expected.join(' or ')} is expected there`;

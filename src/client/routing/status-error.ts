@@ -117,7 +117,7 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   }
   if (details.includes(tokenWithheld)) {
     const hint = 'compare the address with: raftctl member list';
-    return new RaftctlError('E_TLS', `${address} is not taken for a node: ${reason}`, { hint });
+    return new RaftctlError('E_TLS', `${address} is not trusted as a node: ${reason}`, { hint });
   }
   if (/certificate|ALTNAME|issuer|SSL|TLS/.test(details)) {
     const hint = 'name the authority with --cacert FILE, and the expected name with --tls-server-name';

@@ -99,7 +99,7 @@ export async function requireOneCluster(context: ClientContext, deadlineMs: numb
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
   const foreign = (await Promise.all(probes)).filter(isAnswer).filter(({ isForeign }) => isForeign);
   if (foreign.length > 0) {
-    throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints are of two clusters: which one is to be changed?', {
+    throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
       facts: foreign.map(({ address, status }) => `${address} is node ${status.id} of cluster ${status.clusterId}`),
       hint: 'give endpoints of only one cluster: -e HOST:PORT,…',
     });

@@ -10,7 +10,7 @@ import {
 } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
-describe('a client that takes a change back', () => {
+describe('aborting a change', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   let client: Client;
 
@@ -32,13 +32,13 @@ describe('a client that takes a change back', () => {
     }
   };
 
-  /** The first wish is taken and its answer lost; by the second the change has ended. */
+  /** The first request is accepted but its response is lost. The change ends before the retry. */
   const loseTheAnswer = () => {
     let asked = 0;
     nodes[0].on('abortChange', () => (++asked === 1 ? 'lost' : tooLate));
   };
 
-  test('is told that it is, where the answer was lost and the change has ended so meanwhile', async () => {
+  test('succeeds if the response was lost and the change is now aborted', async () => {
     loseTheAnswer();
     remembered(ChangeResult.ABORTED);
     expect(await client.changes.abort({ id: 'c1' })).toMatchObject({
@@ -48,19 +48,19 @@ describe('a client that takes a change back', () => {
     expect(nodes[0].requests('abortChange')).toHaveLength(2);
   });
 
-  test('is told of the conflict where the change was carried out all the same', async () => {
+  test('reports a conflict if the change completed anyway', async () => {
     loseTheAnswer();
     remembered(ChangeResult.DONE);
     await expect(client.changes.abort({ id: 'c1' })).rejects.toMatchObject({ code: 'E_CONFLICT' });
   });
 
-  test('is told of the conflict where somebody else had taken it back before', async () => {
+  test('reports a conflict if another caller aborted it first', async () => {
     nodes[0].on('abortChange', () => tooLate);
     remembered(ChangeResult.ABORTED);
     await expect(client.changes.abort({ id: 'c1' })).rejects.toMatchObject({ code: 'E_CONFLICT' });
   });
 
-  test('names the one that runs, so that the wish means no other one when it is repeated', async () => {
+  test('sends the id of the running change, so that a retry cannot abort a later one', async () => {
     let asked = 0;
     nodes[0].on('abortChange', () =>
       ++asked === 1 ? 'lost' : AbortChangeResponse.fromPartial({ change: { id: 'c1' } }),
