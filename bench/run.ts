@@ -2,17 +2,18 @@ import { runCommand, UsageError } from '../test/command-line/options.js';
 
 /** All benchmarks with their descriptions. Each is in `NAME/run.ts` and has its own options. */
 const benchmarks: Readonly<Record<string, string>> = {
-  compare: 'throughput, latency and processor time beside etcd, by load; also by size of values and of the cluster',
-  failover: 'how long writes stand still when the leader is killed',
+  compare:
+    'throughput, latency and processor time compared with etcd, by load; also by size of values and of the cluster',
+  failover: 'how long writes stall when the leader is killed',
   'database-size': 'restart, memory and throughput by the number of keys and entries',
-  snapshot: 'a node that takes the whole state while writes go on: rate, memory, what the writers notice',
+  snapshot: 'installing a snapshot under write load: rate, memory, write latency',
   soak: 'full load for ten minutes: throughput and memory over time',
-  'start-up': 'how long commands take, and a node until it serves',
-  idle: 'what a cluster costs that nobody uses',
-  membership: 'how long writes stand still while the members change',
-  copies: 'how often a node copies what is written, and makes room for it',
+  'start-up': 'the start-up time of commands and of a node',
+  idle: 'the CPU and memory use of an idle cluster',
+  membership: 'how long writes stall while the members change',
+  copies: 'copies and allocations per written value',
   core: 'the consensus core alone, in memory',
-  all: 'everything in a row, with the tables of README.md',
+  all: 'all benchmarks, with the tables of README.md',
 };
 
 await runCommand(async () => {

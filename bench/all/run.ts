@@ -7,7 +7,7 @@ import { etcdVersion } from '../clusters/etcd-cluster.js';
 
 const USAGE = `npm run bench:all -- --out DIR [--etcd PATH] [--coaty DIR] [--dir DIR] [--port BASE] [--only TEXT,…] [--quick] [--readme]
 
-Runs everything in a row, in about an hour, and writes DIR/figures.md with the tables and one JSON file for each. The machine must have nothing
+Runs all benchmarks, in about an hour, and writes DIR/figures.md with the tables and one JSON file for each. The machine must have nothing
 else to do. --only takes those whose title has one of the texts in it; --quick measures as little as possible, to see that all of it works.
 --readme puts the tables at the end of bench/README.md as well, each in the place of the one before; those that were not measured stay.
 `;
@@ -92,13 +92,12 @@ await runCommand(() => {
   const { out, only } = values;
   if (out === undefined) throw new UsageError(`--out is missing\n${USAGE}`);
   wholeNumber('port', values.port ?? '7900', 1024, 65_000);
-  if (values.quick && values.readme) throw new UsageError('--readme: what --quick measures says nothing');
+  if (values.quick && values.readme) throw new UsageError('--readme: the results of --quick are too imprecise');
   const version = etcdVersion(values.etcd ?? 'etcd');
   const chosen = steps.filter(
     ({ title }) => only === undefined || only.split(',').some((part) => title.includes(part)),
   );
-  if (chosen.length === 0)
-    throw new UsageError(`--only: there is nothing but ${steps.map(({ title }) => title).join('; ')}`);
+  if (chosen.length === 0) throw new UsageError(`--only: must be one of ${steps.map(({ title }) => title).join('; ')}`);
   mkdirSync(out, { recursive: true });
 
   const circumstances = `${new Date().toISOString().slice(0, 10)}, Node ${process.version}, ${version}`;

@@ -44,20 +44,20 @@ const construction = groups.map(([voters, learners]) =>
 
 /** raft-rs `Raft::campaign`. Unlike in raft-rs, creating the nodes is not measured. */
 const campaigns = groups.slice(1).flatMap(([voters, learners]) =>
-  (['', ', pre-vote', ', asked by the leader'] as const).map((way): Benchmark => {
+  (['', ', pre-vote', ', asked by the leader'] as const).map((variant): Benchmark => {
     const timeoutNow = { ...newMessage(MessageType.TIMEOUT_NOW, 1), from: 2, term: 1 };
     const confState = { voters: idsFrom(1, voters), learners: idsFrom(1 + voters, learners) };
     return {
-      name: `campaign: ${voters} voters, ${learners} learners${way}`,
+      name: `campaign: ${voters} voters, ${learners} learners${variant}`,
       unit: 'campaign',
       prepare() {
         let nodes: RawNode[] = [];
         return {
           between() {
-            nodes = idsFrom(0, 16).map(() => memberOf(1, confState, [], { preVote: way === ', pre-vote' }).node);
+            nodes = idsFrom(0, 16).map(() => memberOf(1, confState, [], { preVote: variant === ', pre-vote' }).node);
           },
           run() {
-            if (way === ', asked by the leader') for (const node of nodes) node.step(timeoutNow);
+            if (variant === ', asked by the leader') for (const node of nodes) node.step(timeoutNow);
             else for (const node of nodes) node.campaign();
             return nodes.length;
           },
@@ -272,7 +272,7 @@ const inflightWindow: Benchmark = {
         while (!window.full()) window.add(++index, 1024);
         for (let acknowledged = index - WINDOW + 4; acknowledged <= index; acknowledged += 4)
           window.freeTo(acknowledged);
-        if (window.count !== 0) throw new Error(`${window.count} appends are still under way`);
+        if (window.count !== 0) throw new Error(`${window.count} appends are still in flight`);
         return WINDOW;
       },
     };
@@ -306,7 +306,7 @@ const idleTick: Benchmark = {
   name: 'tick: 1,000 idle followers of 3 voters',
   unit: 'tick',
   prepare() {
-    // They may never campaign, or they would not be idle.
+    // The nodes must not campaign, or they would not be idle.
     const settings = { electionTick: 1_000_000_000 };
     const nodes = idsFrom(0, 1000).map(() => memberOf(1, { voters: [1, 2, 3] }, [], settings).node);
     return {
