@@ -107,7 +107,7 @@ function isRecord(value: unknown): boolean {
 
 function checkEntry(entry: Entry): void {
   const hasBytes = isRecord(entry) && entry.data instanceof Uint8Array && entry.context instanceof Uint8Array;
-  if (!hasBytes || !isCount(entry.entryType) || entry.entryType > EntryType.CONF_CHANGE_V2) {
+  if (!hasBytes || !(entry.entryType === 0 || entry.entryType === 1 || entry.entryType === 2)) {
     refuse('an entry has a wrong shape');
   }
 }

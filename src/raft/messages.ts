@@ -106,9 +106,13 @@ export function voteResponseType(request: MessageType): MessageType {
 
 /** Bytes of a protobuf varint. */
 function varintSize(value: number): number {
-  let bytes = 1;
-  for (let limit = 0x80; value >= limit && bytes < 8; limit *= 0x80) bytes++;
-  return bytes;
+  if (value < 0x80) return 1;
+  if (value < 0x4000) return 2;
+  if (value < 0x200000) return 3;
+  if (value < 0x10000000) return 4;
+  if (value < 2 ** 35) return 5;
+  if (value < 2 ** 42) return 6;
+  return value < 2 ** 49 ? 7 : 8;
 }
 
 function bytesFieldSize(length: number): number {
