@@ -30,7 +30,7 @@ const alone = [
 
 /** Tests that only `npm run test:all` runs: fault campaigns, overload, and scenarios with many process starts. */
 const long = [
-  'test/bit-rot/*.test.ts',
+  'test/{bit-rot,power-cut}/*.test.ts',
   'test/maelstrom/router-run.test.ts',
   'test/torture/torture.test.ts',
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',

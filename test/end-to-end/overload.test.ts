@@ -6,7 +6,8 @@ import { type KvPair, PlainClient } from './plain-client.js';
 import { ProcessCluster } from './process-cluster.js';
 
 const MIB = 1024 ** 2;
-const limits = { proposalBytesMax: 64 * 1024, callsMax: 200, inboxItemsMax: 128 };
+/** One connection's burst exceeds `callsMax`, so calls are refused even if the client is slower than the node. */
+const limits = { proposalBytesMax: 64 * 1024, callsMax: 5, inboxItemsMax: 128 };
 const connections = 60;
 const callsPerConnection = 10;
 /** Sequential calls of each caller. */

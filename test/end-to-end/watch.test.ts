@@ -71,8 +71,9 @@ describe('watch', () => {
   test('exits when its output is closed', async () => {
     const args = ['watch', '--since', '0', '-e', cluster.endpoints([1, 2, 3])];
     const child = startBinary(args, cluster.folder);
-    child.stdout?.once('data', () => child.stdout?.destroy());
     const ended = ending(child);
+    await new Promise((resolve) => child.stdout?.once('data', resolve));
+    child.stdout?.destroy();
     // The command notices only when it writes, so cause some events.
     const { leader } = await cluster.succeed<ClusterStatus>(['status']);
     await cluster.succeed(['leader', 'transfer', String(leader?.id === 1 ? 2 : 1)]);

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
 import { temporaryFolder } from '../end-to-end/binary.js';
@@ -11,7 +12,7 @@ const folder = temporaryFolder();
 const faults = new LinkFaults(seededRandom(1));
 const router = new Router({
   nodes: ['n1', 'n2', 'n3'],
-  args: ['--data-dir', folder.path, '--log-level', 'warn'],
+  args: ['--data-dir', folder.path, '--tick-ms', '100', '--log-level', 'warn'],
   faults,
 });
 let clients = 0;
@@ -21,6 +22,7 @@ async function ask(dest: string, body: Body): Promise<Body | undefined> {
   while (true) {
     const answer = await router.request(`c${++clients}`, dest, body, 10_000);
     if (answer?.['code'] !== 11) return withoutIds(answer);
+    await pause(20);
   }
 }
 

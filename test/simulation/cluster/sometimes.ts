@@ -23,7 +23,7 @@ const SOMETIMES: readonly string[] = [
   'node stopped by E_CORRUPT',
   'said: stepped down since quorum is not active',
   'said: ignores a configuration change',
-  'said: the disk cannot be trusted any more',
+  'said: the store accepts no more writes',
   'leader transfer done',
   'leader transfer refused: E_TRANSFER_TIMEOUT',
   'member change done',
