@@ -29,7 +29,7 @@ export function formatIdentity(identity: CertificateIdentity): string {
   return `${prefix}${identity.clusterId}/${who}`;
 }
 
-/** Returns undefined if the URI is not a raftctl identity. */
+/** Returns undefined if the URI is not a valid identity. */
 export function parseIdentity(uri: string): CertificateIdentity | undefined {
   if (!uri.startsWith(prefix)) return undefined;
   const [clusterId = '', kind = '', name = '', ...more] = uri.slice(prefix.length).split('/');

@@ -13,4 +13,10 @@
 
 export { channelCredentials, nodeChannelOptions, type PeerTls } from './context.js';
 export { GrpcTransport } from './grpc-transport.js';
-export * from './transport-config.js';
+export {
+  defaultTransportConfig,
+  FLOW_CONTROL_WINDOW_BYTES,
+  SNAPSHOT_WINDOW_BYTES,
+  type TransportConfig,
+  transportServerOptions,
+} from './transport-config.js';

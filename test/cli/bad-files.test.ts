@@ -170,7 +170,7 @@ describe('bad input 53: certificates, keys and tokens', () => {
     ['DER for a certificate', der(mine.cert), mine.key, /cert\.pem is not a certificate: it is not a PEM file/],
     ['DER for a key', mine.cert, der(mine.key), /key\.pem is not a private key: it is not a PEM file/],
     ['the key of another one', mine.cert, other.key, /cert\.pem does not match the key .*key\.pem/],
-    ['a chain in the wrong order', authority.cert + mine.cert, mine.key, /comes first/],
+    ['a chain in the wrong order', authority.cert + mine.cert, mine.key, /must come first/],
     ['a certificate that is cut', mine.cert.slice(0, 200), mine.key, /cert\.pem is damaged/],
     ['a key that is cut', mine.cert, mine.key.slice(0, 100), /key\.pem is damaged/],
     ['one that has expired', expired.cert, expired.key, /cert\.pem has expired on/],
