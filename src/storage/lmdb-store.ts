@@ -17,6 +17,7 @@ import { configuredIds } from '../raft/conf-change.js';
 import { SnapshotTemporarilyUnavailableError } from '../raft/errors.js';
 import { emptyConfState } from '../raft/messages.js';
 import type { GetEntriesContext, RaftState } from '../raft/storage.js';
+import { rethrowAfterChanges } from './damage.js';
 import { type DatabaseStats, idleKeyspace, type KeyspaceNumber, type WriteBatch } from './database/environment.js';
 import {
   appliedRecord,
@@ -185,8 +186,9 @@ export class LmdbStore implements LogStore {
       throw new RaftctlError('E_ALREADY_BOOTSTRAPPED', `node ${nodeId} already belongs to cluster ${own}`);
     }
     if (existing === undefined) await this.#writeBootstrap(spec, state);
+    if (clusterId !== '') return;
     // After a crash at this point, the next start completes the identity.
-    if (clusterId === '') await this.noteFindings({ clusterId: spec.clusterId, incarnation: FIRST_INCARNATION });
+    await this.noteFindings({ clusterId: spec.clusterId, incarnation: FIRST_INCARNATION }).catch(rethrowAfterChanges);
   }
 
   async adopt(clusterId: string, stateMachine: string, incarnation = FIRST_INCARNATION): Promise<void> {

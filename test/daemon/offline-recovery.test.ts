@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -208,6 +209,13 @@ describe('an interrupted recovery', () => {
       incarnation: plan.incarnation.after,
       log: [1_000_000_008, 1_000_000_007, 7],
     });
+  });
+
+  test.each(['identity.json', 'recovery.json'])('admits changes if %s cannot be written at the end', async (name) => {
+    const { base, plan } = await survivors();
+    const onStep = (step: string) => step === 'identity' && mkdirSync(join(base, `${name}.tmp`));
+    const applied = applyRecovery(plan, { dataDir: base, planId, onStep });
+    await expect(applied).rejects.toMatchObject({ code: 'E_DISK', changed: 'unknown' });
   });
 
   test('blocks the start of the node, and any other plan', async () => {

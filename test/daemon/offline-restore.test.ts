@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -236,4 +237,11 @@ describe('nothing is changed if', () => {
     await writeFile(join(folder, 'retired-ids.json'), '{"ids": [6]}');
     expect(await refusal(given, folder, 6)).toContain('E_IDENTITY');
   });
+});
+
+test('a restore admits changes if its note cannot be written at the end', async () => {
+  const dataDir = temporaryFolder();
+  const onStep = (step: string) => step === 'end' && mkdirSync(join(dataDir, 'recovery.json.tmp'));
+  const restored = restore(await prepared(), dataDir, 6, onStep);
+  await expect(restored).rejects.toMatchObject({ code: 'E_DISK', changed: 'unknown' });
 });

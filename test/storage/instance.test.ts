@@ -1,6 +1,7 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import { bootstrappedStore, openTestStore, restart, temporaryFolder } from './store-fixture.js';
 
 const identityOf = (dataDir: string) => JSON.parse(readFileSync(join(dataDir, 'identity.json'), 'utf8'));
@@ -46,4 +47,12 @@ describe('the instance of a data directory', () => {
       await expect(openTestStore(dataDir)).rejects.toMatchObject({ code: 'E_CORRUPT' });
     }
   });
+});
+
+test('a bootstrap admits changes if the identity cannot be written after the database', async () => {
+  const dataDir = temporaryFolder();
+  const store = await openTestStore(dataDir);
+  mkdirSync(join(dataDir, 'identity.json.tmp'));
+  const bootstrapped = store.bootstrap(BootstrapSpec.create({ clusterId: 'c'.repeat(32), voters: [1] }), []);
+  await expect(bootstrapped).rejects.toMatchObject({ code: 'E_DISK', changed: 'unknown' });
 });

@@ -19,6 +19,7 @@ import {
   OfflineDirectory,
   readRecoveryNote,
   readSettings,
+  rethrowAfterChanges,
   verifySnapshotFile,
   withStore,
   writeOfflineSnapshot,
@@ -98,12 +99,13 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
     }
 
     onStep?.('identity');
-    const lifted = await liftSettings(dataDir);
+    const lifted = await liftSettings(dataDir).catch(rethrowAfterChanges);
     // A survivor that was started too early may have been fenced off by this very plan. And lost entries of the old
     // incarnation do not matter in the new one.
-    await directory.updateIdentity({ incarnation: plan.incarnation.after, supersededBy: undefined, lost: undefined });
+    const changes = { incarnation: plan.incarnation.after, supersededBy: undefined, lost: undefined };
+    await directory.updateIdentity(changes).catch(rethrowAfterChanges);
     onStep?.('end');
-    await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup });
+    await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup }).catch(rethrowAfterChanges);
     return { ...result, lifted };
   });
 }

@@ -8,6 +8,7 @@ import {
   installSnapshotFile,
   RestoredDirectory,
   refuseRetiredId,
+  rethrowAfterChanges,
   withFile,
   withStore,
   writeRecoveryNote,
@@ -66,7 +67,7 @@ export async function applyRestore(plan: RestorePlan & RestoreResult, options: R
       onStep?.('install');
       await directory.install(staging);
       onStep?.('end');
-      await writeRecoveryNote(path, { kind: 'restore', planId, state: 'done', backup });
+      await writeRecoveryNote(path, { kind: 'restore', planId, state: 'done', backup }).catch(rethrowAfterChanges);
     }
     const { index, term } = plan.start;
     return { id, role, address, already, incarnation: plan.incarnation.after, index, term, backup: backup || null };
