@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
@@ -33,6 +34,12 @@ describe('a client of three nodes', () => {
     nodes[0].on('put', () => written);
     expect(await client.kv.put('key', '1')).toMatchObject(written);
     expect(nodes[1].requests('put')).toEqual([]);
+  });
+
+  test('a timeout of a month does not overflow the timer of the server', async () => {
+    nodes[0].on('put', () => sleep(50, written));
+    const onRetry = (error: RaftctlError) => expect.fail(error.message);
+    expect(await connect({ timeoutMs: 30 * 86_400_000, onRetry }).kv.put('key', '1')).toMatchObject(written);
   });
 
   test('follows the hint of a former leader', async () => {

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -11,6 +12,7 @@ import {
   HistoryServiceClient,
   HistoryServiceService,
 } from '../../src/gen/raftctl/v1/history.js';
+import { KvServiceClient, KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import {
   AnnounceRequest,
   ChangeMembersRequest,
@@ -90,6 +92,18 @@ async function change(asked: number, ids: number[]): Promise<void> {
     votersOutgoing.length === 0 && voters.toSorted().join() === ids.toSorted().join();
   await running.until(nodeAt(asked), ({ confState }) => isDone(confState), admin);
 }
+
+test('a fresh node receives a snapshot far above the size limit for strangers', async () => {
+  await cluster(1);
+  const kv = running.clientOf(KvServiceClient, await running.writeOnLeader([nodeAt(1)], 'probe', admin), admin);
+  for (const key of 'abcdefgh') {
+    const value = JSON.stringify(randomBytes(500_000).toString('base64'));
+    await unary(kv, KvServiceService.put, { key, value, session: undefined });
+  }
+  await start(2);
+  await change(2, [1, 2]);
+  expect(running.logger.warnings.map(({ fields }) => fields['reason'])).not.toContain('its request is too large');
+});
 
 describe('a node that was down while the members changed', () => {
   test('rejoins through the one member that it knows, although a new one leads', async () => {

@@ -17,6 +17,9 @@ export interface Method<Request, Response> {
 
 const messageBytesMax = 16 * 1024 * 1024;
 
+/** 24 days. A grpc-js server keeps the timeout in 32 bits, so a longer one may end the call at once. */
+const timeoutMaxMs = 24 * 86_400_000;
+
 /** Reconnects within 0.5 s after a node restarts, and detects a hung node within 6 s. */
 const channelOptions: ChannelOptions = {
   'grpc.keepalive_time_ms': 2000,
@@ -138,7 +141,7 @@ function codecOf<Request, Response>(method: Method<Request, Response>) {
 
 /** gRPC takes wall-clock deadlines, but starts its timer at once. Converting per call makes clock jumps harmless. */
 function toWallClock(deadlineMs: number): number {
-  return Date.now() + deadlineMs - performance.now();
+  return deadlineMs === Infinity ? Infinity : Date.now() + Math.min(deadlineMs - performance.now(), timeoutMaxMs);
 }
 
 /**
