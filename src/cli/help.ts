@@ -179,7 +179,7 @@ Credentials are --cacert, --tls-server-name, and either --cert with --key or
 
   1. flags
   2. the context, if --context names it
-  3. variables, unless the variables also name another cluster
+  3. variables, unless they also name another cluster, or .raftctl.yaml chose it
   4. the context, if a variable or the configuration file names it
 
 With -v, a command prints the endpoints it uses and the variables it ignores.

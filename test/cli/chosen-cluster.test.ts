@@ -183,3 +183,17 @@ describe('plain text', () => {
     await expect(options({ insecure: true }, {}, 'required')).rejects.toMatchObject({ code: 'E_TLS_REQUIRED' });
   });
 });
+
+test('exported credentials do not go to a cluster that the file in the working directory chose', async () => {
+  const withFolder = { ...files, folder: join(folder, '.raftctl.yaml') };
+  const env = { RAFTCTL_TOKEN_FILE: tokenOf('prod') };
+  const tokenIf = async (content: string, flags = {}) => {
+    writeFileSync(withFolder.folder, content);
+    const { credentials, unused } = await chooseCluster(flags, env, withFolder);
+    return [credentials['token-file'], unused];
+  };
+  expect(await tokenIf('currentContext: bare')).toEqual([undefined, ['RAFTCTL_TOKEN_FILE']]);
+  expect(await tokenIf('currentContext: lab')).toEqual([tokenOf('lab'), ['RAFTCTL_TOKEN_FILE']]);
+  expect(await tokenIf('currentContext: lab', { context: 'bare' })).toEqual([tokenOf('prod'), []]);
+  expect(await tokenIf('')).toEqual([tokenOf('prod'), []]);
+});

@@ -171,7 +171,7 @@ export async function openClient(options: ClientOptions): Promise<Client> {
 const credentialErrors: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_TLS', 'E_TLS_REQUIRED']);
 
 function unusedText(variables: readonly string[]): string {
-  return `not used, because another cluster was exported with it: ${variables.join(', ')}`;
+  return `not used, because it may be meant for another cluster: ${variables.join(', ')}`;
 }
 
 const notUpYet: ReadonlySet<string> = new Set(['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED']);

@@ -38,7 +38,7 @@ export interface ChosenCluster {
   readonly credentials: Credentials;
   /** Whether a flag or a variable asks for TLS. That overrides `tls: off` in the context. */
   readonly asksForTls: boolean;
-  /** Credential variables that are ignored because they belong to another cluster. */
+  /** Credential variables that are ignored because they may belong to another cluster. */
   readonly unused: readonly string[];
 }
 
@@ -66,7 +66,9 @@ export async function chooseCluster(
   if (context !== undefined) refuseOtherEndpoints(context, endpoints, isTyped);
   const exported = exportedCredentials(env);
   const variables = credentialFlags.filter((name) => exported[name]).map((name) => clusterVariables[name]);
-  const isForAnother = isTyped && variables.length > 0 && !isExportedFor({ ...typed, endpoints }, context, env);
+  const isForAnother =
+    context?.isChosenByFolder ||
+    (isTyped && variables.length > 0 && !isExportedFor({ ...typed, endpoints }, context, env));
   const usable = isForAnother ? {} : exported;
   // `--context` overrides variables, like every flag.
   const before = typed.context === undefined ? [typed, usable] : [typed];

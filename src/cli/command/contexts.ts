@@ -14,6 +14,8 @@ export interface Context {
   readonly tokenFile: string | undefined;
   /** Membership changes need a reason. */
   readonly protected: boolean;
+  /** The file in the working directory chose this context, possibly without the user's knowledge. */
+  readonly isChosenByFolder?: true;
 }
 
 interface ContextTls {
@@ -51,18 +53,15 @@ export async function findContext(
   source?: string,
 ): Promise<Context | undefined> {
   const known: Context[] = [];
-  let wanted = name;
-  let namedBy = source;
-  if (wanted === undefined && folder !== undefined && existsSync(folder)) {
-    [wanted, namedBy] = [await readChoice(folder), folder];
-  }
+  const chosenByFolder = name === undefined && folder && existsSync(folder) ? await readChoice(folder) : undefined;
+  let [wanted, namedBy] = chosenByFolder === undefined ? [name, source] : [chosenByFolder, folder];
   for (const file of own) {
     if (!existsSync(file)) continue;
     const config = await readConfig(file);
     known.push(...config.contexts);
     if (wanted === undefined && config.currentContext) [wanted, namedBy] = [config.currentContext, file];
     const context = known.find((one) => one.name === wanted);
-    if (context !== undefined) return context;
+    if (context !== undefined) return chosenByFolder === undefined ? context : { ...context, isChosenByFolder: true };
   }
   if (wanted === undefined) return undefined;
   const names = known.map((context) => context.name).join(', ');
