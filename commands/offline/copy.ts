@@ -22,6 +22,6 @@ export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
     const { offlineCopy } = await import('../../src/daemon/offline/index.js');
     const { 'data-dir': dataDir, out, compact } = this.flags;
     const data = await offlineCopy(dataDir, out, compact);
-    return { data, text: `${offlineHeader(data)}\ncopied and verified  ${data.to}`, names: [data.to] };
+    return { data, text: `${offlineHeader(data)}\ncopied and verified  ${data.to}`, paths: [data.to] };
   }
 }

@@ -41,6 +41,6 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
       ? await streamSnapshot(process.stdout, parts, new SnapshotDecoder())
       : await saveSnapshotFile(file, parts, verifySnapshotFile);
     const data = { ...saved, stale };
-    return { data, text: snapshotFileLine(data, 'saved and verified'), names: isStreamed ? [] : [file] };
+    return { data, text: snapshotFileLine(data, 'saved and verified'), paths: isStreamed ? [] : [file] };
   }
 }

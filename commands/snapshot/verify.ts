@@ -23,6 +23,6 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
       files.push({ path, index, term, bytes, sha256: await fileSha256(path), verified: true, stale: null });
     }
     const text = files.map((file) => snapshotFileLine(file, 'verified')).join('\n');
-    return { data: { files }, text, names: this.args.files };
+    return { data: { files }, text, paths: this.args.files };
   }
 }

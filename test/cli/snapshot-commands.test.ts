@@ -6,6 +6,7 @@ import SnapshotDecode from '../../commands/snapshot/decode.js';
 import SnapshotDiff from '../../commands/snapshot/diff.js';
 import SnapshotInspect from '../../commands/snapshot/inspect.js';
 import SnapshotSave from '../../commands/snapshot/save.js';
+import SnapshotVerify from '../../commands/snapshot/verify.js';
 import { refuseTerminal } from '../../src/cli/snapshot/save.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvRecord } from '../../src/gen/raftctl/v1/kv.js';
@@ -78,6 +79,10 @@ describe('snapshot save to standard output', () => {
     expect(() => refuseTerminal({ isTTY: false })).not.toThrow();
     expect(() => refuseTerminal({ isTTY: true })).toThrow('a snapshot is not written to a terminal');
   });
+});
+
+test('-q prints the whole path of a file', async () => {
+  expect((await runCommand(SnapshotVerify, 'snapshot verify', [monday, '-q'])).stdout).toBe(`${monday}\n`);
 });
 
 describe('snapshot inspect', () => {

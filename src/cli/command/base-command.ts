@@ -26,6 +26,8 @@ export interface Output {
   readonly text: string | (() => string | Promise<string>);
   /** Lines of `-o name`, such as `member/3`. `-q` prints the part after the slash. */
   readonly names?: readonly string[];
+  /** Instead of `names`: files, which `-o name` and `-q` both print in full. */
+  readonly paths?: readonly string[];
 }
 
 /**
@@ -181,9 +183,10 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     if (failure !== undefined && !this.#isFailureInOutput) this.#explain(failure);
   }
 
-  async #textOf({ text, names = [] }: Output): Promise<string> {
-    if (this.format === 'name') return names.map(escapeControl).join('\n');
-    if (this.format === 'quiet') return names.map((name) => escapeControl(name.replace(/^[^/]*\//, ''))).join('\n');
+  async #textOf({ text, names = [], paths }: Output): Promise<string> {
+    const ids = names.map((name) => name.slice(name.indexOf('/') + 1));
+    if (this.format === 'name') return (paths ?? names).map(escapeControl).join('\n');
+    if (this.format === 'quiet') return (paths ?? ids).map(escapeControl).join('\n');
     return typeof text === 'string' ? text : text();
   }
 
