@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import KvGet from '../../commands/kv/get.js';
 import KvPut from '../../commands/kv/put.js';
 import LeaderShow from '../../commands/leader/show.js';
@@ -24,11 +24,21 @@ beforeEach(() => {
 afterEach(() => vi.unstubAllEnvs());
 
 test('a hint is for the cluster that was typed, and says so if another one is exported', async () => {
-  const before = await runCommand(KvGet, 'kv:get', ['key', ...nobody]);
-  expect(before.stderr).not.toContain('to the commands above');
+  const nodes = await startTrio();
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  nodes[0].on('get', () => {
+    throw new RaftctlError('E_NOT_FOUND', 'not found', { hint: 'raftctl kv list' });
+  });
+  const advice = async (address: string) => {
+    const { stderr } = await runCommand(KvGet, 'kv:get', ['key', '-e', address, '--timeout', '2s']);
+    return stderr.split('\n').filter((line) => line.includes('to the commands above'));
+  };
+  const { address } = nodes[0];
+  expect(await advice(address)).toEqual([]);
   vi.stubEnv('RAFTCTL_ENDPOINTS', '127.0.0.1:2');
-  const { stderr } = await runCommand(KvGet, 'kv:get', ['key', ...nobody]);
-  expect(stderr).toContain('add -e 127.0.0.1:1 to the commands above: without it they go to 127.0.0.1:2\n');
+  expect(await advice(address)).toEqual([`add -e ${address} to the commands above: without it they go to 127.0.0.1:2`]);
+  // The hint for a refused connection only points to the help.
+  expect(await advice('127.0.0.1:1')).toEqual([]);
 });
 
 describe('every command that fails ends the same in text and in JSON', () => {

@@ -205,7 +205,9 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   }
 }
 
-const commandPattern = /\braftctl [a-z]/;
+/** A suggested command that talks to a cluster, and does not say which one. */
+const commandPattern =
+  /\braftctl (?!help|node start|offline|certs|auth token)[a-z](?![^;\n]* (--help|-e|--endpoints)\b)/;
 
 type Values = Record<string, unknown>;
 
