@@ -37,10 +37,21 @@ describe('a restore that replaces a cluster', () => {
     );
   });
 
+  test('is refused if a program at an old address does not identify itself', () => {
+    const silent = answer(3, { node: null, clusterId: null, reason: '10.0.0.3:7400 wants a certificate' });
+    expect(() => checkOldMembers(replacing, [silent])).toThrow(
+      expect.objectContaining({ exitCode: 9, hint: expect.stringContaining('--cacert, --cert and --key') }),
+    );
+  });
+
   test('is warned of nodes that run without a leader, and of programs that do not say what they are', () => {
     expect(checkOldMembers(replacing, [])).toEqual([]);
     const silent = answer(3, { node: null, clusterId: null, reason: '10.0.0.3:7400 wants a certificate' });
-    const warnings = checkOldMembers(replacing, [answer(1), silent, answer(2, { clusterId: newId, leader: 2 })]);
+    const warnings = checkOldMembers(
+      replacing,
+      [answer(1), silent, answer(2, { clusterId: newId, leader: 2 })],
+      ['unidentified-node'],
+    );
     expect(warnings.map(({ nodes }) => nodes)).toEqual([[1], undefined]);
     expect(warnings[0]?.message).toContain('node 1 at 10.0.0.1:7400 still runs, without a leader');
     expect(warnings[1]?.message).toContain('a program runs at 10.0.0.3:7400');

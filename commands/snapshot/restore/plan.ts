@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../../src/cli/access/audit.js';
-import { memberAddressFlag, nameFlag, numberFlag } from '../../../src/cli/command/flags.js';
+import { memberAddressFlag, nameFlag, numberFlag, riskFlag } from '../../../src/cli/command/flags.js';
 import { checkOldMembers, newCluster, probeAddresses, probeFlags } from '../../../src/cli/recovery/old-members.js';
 import { PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
 import { certificatesCommand, restoreConfirmedBy, restorePlanText } from '../../../src/cli/recovery/restore.js';
@@ -9,7 +9,7 @@ import { planRestore, sealDocument } from '../../../src/recovery/index.js';
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
   static override summary = 'step 1: plan the restore of a cluster from a snapshot file';
   static override description =
-    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader. If the lost cluster was recovered or restored after the snapshot, give --latest-incarnation; raftctl status or raftctl offline info shows it. The members are those of the snapshot, unless you give --node. Make one plan, and apply that same plan everywhere.';
+    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. If the lost cluster was recovered or restored after the snapshot, give --latest-incarnation; raftctl status or raftctl offline info shows it. The members are those of the snapshot, unless you give --node. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl snapshot restore plan prod.snap --dry-run',
     'raftctl snapshot restore plan prod.snap --name drill --node 1=10.0.9.1:7400 --node 2=10.0.9.2:7400 --node 3=10.0.9.3:7400 --out restore.json --confirm drill',
@@ -27,6 +27,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       min: 1,
       dependsOn: ['same-cluster'],
     }),
+    'accept-risk': riskFlag({ description: 'accept this risk', options: ['unidentified-node'] }),
     ...planFileFlags,
   };
   static override kind = 'RestorePlan';
@@ -43,7 +44,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       newCluster: isSame ? undefined : newCluster(name),
     });
     const found = await probeAddresses([...facts.members, ...plan.members], this.flags);
-    for (const warning of checkOldMembers(plan, found)) this.caution(warning);
+    for (const warning of checkOldMembers(plan, found, this.flags['accept-risk'])) this.caution(warning);
     const data = { ...plan, certificates: certificatesCommand(plan, facts.members), file: out };
     const text = await restorePlanText(data, this.style, this.tableOptions);
     const seal = async () =>

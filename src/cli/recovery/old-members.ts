@@ -62,13 +62,17 @@ async function probe(client: Client, address: string): Promise<Answering[]> {
 
 /**
  * Returns warnings about programs that are running at the old or the new addresses.
- * @throws RaftctlError E_REFUSED if the plan would replace a cluster that has a leader
+ * @throws RaftctlError E_REFUSED if the plan would replace a cluster that has a leader, or may have one
  */
-export function checkOldMembers(plan: RestorePlan, found: readonly Answering[]): readonly Warning[] {
-  return replacesCluster(plan) ? checkReplaced(plan, found) : checkAddressesFree(plan, found);
+export function checkOldMembers(plan: RestorePlan, found: readonly Answering[], accepted: readonly string[] = []) {
+  return replacesCluster(plan) ? checkReplaced(plan, found, accepted) : checkAddressesFree(plan, found);
 }
 
-function checkReplaced({ clusterId, clusterName }: RestorePlan, found: readonly Answering[]): Warning[] {
+function checkReplaced(
+  { clusterId, clusterName }: RestorePlan,
+  found: readonly Answering[],
+  accepted: readonly string[],
+): Warning[] {
   const running = found.filter((one) => one.clusterId === clusterId);
   const leader = running.find((one) => one.leader !== null)?.leader;
   if (leader !== undefined) {
@@ -78,6 +82,12 @@ function checkReplaced({ clusterId, clusterName }: RestorePlan, found: readonly 
     });
   }
   const silent = found.filter(({ reason }) => reason !== null);
+  if (silent.length > 0 && !accepted.includes('unidentified-node')) {
+    throw new RaftctlError('E_REFUSED', `cluster ${clusterName || clusterId} may still be running`, {
+      facts: silent.map(({ address, reason }) => `a program at ${address} does not identify itself: ${reason}`),
+      hint: 'give --cacert, --cert and --key so that it answers, or stop it; if it is not a node of this cluster: --accept-risk unidentified-node',
+    });
+  }
   return [
     ...(running.length === 0 ? [] : [leaderless(running)]),
     ...silent.map(({ address, reason }) => ({
