@@ -1,38 +1,30 @@
 #!/usr/bin/env node
-// Builds a checkout from whatever state it is in: installs what the lock file names, generates code from proto/, compiles, bundles, writes
-// the command manifest and the man pages. Does nothing twice: when all is up to date it takes a tenth of a second. Needs Node and npm alone.
+// Installs packages, generates code, compiles, bundles, and writes the command manifest and the man pages.
+// Skips every step that is up to date. Needs only Node and npm.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { inAscii } from './ascii.js';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 if (major < 20 || (major === 20 && minor < 19)) stop(`raftctl needs Node 20.19 or newer; this is ${process.version}`);
 
-once(
-  'installing packages',
-  'node_modules/.raftctl-installed',
-  digest(readFileSync('package-lock.json'), process.version),
-  () => run('npm', ['ci', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error']),
-);
+const lock = digest(readFileSync('package-lock.json'), process.version);
+once('installing packages', 'node_modules/.raftctl-installed', lock, () => {
+  run('npm', ['ci', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error']);
+});
 
-const protoFiles = filesBelow('proto');
-once(
-  'generating code from proto/',
-  'src/gen/.stamp',
-  digest(...['buf.gen.yaml', ...protoFiles].map((file) => readFileSync(file))),
-  () => run(bin('buf'), ['generate']),
-);
+const protos = digest(...['buf.gen.yaml', ...filesBelow('proto')].map((file) => readFileSync(file)));
+once('generating code from proto/', 'src/gen/.stamp', protos, () => run(bin('buf'), ['generate']));
 
 const sources = ['src', 'commands', 'test', 'bench', 'docs'].flatMap(filesBelow).filter((file) => file.endsWith('.ts'));
-const settings = ['tsconfig.json', 'package.json', 'man/generate.js', '.ci/ascii.js', '.ci/bundle.js'];
+const settings = ['tsconfig.json', 'package.json', 'man/generate.js', '.ci/bundle.js'];
 const state = digest(...sources, ...[...sources, ...settings].map((file) => readFileSync(file)));
 const sourceList = digest(...sources);
-// A file that is gone must be gone from dist as well: the manifest lists what is found there.
+// tsc does not remove the output of deleted files.
 if (existsSync('dist') && readIfThere('dist/.sources') !== sourceList) rmSync('dist', { recursive: true });
 once('compiling, which takes half a minute', 'dist/.built', state, () => {
   mkdirSync('dist', { recursive: true });
@@ -40,12 +32,10 @@ once('compiling, which takes half a minute', 'dist/.built', state, () => {
   run(bin('tsc'), ['-p', 'tsconfig.json']);
   run(process.execPath, ['.ci/bundle.js']);
   run(bin('oclif'), ['manifest']);
-  const manifest = 'oclif.manifest.json';
-  writeFileSync(manifest, inAscii(JSON.stringify(JSON.parse(readFileSync(manifest, 'utf8')))));
   run(process.execPath, ['man/generate.js']);
 });
 
-/** Runs `work`, and says `what` it does, unless the stamp in `file` says that it was run on just this input. */
+/** Runs a step, unless the stamp in `file` shows that it already ran on this input. */
 function once(what, file, input, work) {
   if (readIfThere(file) === input) return;
   process.stderr.write(`${what}\n`);
@@ -76,7 +66,7 @@ function bin(name) {
   return join('node_modules', '.bin', name);
 }
 
-/** What it prints goes to stderr, so that stdout stays that of the command the build is for. */
+/** All output goes to stderr, so that stdout is left to the command that runs after the build. */
 function run(command, args) {
   const env = { ...process.env, OCLIF_SKIP_NEW_VERSION_CHECK: 'true' };
   const { status, signal, error } = spawnSync(command, args, { env, stdio: ['ignore', 2, 2], timeout: 600_000 });

@@ -1,6 +1,5 @@
 #!/usr/bin/env node
-// Every check of the project but its tests, on a checkout that is built: that the types hold the build has shown. Changes nothing:
-// `npm run fix` does.
+// Runs all checks except the tests, on a built checkout. Changes nothing; `npm run fix` does.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -35,23 +34,17 @@ if (failed.length > 0) {
   process.exitCode = 1;
 }
 
-/** Empty where the command went well; otherwise what it said. */
+/** The output of a command if it fails; otherwise empty. */
 function run(command, args) {
   const { status, stdout, stderr, signal, error } = spawnSync(command, args, { encoding: 'utf8', timeout: 300_000 });
   if (status === 0) return '';
   return [stdout, stderr, error?.message, signal].filter(Boolean).join('\n') || `exit ${status}`;
 }
 
-/** What would be published: all that is needed to run, and nothing that is not. */
+/** Checks that the package has every file it needs, and no others. */
 function packageContent() {
-  const { status, stdout, stderr } = spawnSync(
-    'npm',
-    ['pack', '--dry-run', '--json', '--ignore-scripts', '--loglevel=error'],
-    {
-      encoding: 'utf8',
-      timeout: 120_000,
-    },
-  );
+  const args = ['pack', '--dry-run', '--json', '--ignore-scripts', '--loglevel=error'];
+  const { status, stdout, stderr } = spawnSync('npm', args, { encoding: 'utf8', timeout: 120_000 });
   if (status !== 0) return stderr;
   const files = JSON.parse(stdout)[0].files.map(({ path }) => path);
   const needed = [

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Writes the man pages from oclif.manifest.json, one a command and `raftctl.1`, and their list in package.json; `--check` compares them
-// only. The build runs it after the manifest is written; the pages are committed.
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// Writes the man pages from oclif.manifest.json, and lists them in package.json. The build runs this script, and the
+// pages are committed. With `--check` it only reports pages that are out of date.
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -18,7 +18,7 @@ const pages = new Map([
 ]);
 const present = readdirSync(join(root, 'man')).filter((file) => file.endsWith('.1'));
 const stale = [...pages].filter(
-  ([file, text]) => !existsSync(join(root, 'man', file)) || read(join('man', file)) !== text,
+  ([file, text]) => !present.includes(file) || read(join('man', file)) !== text,
 );
 const surplus = present.filter((file) => !pages.has(file));
 
@@ -41,17 +41,15 @@ function programPage() {
     section('SYNOPSIS', ['.B raftctl', '\\fIcommand\\fR [\\fIarguments\\fR] [\\fIoptions\\fR]']),
     section('DESCRIPTION', [
       text(
-        'raftctl runs the nodes of a Raft cluster, and looks into a cluster and changes it from the command line. Each command below has a ' +
-          'page of its own; "raftctl help COMMAND" says the same on the terminal. With --json every command prints exactly one document, on ' +
-          'success and on failure, and ends with the same exit status as without.',
+'raftctl runs, inspects and changes a Raft cluster. Each command has its own page; "raftctl help COMMAND" shows the same text. With --json, a command prints exactly one document, also on failure, and its exit status stays the same.',
       ),
     ]),
     section(
       'COMMANDS',
-      commands.flatMap((command) => ['.TP', `.BR ${pageName(command)} (1)`, text(firstSentence(command))]),
+      commands.flatMap((command) => ['.TP', `.BR ${pageName(command)} (1)`, text(command.summary)]),
     ),
     section('EXIT STATUS', exitCodes()),
-    section('SEE ALSO', [text(`The error codes and what to do about each: ${fileUrl('docs/errors.md')}`)]),
+    section('SEE ALSO', [text('Error codes and their remedies: docs/errors.md')]),
   ]);
 }
 
@@ -59,14 +57,14 @@ function commandPage(command) {
   const flags = Object.values(command.flags ?? {}).filter(({ hidden }) => !hidden);
   const args = Object.values(command.args ?? {}).filter(({ hidden }) => !hidden);
   const related = commands.filter((other) => other !== command && other.id.split(':')[0] === command.id.split(':')[0]);
-  return page(pageName(command), firstSentence(command), [
+  return page(pageName(command), command.summary, [
     section('SYNOPSIS', [`.B raftctl ${spaced(command)}`, synopsis(args, flags)]),
-    section('DESCRIPTION', paragraphs(description(command))),
+    section('DESCRIPTION', paragraphs(`${sentence(command.summary)}\n\n${command.description ?? ''}`)),
     section('ARGUMENTS', args.flatMap(argument)),
     ...flagGroups(flags).map(([group, members]) => section(group, members.flatMap(flag))),
     section(
       'EXAMPLES',
-      (command.examples ?? []).flatMap((example) => exampleOf(example, command)),
+      command.examples.flatMap(example),
     ),
     section('EXIT STATUS', ['Listed in', '.BR raftctl (1).']),
     section('SEE ALSO', [['raftctl', ...related.map(pageName)].map((name) => `.BR ${name} (1)`).join(' ,\n')]),
@@ -75,11 +73,11 @@ function commandPage(command) {
 
 function page(name, summary, sections) {
   const header = `.TH ${name.toUpperCase()} 1 "" "raftctl ${program.version}" "raftctl manual"`;
-  const title = section('NAME', [`${escaped(name)} \\- ${escaped(lowerFirst(summary))}`]);
+  const title = section('NAME', [`${escaped(name)} \\- ${escaped(summary)}`]);
   return `${['.\\" Written by man/generate.js from the commands; not edited.', header, title, ...sections].filter(Boolean).join('\n')}\n`;
 }
 
-/** Empty where there is nothing to say. */
+/** A section without lines is omitted. */
 function section(heading, lines) {
   return lines.length === 0 ? '' : [`.SH ${heading}`, ...lines].join('\n');
 }
@@ -102,16 +100,11 @@ function synopsis(args, flags) {
   return [...names, ...needed, '[\\fIoptions\\fR]'].join(' ');
 }
 
-/** Options of the command first, then the groups in the order in which they come. */
+/** The command's own options first, then the shared groups. */
 function flagGroups(flags) {
   const groups = new Map();
   for (const one of flags) {
-    const group =
-      one.helpGroup && one.helpGroup !== 'GLOBAL'
-        ? `${one.helpGroup.toUpperCase()} OPTIONS`
-        : one.helpGroup
-          ? 'GLOBAL OPTIONS'
-          : 'OPTIONS';
+const group = one.helpGroup ? `${one.helpGroup} OPTIONS` : 'OPTIONS';
     groups.set(group, [...(groups.get(group) ?? []), one]);
   }
   return [...groups].sort(([a], [b]) => Number(b === 'OPTIONS') - Number(a === 'OPTIONS'));
@@ -126,33 +119,20 @@ function flag(one) {
     one.env ? `Environment: ${one.env}.` : '',
     one.default === undefined || one.type === 'boolean' ? '' : `Default: ${[one.default].flat().join(',')}.`,
   ];
-  const said = [sentence(one.summary ?? one.description ?? ''), ...notes].filter(Boolean).join(' ');
-  return ['.TP', `\\fB${names}\\fR${one.type === 'option' ? ` \\fI${valueName(one)}\\fR` : ''}`, text(said)];
+  const words = [sentence(one.description ?? ''), ...notes].filter(Boolean).join(' ');
+  return ['.TP', `\\fB${names}\\fR${one.type === 'option' ? ` \\fI${valueName(one)}\\fR` : ''}`, text(words)];
 }
 
 function valueName(one) {
   return escaped(one.helpValue ?? one.name.toUpperCase());
 }
 
-function argument({ name, description: said }) {
-  return ['.TP', `\\fI${escaped(name)}\\fR`, text(sentence(said ?? ''))];
+function argument({ name, description: words }) {
+  return ['.TP', `\\fI${escaped(name)}\\fR`, text(sentence(words ?? ''))];
 }
 
-function exampleOf(example, command) {
-  const { description: said = '', command: line = example } =
-    typeof example === 'string' ? { command: example } : example;
-  const filled = line
-    .replaceAll(/<%= *config\.bin *%>/g, 'raftctl')
-    .replaceAll(/<%= *command\.id *%>/g, spaced(command));
-  return [
-    '.PP',
-    ...(said === '' ? [] : [text(said)]),
-    '.nf',
-    '.RS',
-    ...filled.trim().split('\n').map(escaped),
-    '.RE',
-    '.fi',
-  ];
+function example(line) {
+  return ['.PP', '.nf', '.RS', escaped(line), '.RE', '.fi'];
 }
 
 /** Rows of the table of exit codes in docs/errors.md: code, name, meaning. */
@@ -161,50 +141,33 @@ function exitCodes() {
   return [...rows].flatMap(([, code, name, meaning]) => ['.TP', `.B ${code}`, text(`${name}: ${sentence(meaning)}`)]);
 }
 
-function firstSentence(command) {
-  return (command.summary ?? command.description ?? '').split('\n')[0].replace(/\.$/, '');
-}
-
-function description(command) {
-  const [summary, body] = [command.summary ?? '', command.description ?? ''];
-  return summary === '' || body.startsWith(summary) ? body : `${sentence(summary)}\n\n${body}`;
-}
-
-function paragraphs(said) {
-  const parts = said.split(/\n\s*\n/).map((part) => part.trim());
+function paragraphs(words) {
+  const parts = words.split(/\n\s*\n/).map((part) => part.trim());
   return parts.filter(Boolean).flatMap((part, at) => [...(at === 0 ? [] : ['.PP']), text(upperFirst(part))]);
 }
 
-/** Each sentence of the manual begins with a capital letter and ends with a point. */
-function sentence(said) {
-  const trimmed = upperFirst(said.trim());
+/** Adds a capital letter and a full stop. */
+function sentence(words) {
+  const trimmed = upperFirst(words.trim());
   return trimmed === '' || /[.!?]$/.test(trimmed) ? trimmed : `${trimmed}.`;
 }
 
-function upperFirst(said) {
-  return said.charAt(0).toUpperCase() + said.slice(1);
+function upperFirst(words) {
+  return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
-function lowerFirst(said) {
-  return /^[A-Z](?![A-Z])/.test(said) ? said.charAt(0).toLowerCase() + said.slice(1) : said;
-}
-
-function fileUrl(path) {
-  return program.repository ? `${program.repository.url}/blob/main/${path}` : path;
-}
-
-/** Running text, one line of the source a line of the page's source. */
-function text(said) {
-  return said
+/** Converts plain text to roff. */
+function text(words) {
+  return words
     .replaceAll('`', '')
     .split('\n')
     .map((line) => escaped(line.trim()))
     .join('\n');
 }
 
-/** So that roff takes every character for itself: its escape character, and what it takes for a request at the start of a line. */
-function escaped(said) {
-  return said
+/** Escapes backslashes, hyphens, and the characters that start a roff request. */
+function escaped(words) {
+  return words
     .replaceAll('\\', '\\e')
     .replaceAll('-', '\\-')
     .replace(/^([.'])/, '\\&$1');

@@ -1,14 +1,18 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Hook } from '@oclif/core';
-import { execute } from '@oclif/core/execute';
 import { messageOf, usageError } from '../base/errors.js';
 
 /** Runs the command that the arguments name, and exits. @param root folder of the package */
 export async function runProgram(root: string): Promise<never> {
-  const pjson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  // raftctl has no plugins, so oclif need not search for them.
-  await execute({ loadOptions: { root, pjson, devPlugins: false, userPlugins: false } });
+  // A broken stderr must not change the exit code.
+  process.stderr.on('error', () => undefined);
+  endOnFailure(process.stdout, (sentence) => {
+    process.stderr.write(`${sentence}\n`);
+    process.exit(1);
+  });
+  await dispatch(root, process.argv.slice(2));
   // Flush and exit explicitly: a pending connection to a dead machine would keep the process alive for minutes.
   for (const stream of [process.stdout, process.stderr]) {
     if (stream.writable && stream.writableLength > 0) await new Promise((written) => stream.write('', written));
@@ -16,6 +20,34 @@ export async function runProgram(root: string): Promise<never> {
   // A write error arrives on the next turn of the event loop.
   await new Promise(setImmediate);
   process.exit();
+}
+
+/** These commands need the list of all commands. */
+const needManifest = ['help', 'completion', 'playground'];
+
+/**
+ * Loads a command straight from its file if possible, and leaves help and unknown commands to oclif.
+ * oclif first reads and sorts the manifest of all commands, which takes a fifth of the start-up time.
+ */
+async function dispatch(root: string, argv: readonly string[]): Promise<unknown> {
+  // oclif's own check of the Node version cannot work in a bundle.
+  process.env['OCLIF_DISABLE_ENGINE_WARNING'] = 'true';
+  const pjson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const options = { root, pjson, devPlugins: false, userPlugins: false };
+  const { commands, ...oclif } = pjson.oclif;
+  const fileOf = (words: readonly string[]) => `${join(root, commands, ...words)}.cjs`;
+  // The name of a command has up to three words, and the longest match wins.
+  const name = [3, 2, 1]
+    .map((count) => argv.slice(0, count))
+    .find((words) => words.every((word) => /^[a-z-]+$/.test(word)) && existsSync(fileOf(words)));
+  if (name === undefined || argv.includes('--help') || needManifest.includes(name.join(' '))) {
+    const { execute } = await import('@oclif/core/execute');
+    return execute({ loadOptions: options });
+  }
+  const { default: command } = createRequire(join(root, 'package.json'))(fileOf(name));
+  command.id = name.join(':');
+  // With this root and without `commands`, oclif finds no manifest and looks for no other command.
+  return command.run(argv.slice(name.length), { ...options, root: join(root, commands), pjson: { ...pjson, oclif } });
 }
 
 /** Calls `exit` if stdout cannot be written, as on a full disk. A closed pipe, as with `head`, is not a failure. */
@@ -26,16 +58,6 @@ export function endOnFailure(stdout: NodeJS.EventEmitter, exit: (sentence: strin
     exit(`error: the result cannot be written to standard output: ${reason}`);
   });
 }
-
-/** oclif hook: handles write errors on stdout and stderr. */
-export const watchOutput: Hook.Init = async () => {
-  // A broken stderr must not change the exit code.
-  process.stderr.on('error', () => undefined);
-  endOnFailure(process.stdout, (sentence) => {
-    process.stderr.write(`${sentence}\n`);
-    process.exit(1);
-  });
-};
 
 /** oclif hook: reports an unknown command as a usage error. */
 export const commandNotFound: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
