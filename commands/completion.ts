@@ -14,7 +14,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override args = { shell: Args.option({ options: shells })({ required: true, description: 'your shell' }) };
   static override kind = 'Completion';
 
-  override async execute() {
+  async execute() {
     await writeFunctions(this.config);
     return { data: { shell: this.args.shell, written: true }, text: loadingLine(this.args.shell, this.config) };
   }

@@ -10,7 +10,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override baseFlags = wholeClusterFlags;
   static override kind = 'Doctor';
 
-  override async execute() {
+  async execute() {
     const data = diagnose(await examine(await this.connect(), await this.view()));
     this.answer(doctorError(data));
     const text = doctorText(data, this.style, this.tableOptions.width);

@@ -9,7 +9,7 @@ export default class HelpCommand extends BaseCommand<typeof HelpCommand> {
   static override flags = { all: Flags.boolean({ description: 'list all commands and topics' }) };
   static override kind = 'Help';
 
-  override async execute() {
+  async execute() {
     const words = (this.args.subject ?? []).flatMap((word) => word.split(':'));
     const { default: Help } = await import('../src/cli/help.js');
     const help = new Help(this.config, this.config.pjson.oclif?.helpOptions);

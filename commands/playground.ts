@@ -28,7 +28,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
     reset: Flags.boolean({ description: 'delete the data of earlier runs' }),
   };
 
-  override async execute() {
+  async execute() {
     const { nodes: count, port, reset } = this.flags;
     const dir = playgroundDir(this.flags.dir, process.env);
     await preparePlayground(dir, reset, async (dataDir) => {

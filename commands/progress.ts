@@ -14,7 +14,7 @@ export default class Progress extends WatchCommand<typeof Progress> {
   static override flags = watchFlags;
   static override kind = 'Progress';
 
-  override async execute() {
+  async execute() {
     const render = (data: ReturnType<typeof progressOf>) => ({
       data,
       text: () => progressText(data, this.wide, this.tableOptions),

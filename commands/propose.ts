@@ -23,7 +23,7 @@ export default class Propose extends ClusterCommand<typeof Propose> {
   static override kind = 'Proposal';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const items = await readProposals(this.args.data, this.flags);
     const client = await this.session();
     if (this.verbose) this.progress(`request ${client.clientId}`);

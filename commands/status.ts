@@ -13,7 +13,7 @@ export default class Status extends WatchCommand<typeof Status> {
   static override flags = watchFlags;
   static override kind = 'ClusterStatus';
 
-  override async execute() {
+  async execute() {
     const { node, watch } = this.flags;
     if (watch) return this.watch(this.renderStatus);
     if (node !== undefined) {

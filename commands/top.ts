@@ -11,7 +11,7 @@ export default class Top extends WatchCommand<typeof Top> {
   static override flags = { interval: watchFlags.interval };
   static override kind = 'ClusterStatus';
 
-  override async execute() {
+  async execute() {
     const { stdout, stdin, env } = process;
     const fits = stdout.isTTY && stdin.isTTY && stdout.columns >= 80 && env['TERM'] !== 'dumb';
     return fits && this.format === 'table' ? runTop(await this.connect(), this.style) : this.watch(this.renderStatus);

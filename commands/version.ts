@@ -9,7 +9,7 @@ export default class Version extends BaseCommand<typeof Version> {
   ];
   static override kind = 'Version';
 
-  override async execute() {
+  async execute() {
     const { version } = this.config;
     const data = { version, node: process.version, platform: `${process.platform}-${process.arch}` };
     return { data, text: `raftctl ${version}   node ${data.node}   ${data.platform}`, names: [`version/${version}`] };

@@ -21,7 +21,7 @@ export default class Wait extends ClusterCommand<typeof Wait> {
   };
   static override kind = 'Wait';
 
-  override async execute() {
+  async execute() {
     const conditions = this.args.conditions.map(parseCondition);
     // --timeout is for the whole wait, so each request needs its own.
     const client = await this.connect({ timeoutMs: 10_000 });

@@ -23,7 +23,7 @@ export default class Watch extends ClusterCommand<typeof Watch> {
   };
   static override kind = 'Event';
 
-  override async execute() {
+  async execute() {
     requireLines(this.format);
     const { types, since, exec } = this.flags;
     const onMove = (address: string, { message }: Error) => this.progress(`${message}; continuing at ${address}`);

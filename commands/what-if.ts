@@ -27,7 +27,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   };
   static override kind = 'WhatIf';
 
-  override async execute() {
+  async execute() {
     const { down = [], zone: zones = [], 'leader-lost': leaderLost, 'add-dead': addDead } = this.flags;
     const { matrix, 'require-tolerance': requireTolerance } = this.flags;
     const partition = this.flags.partition === undefined ? [] : parsePartition(this.flags.partition);

@@ -17,9 +17,7 @@ const pages = new Map([
   ...commands.map((command) => [`${pageName(command)}.1`, commandPage(command)]),
 ]);
 const present = readdirSync(join(root, 'man')).filter((file) => file.endsWith('.1'));
-const stale = [...pages].filter(
-  ([file, text]) => !present.includes(file) || read(join('man', file)) !== text,
-);
+const stale = [...pages].filter(([file, text]) => !present.includes(file) || read(join('man', file)) !== text);
 const surplus = present.filter((file) => !pages.has(file));
 
 const listed = [...pages.keys()].sort().map((file) => `man/${file}`);
@@ -41,7 +39,7 @@ function programPage() {
     section('SYNOPSIS', ['.B raftctl', '\\fIcommand\\fR [\\fIarguments\\fR] [\\fIoptions\\fR]']),
     section('DESCRIPTION', [
       text(
-'raftctl runs, inspects and changes a Raft cluster. Each command has its own page; "raftctl help COMMAND" shows the same text. With --json, a command prints exactly one document, also on failure, and its exit status stays the same.',
+        'raftctl runs, inspects and changes a Raft cluster. Each command has its own page; "raftctl help COMMAND" shows the same text. With --json, a command prints exactly one document, also on failure, and its exit status stays the same.',
       ),
     ]),
     section(
@@ -62,10 +60,7 @@ function commandPage(command) {
     section('DESCRIPTION', paragraphs(`${sentence(command.summary)}\n\n${command.description ?? ''}`)),
     section('ARGUMENTS', args.flatMap(argument)),
     ...flagGroups(flags).map(([group, members]) => section(group, members.flatMap(flag))),
-    section(
-      'EXAMPLES',
-      command.examples.flatMap(example),
-    ),
+    section('EXAMPLES', command.examples.flatMap(example)),
     section('EXIT STATUS', ['Listed in', '.BR raftctl (1).']),
     section('SEE ALSO', [['raftctl', ...related.map(pageName)].map((name) => `.BR ${name} (1)`).join(' ,\n')]),
   ]);
@@ -104,7 +99,7 @@ function synopsis(args, flags) {
 function flagGroups(flags) {
   const groups = new Map();
   for (const one of flags) {
-const group = one.helpGroup ? `${one.helpGroup} OPTIONS` : 'OPTIONS';
+    const group = one.helpGroup ? `${one.helpGroup} OPTIONS` : 'OPTIONS';
     groups.set(group, [...(groups.get(group) ?? []), one]);
   }
   return [...groups].sort(([a], [b]) => Number(b === 'OPTIONS') - Number(a === 'OPTIONS'));

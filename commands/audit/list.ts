@@ -20,7 +20,7 @@ export default class AuditList extends ClusterCommand<typeof AuditList> {
   };
   static override kind = 'Audit';
 
-  override async execute() {
+  async execute() {
     const { since, limit } = this.flags;
     const { seq, agoMs } = parseSince(since ?? '0');
     const client = await this.connect();

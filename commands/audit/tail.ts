@@ -21,7 +21,7 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   };
   static override kind = 'AuditRecord';
 
-  override async execute() {
+  async execute() {
     requireLines(this.format);
     const { since } = this.flags;
     const client = await this.connect();

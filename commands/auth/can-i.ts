@@ -17,7 +17,7 @@ export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
   static override flags = { list: Flags.boolean({ description: 'check all commands' }) };
   static override kind = 'CanI';
 
-  override async execute() {
+  async execute() {
     const { verb: words = [] } = this.args;
     if (words.length > 0 === Boolean(this.flags.list))
       throw usageError('name one command, or give --list', 'raftctl auth can-i --list');

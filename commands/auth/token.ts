@@ -21,7 +21,7 @@ export default class AuthToken extends BaseCommand<typeof AuthToken> {
   };
   static override kind = 'Token';
 
-  override async execute() {
+  async execute() {
     const data = makeToken(this.args.name, this.flags.role, this.flags.out);
     return { data, text: data.line, names: [`token/${data.name}`] };
   }

@@ -12,7 +12,7 @@ export default class AuthWhoami extends ClusterCommand<typeof AuthWhoami> {
   ];
   static override kind = 'WhoAmI';
 
-  override async execute() {
+  async execute() {
     const { nodeId, name, role, via, identity, from, expiresMs } = await (await this.connect()).whoAmI();
     this.source = { node: nodeId, consistency: 'local', term: null };
     const expires = expiresMs === undefined ? null : new Date(expiresMs).toISOString();

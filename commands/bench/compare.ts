@@ -26,7 +26,7 @@ export default class BenchCompare extends BaseCommand<typeof BenchCompare> {
   };
   static override kind = 'BenchComparison';
 
-  override async execute() {
+  async execute() {
     const [before, after] = [await readBenchFile(this.args.before), await readBenchFile(this.args.after)];
     const data = compareBenches(before, after, this.flags['fail-over']);
     if (!data.sameSettings) {

@@ -37,7 +37,7 @@ export default class BenchRun extends LoadCommand<typeof BenchRun> {
   };
   static override kind = 'Bench';
 
-  override async execute() {
+  async execute() {
     const { clients, size: valueBytes, rate = null, 'read-ratio': readRatio, duration, out } = this.flags;
     if (out !== undefined) await checkBenchFile(out, this.flags.overwrite);
     const settings = { clients, valueBytes, rate, readRatio };

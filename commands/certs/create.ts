@@ -30,7 +30,7 @@ export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
   };
   static override kind = 'Certificates';
 
-  override async execute() {
+  async execute() {
     const { dir, node = [], client = [], days, 'cluster-id': clusterId } = this.flags;
     const nodes = node.map(parseNodeCertificate);
     const clients = client.map(parseClientCertificate);

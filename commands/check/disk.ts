@@ -27,7 +27,7 @@ export default class CheckDisk extends BaseCommand<typeof CheckDisk> {
   };
   static override kind = 'CheckDisk';
 
-  override async execute() {
+  async execute() {
     const { dir, size: writeBytes, duration: durationMs, 'election-timeout': electionTimeoutMs } = this.flags;
     const { examineDisk } = await import('../../src/daemon/offline/index.js');
     this.progress(`writing to ${dir} for ${formatDuration(durationMs)}; Ctrl-C stops it`);

@@ -18,7 +18,7 @@ export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   };
   static override kind = 'CheckNet';
 
-  override async execute() {
+  async execute() {
     const data = toCheckNetData(await sampleViews(() => this.view(), this.flags.duration));
     const error = checkNetError(data);
     this.answer(error);

@@ -25,7 +25,7 @@ export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
   };
   static override kind = 'CheckPerf';
 
-  override async execute() {
+  async execute() {
     const { load, duration, keep } = this.flags;
     const { rate, clients } = perfLoads[load];
     const run = (stop: AbortSignal) => {

@@ -23,7 +23,7 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
   static override kind = 'Bootstrap';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { node: voters, learner: learners = [], name, 'cluster-id': clusterId } = this.flags;
     const nodes = [...voters, ...learners];
     const endpoints = nodes.map(({ address }) => address);

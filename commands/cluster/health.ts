@@ -20,7 +20,7 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
   };
   static override kind = 'Health';
 
-  override async execute() {
+  async execute() {
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
     const view = await this.view();
     const data = toHealthData(assess(view, { requireTolerance, maxLag }));

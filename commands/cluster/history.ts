@@ -22,7 +22,7 @@ export default class ClusterHistory extends ClusterCommand<typeof ClusterHistory
   };
   static override kind = 'History';
 
-  override async execute() {
+  async execute() {
     const nowMs = Date.now();
     const { seq, agoMs = nowMs } = parseSince(this.flags.since ?? '0');
     const request = { since: seq, types: parseEventTypes(this.flags.type), limit: this.flags.limit };

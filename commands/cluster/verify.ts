@@ -19,7 +19,7 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
   };
   static override kind = 'Verify';
 
-  override async execute() {
+  async execute() {
     const { at = 0, rate = 0, 'wait-timeout': waitMs } = this.flags;
     const [view, client] = [await this.view(), await this.connect()];
     const { index } = await client.beginStateHash(at, rate);

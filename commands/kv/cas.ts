@@ -24,7 +24,7 @@ export default class KvCas extends ClusterCommand<typeof KvCas> {
   static override kind = 'KvWrite';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const expect = toExpectation(this.flags);
     const { key, value } = await readKeyAndValue(this.args.key, this.args.value);
     const client = await this.session();

@@ -16,7 +16,7 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
   static override kind = 'KvWrite';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { key } = this.args;
     const client = await this.session();
     const response = await client.kv.delete(key);

@@ -15,7 +15,7 @@ export default class KvGet extends ClusterCommand<typeof KvGet> {
   static override flags = { consistency: consistencyFlag };
   static override kind = 'KvValue';
 
-  override async execute() {
+  async execute() {
     const { key } = this.args;
     const { pair } = await (await this.connect()).kv.get(key, this.flags.consistency);
     if (pair === undefined) this.fail(noSuchKey(key));

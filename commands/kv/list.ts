@@ -19,7 +19,7 @@ export default class KvList extends ClusterCommand<typeof KvList> {
   };
   static override kind = 'KvList';
 
-  override async execute() {
+  async execute() {
     const { prefix, limit, after, consistency } = this.flags;
     const { pairs, more } = await (await this.connect()).kv.list({ prefix, limit, after, consistency });
     if (more) this.caution({ code: 'W_MORE', message: `there are more keys: --after ${pairs.at(-1)?.key}` });

@@ -18,7 +18,7 @@ export default class KvPut extends ClusterCommand<typeof KvPut> {
   static override kind = 'KvWrite';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { key, value } = await readKeyAndValue(this.args.key, this.args.value);
     const client = await this.session();
     return kvWriteOutput(key, await client.kv.put(key, value), client.clientId, true);

@@ -10,7 +10,7 @@ export default class LeaderShow extends ClusterCommand<typeof LeaderShow> {
   ];
   static override kind = 'Leader';
 
-  override async execute() {
+  async execute() {
     const { leader, status } = await (await this.connect()).leader();
     this.source = { node: leader.id, consistency: 'local', term: leader.term };
     this.cluster = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };

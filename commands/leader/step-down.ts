@@ -15,7 +15,7 @@ export default class LeaderStepDown extends ClusterCommand<typeof LeaderStepDown
   static override kind = 'Transfer';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     return transferOutput(await (await this.connect()).stepDown(this.flags.cooldown));
   }
 }

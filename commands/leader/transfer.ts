@@ -20,7 +20,7 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
   static override kind = 'Transfer';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { id } = this.args;
     if (id !== undefined && this.flags.auto)
       throw usageError(`--auto lets the leader choose, and ${id} is a choice`, 'leave one out');

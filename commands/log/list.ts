@@ -18,7 +18,7 @@ export default class LogList extends ClusterCommand<typeof LogList> {
   };
   static override kind = 'LogEntries';
 
-  override async execute() {
+  async execute() {
     const data = await readEntries(await this.connect(), this.flags);
     const names = data.entries.map(({ index }) => `entry/${index}`);
     return { data, names, text: () => logEntriesText(data, this.tableOptions) };

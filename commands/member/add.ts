@@ -23,7 +23,7 @@ export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {
     ...spareFlag,
   };
 
-  override async execute() {
+  async execute() {
     const { id, name, zone, voter, 'keep-spare': isSpare } = this.flags;
     const joiner = await this.joiner({ address: normalizeAddress(this.args.address), id, name, zone });
     return this.changeFrom((members) => addition(members, joiner, voter && !isSpare));

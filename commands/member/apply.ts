@@ -21,7 +21,7 @@ export default class MemberApply extends ChangeCommand<typeof MemberApply> {
   ];
   static override args = { file: Args.string({ description: 'the plan file', required: true }) };
 
-  override async execute() {
+  async execute() {
     refusePlanFlags(this.flags);
     const file = parsePlanFile(this.args.file, await readInputText(this.args.file));
     const client = await this.connect();

@@ -13,7 +13,7 @@ export default class MemberChange extends ChangeCommand<typeof MemberChange> {
   ];
   static override flags = { ...setFlags, ...promotionFlags, ...spareFlag };
 
-  override async execute() {
+  async execute() {
     return this.change(targetOf(this.flags));
   }
 }

@@ -12,7 +12,7 @@ export default class MemberDemote extends ChangeCommand<typeof MemberDemote> {
   ];
   static override args = { ids: idArg({ description: 'ids of the voters', required: true, multiple: true }) };
 
-  override async execute() {
+  async execute() {
     return this.changeFrom((members) => demotion(members, this.args.ids));
   }
 }

@@ -19,7 +19,7 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   };
   static override kind = 'MemberDiff';
 
-  override async execute() {
+  async execute() {
     const spec = await readSpec(this.flags.file);
     const client = await this.connect();
     const members = await client.listMembers();

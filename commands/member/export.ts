@@ -19,7 +19,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   static override flags = { overwrite: overwriteFlag };
   static override kind = 'MemberSpec';
 
-  override async execute() {
+  async execute() {
     const file = this.args.file === standardOutput ? undefined : this.args.file;
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
     const client = await this.connect();

@@ -18,7 +18,7 @@ export default class MemberList extends ClusterCommand<typeof MemberList> {
   };
   static override kind = 'MemberList';
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const view = await client.view();
     const list = toMemberListData(await client.listMembers(), view);

@@ -29,7 +29,7 @@ export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
   };
   static override kind = 'Plan';
 
-  override async execute() {
+  async execute() {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
     const client = await this.connect();

@@ -17,7 +17,7 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override args = { ids: idArg({ description: 'ids of the learners', required: true, multiple: true }) };
   static override flags = promotionFlags;
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const { ids } = this.args;
     const waiting = await waitingChange(client, ids);

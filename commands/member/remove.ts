@@ -15,7 +15,7 @@ export default class MemberRemove extends ChangeCommand<typeof MemberRemove> {
   static override args = { ids: idArg({ description: 'ids of the members', required: true, multiple: true }) };
   static override flags = { 'ignore-missing': Flags.boolean({ description: 'skip ids that are not members' }) };
 
-  override async execute() {
+  async execute() {
     return this.changeFrom((members) => removal(members, this.args.ids, this.flags['ignore-missing']));
   }
 }

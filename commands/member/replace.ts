@@ -21,7 +21,7 @@ export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {
     ...promotionFlags,
   };
 
-  override async execute() {
+  async execute() {
     const { with: joiner, id, name, zone, 'keep-old-as-learner': keepOld } = this.flags;
     const member = await this.joiner({ address: joiner.address, id: id ?? joiner.id, name, zone });
     return this.changeFrom((members) => replacement(members, this.args.id, member, keepOld));

@@ -13,7 +13,7 @@ export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override args = { id: idArg({ description: 'id of the member', required: true }) };
   static override kind = 'Member';
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     return memberOutput(toMemberListData(await client.listMembers(), await client.view()), this.args.id);
   }

@@ -27,7 +27,7 @@ export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {
   static override kind = 'Member';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { address, name, zone, priority, 'if-config-index': ifConfigIndex = 0, reason } = this.flags;
     const request = { id: this.args.id, address, name, zone, priority, ifConfigIndex, by: localUser(), reason };
     const client = await this.connect();

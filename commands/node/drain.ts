@@ -18,7 +18,7 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override kind = 'Drain';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { id } = this.args;
     const client = await this.connect();
     const wasLeader = roleNames[(await client.nodeStatus(id)).role] === 'leader';

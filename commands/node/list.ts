@@ -17,7 +17,7 @@ export default class NodeList extends ClusterCommand<typeof NodeList> {
   static override flags = { 'sort-by': sortFlag };
   static override kind = 'NodeList';
 
-  override async execute() {
+  async execute() {
     const view = await this.view();
     const nodes = sortRows(toStatusData(view, new Date()).nodes, this.flags['sort-by'], view);
     const names = nodes.map(({ id }) => `node/${id}`);

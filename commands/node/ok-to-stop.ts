@@ -19,7 +19,7 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   };
   static override kind = 'OkToStop';
 
-  override async execute() {
+  async execute() {
     const data = toOkToStopData(await this.view(), this.args.ids, this.flags['require-tolerance']);
     if (!data.ok) this.answer(new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: data.reasons }));
     return { data, text: [data.ok ? 'ok to stop' : 'NOT ok to stop', ...data.reasons].join('\n  ') };

@@ -16,7 +16,7 @@ export default class NodeReady extends ClusterCommand<typeof NodeReady> {
   static override args = { id: idArg({ description: 'id of the node' }) };
   static override kind = 'Ready';
 
-  override async execute() {
+  async execute() {
     const node = this.args.id ?? onlyEndpoint((await this.chosenCluster()).endpoints);
     const status = await this.ownView(node);
     const { id } = status;

@@ -24,7 +24,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override kind = 'NodeReset';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
     const isAsked = isClusterNamed(this.flags);
     const { resetNode } = await import('../../src/daemon/offline/index.js');

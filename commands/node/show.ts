@@ -14,7 +14,7 @@ export default class NodeShow extends ClusterCommand<typeof NodeShow> {
   static override args = { id: idArg({ description: 'id of the node' }) };
   static override kind = 'Node';
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const id = this.args.id ?? (await client.logInfo()).nodeId;
     return nodeOutput(await this.ownView(id), client, this.tableOptions);

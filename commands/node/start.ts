@@ -22,7 +22,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
     await super.init();
   }
 
-  override async execute() {
+  async execute() {
     const { flags } = this;
     const { 'tls-cert': cert, 'tls-key': key, 'tls-ca': ca } = flags;
     const { runDaemon } = await import('../../src/daemon/index.js');

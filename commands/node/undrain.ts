@@ -14,7 +14,7 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
   static override kind = 'Drain';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { id } = this.args;
     const client = await this.connect();
     const { unchanged } = await client.undrain(id);

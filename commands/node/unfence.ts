@@ -17,7 +17,7 @@ export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
   static override kind = 'NodeUnfence';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { 'data-dir': dataDir, confirm } = this.flags;
     const { unfenceNode } = await import('../../src/daemon/offline/index.js');
     const data = await unfenceNode(dataDir, async (node) => {

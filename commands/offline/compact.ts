@@ -13,7 +13,7 @@ export default class OfflineCompact extends BaseCommand<typeof OfflineCompact> {
   static override kind = 'OfflineCompact';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { offlineCompact } = await import('../../src/daemon/offline/index.js');
     const { 'data-dir': dataDir, 'backup-dir': backupDir, confirm } = this.flags;
     const data = await offlineCompact({

@@ -18,7 +18,7 @@ export default class OfflineCopy extends BaseCommand<typeof OfflineCopy> {
   };
   static override kind = 'OfflineCopy';
 
-  override async execute() {
+  async execute() {
     const { offlineCopy } = await import('../../src/daemon/offline/index.js');
     const { 'data-dir': dataDir, out, compact } = this.flags;
     const data = await offlineCopy(dataDir, out, compact);

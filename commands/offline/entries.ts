@@ -21,7 +21,7 @@ export default class OfflineEntries extends BaseCommand<typeof OfflineEntries> {
   };
   static override kind = 'OfflineEntries';
 
-  override async execute() {
+  async execute() {
     const { offlineEntries } = await import('../../src/daemon/offline/index.js');
     const { from, to, last, 'data-dir': dataDir } = this.flags;
     const tail = last ?? (from === undefined && to === undefined ? lastDefault : undefined);

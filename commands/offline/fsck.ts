@@ -13,7 +13,7 @@ export default class OfflineFsck extends BaseCommand<typeof OfflineFsck> {
   static override flags = { 'data-dir': dataDirFlag };
   static override kind = 'OfflineCheck';
 
-  override async execute() {
+  async execute() {
     const { offlineCheck } = await import('../../src/daemon/offline/index.js');
     const data = await offlineCheck(this.flags['data-dir']);
     this.fail(fsckError(data));

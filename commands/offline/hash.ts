@@ -14,7 +14,7 @@ export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
   static override flags = { 'data-dir': dataDirFlag };
   static override kind = 'OfflineHash';
 
-  override async execute() {
+  async execute() {
     const { offlineHash } = await import('../../src/daemon/offline/index.js');
     const data = await offlineHash(this.flags['data-dir']);
     const { state } = data;

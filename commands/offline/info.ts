@@ -13,7 +13,7 @@ export default class OfflineInfo extends BaseCommand<typeof OfflineInfo> {
   static override flags = { 'data-dir': dataDirFlag };
   static override kind = 'OfflineInfo';
 
-  override async execute() {
+  async execute() {
     const { offlineInfo } = await import('../../src/daemon/offline/index.js');
     return offlineInfoOutput(await offlineInfo(this.flags['data-dir']), this.tableOptions);
   }

@@ -28,14 +28,18 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
   static override kind = 'RecoveryApply';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { 'data-dir': dataDir, 'backup-dir': backupDir, 'state-machine': stateMachine, snapshot } = this.flags;
     const { plan: file } = this.args;
     const plan = openDocument('RecoveryPlan', await readDocumentFile(file), file);
     await confirmName(plan.clusterName || plan.clusterId, `apply ${file} to ${dataDir}`, this.flags.confirm);
     const { applyRecovery } = await import('../../src/daemon/offline/index.js');
     const node = await applyRecovery(plan, {
-      ...{ dataDir, backupDir, stateMachine, snapshot, planId: plan.sha256 },
+      dataDir,
+      backupDir,
+      stateMachine,
+      snapshot,
+      planId: plan.sha256,
       onStep: (step) => this.progress(`  ${stepText[step]}`),
     });
     this.cluster = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };

@@ -15,7 +15,7 @@ export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
   static override flags = { 'data-dir': dataDirFlag, out: fileFlag({ description: 'file to write', required: true }) };
   static override kind = 'RecoveryFacts';
 
-  override async execute() {
+  async execute() {
     const { collectNode } = await import('../../src/daemon/offline/index.js');
     const { out: file, 'data-dir': dataDir } = this.flags;
     const node = await collectNode(dataDir, new Date());

@@ -29,7 +29,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   };
   static override kind = 'RecoveryPlan';
 
-  override async execute() {
+  async execute() {
     const out = this.outFile(this.flags);
     const { lost, base, voters, reason, 'from-joint': fromJoint, 'accept-risk': acceptedRisks = [] } = this.flags;
     const nodes = await Promise.all(

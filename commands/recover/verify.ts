@@ -18,7 +18,7 @@ export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> 
   static override args = { plan: Args.string({ description: 'file from recover plan', required: true }) };
   static override kind = 'RecoveryVerify';
 
-  override async execute() {
+  async execute() {
     const { plan: file } = this.args;
     const plan = openDocument('RecoveryPlan', await readDocumentFile(file), file);
     if (!isClusterNamed(this.flags)) {

@@ -23,7 +23,7 @@ export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
   static override kind = 'RegisterWrite';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const expect = await toRegisterExpectation(this.flags['expect-version'], this.flags['expect-value']);
     const value = await readPayload(this.args.value);
     const client = await this.session();

@@ -13,7 +13,7 @@ export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override flags = { consistency: consistencyFlag };
   static override kind = 'RegisterValue';
 
-  override async execute() {
+  async execute() {
     const response = await (await this.connect()).register.read(this.flags.consistency);
     const { value: bytes = new Uint8Array(), version = 0, modifiedIndex = 0 } = response.value ?? {};
     const { data: value, dataEncoding: valueEncoding } = encodeBytes(bytes);

@@ -18,7 +18,7 @@ export default class RegisterWrite extends ClusterCommand<typeof RegisterWrite> 
   static override kind = 'RegisterWrite';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const value = await readPayload(this.args.value);
     const client = await this.session();
     return registerWriteOutput(await client.register.write(value), client.clientId, true);

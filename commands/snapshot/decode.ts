@@ -17,7 +17,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override args = { file: Args.string({ description: 'snapshot file', required: true }) };
   static override kind = 'SnapshotRecord';
 
-  override async execute() {
+  async execute() {
     requireLines(this.format, 'records');
     const { decodeSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const lines = new LineWriter();

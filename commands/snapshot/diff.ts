@@ -23,7 +23,7 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   };
   static override kind = 'SnapshotDiff';
 
-  override async execute() {
+  async execute() {
     const { diffSnapshots } = await import('../../src/daemon/offline/snapshot-files.js');
     const { before, after } = this.args;
     const lines = new LineWriter();

@@ -19,7 +19,7 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
   };
   static override kind = 'SnapshotInspection';
 
-  override async execute() {
+  async execute() {
     const { inspectSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const { file } = this.args;
     const inspected = await inspectSnapshot(file, this.flags.depth);

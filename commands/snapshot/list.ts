@@ -12,7 +12,7 @@ export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> 
   ];
   static override args = { ids: idArg({ description: 'ids of the nodes [default: all]', multiple: true }) };
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     return this.onEachNode(this.args.ids ?? [], async (id) => (await client.listSnapshots(id)).snapshots);
   }

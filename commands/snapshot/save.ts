@@ -24,7 +24,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   };
   static override kind = 'SnapshotFile';
 
-  override async execute() {
+  async execute() {
     const { from, stale, overwrite, reason } = this.flags;
     const { file } = this.args;
     const isStreamed = file === standardOutput;

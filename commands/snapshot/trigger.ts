@@ -18,7 +18,7 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
   };
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const named = this.args.ids ?? [];
     const ids = named.length > 0 || this.flags.all ? named : [(await client.leader()).leader.id];

@@ -14,7 +14,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override args = { files: Args.string({ description: 'snapshot files', required: true, multiple: true }) };
   static override kind = 'SnapshotFileList';
 
-  override async execute() {
+  async execute() {
     const { verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const files: SnapshotFileData[] = [];
     for (const path of this.args.files) {

@@ -11,4 +11,3 @@
  * Read next: `command/base-command.ts`, `command/cluster-command.ts` and `member/change-command.ts`.
  */
 export type { Envelope } from './command/documents.js';
-export { numberFlag } from './command/flags.js';

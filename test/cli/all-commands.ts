@@ -3,10 +3,10 @@ import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command, Config } from '@oclif/core';
 
-/** A command as it can be run in this process. */
+/** A command class that can run in this process. */
 export type CommandClass = typeof Command & { run(argv: string[], config: Config): Promise<unknown> };
 
-/** Every command there is, by its id as `kv:put`. */
+/** All commands by id, such as `kv:put`. */
 export async function allCommands(): Promise<ReadonlyMap<string, CommandClass>> {
   const folder = fileURLToPath(new URL('../../commands', import.meta.url));
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) =>

@@ -18,7 +18,7 @@ beforeEach(() => {
 afterEach(() => vi.unstubAllEnvs());
 
 describe('an empty proposal', () => {
-  test('is a slip, and the way to mean it is named', async () => {
+  test('is refused, with a hint about --noop', async () => {
     const run = await runCommand(Propose, 'propose', ['', ...nobody]);
     expect(run.exitCode).toBe(2);
     expect(run.stderr).toBe(
@@ -26,7 +26,7 @@ describe('an empty proposal', () => {
     );
   });
 
-  test('is made where it is meant', async () => {
+  test('is sent with --noop', async () => {
     expect((await runCommand(Propose, 'propose', ['--noop', ...nobody])).stderr).toContain('E_CONN_REFUSED');
   });
 });
@@ -54,21 +54,21 @@ describe('a request id', () => {
 });
 
 describe('a value from the environment', () => {
-  test('is named by its variable where it is bad', async () => {
+  test('is reported with the name of its variable if it is invalid', async () => {
     vi.stubEnv('RAFTCTL_TIMEOUT', '5');
     const bad = await runCommand(Status, 'status', ['-e', '127.0.0.1:1']);
     expect(bad.stderr).toContain('error: RAFTCTL_TIMEOUT: "5" is not a duration');
     expect(bad.exitCode).toBe(2);
   });
 
-  test('is not blamed where a flag goes before it', async () => {
+  test('is ignored if a flag overrides it', async () => {
     vi.stubEnv('RAFTCTL_TIMEOUT', '5s');
     const bad = await runCommand(Status, 'status', ['-e', '127.0.0.1:1', '--timeout=7']);
     expect(bad.stderr).toContain('error: --timeout: "7" is not a duration');
   });
 });
 
-describe('an address of the web', () => {
+describe('an endpoint given as a URL', () => {
   let nodes: FakeNode[];
   beforeEach(async () => {
     nodes = await startTrio();
@@ -77,19 +77,19 @@ describe('an address of the web', () => {
     for (const node of nodes) node.stop();
   });
 
-  test('is taken, and explained to who asks', async () => {
+  test('is accepted, and explained with -v', async () => {
     const web = `http://${nodes[0]?.address}/`;
     expect(await runCommand(Status, 'status', ['-e', web])).toMatchObject({ exitCode: 0, stderr: '' });
     expect((await runCommand(Status, 'status', ['-e', web, '-v'])).stderr).toContain(`${web}: http:// is left out`);
   });
 });
 
-test('a file that is not there is said to be so, in words', async () => {
+test('a missing file is reported in plain words', async () => {
   const run = await runCommand(KvPut, 'kv:put', ['key', '@/nowhere/file', ...nobody]);
   expect(run.stderr).toContain('error: cannot read /nowhere/file: there is no such file\n');
 });
 
-test('checksums of snapshot files, which differ between nodes, are shown only where more is asked for', async () => {
+test('snapshot checksums differ between nodes, so only -o wide shows them', async () => {
   const snapshot = {
     node: 1,
     index: 5,

@@ -51,7 +51,7 @@ beforeEach(async () => {
 });
 afterEach(() => node.stop());
 
-test('the list has one line a record, with what moves no cursor, and more of it with -o wide', async () => {
+test('audit list prints one escaped line per record, and more columns with -o wide', async () => {
   const { stdout } = await runCommand(AuditList, 'audit:list', at);
   const lines = stdout
     .trim()
@@ -64,7 +64,7 @@ test('the list has one line a record, with what moves no cursor, and more of it 
   expect(wide.stdout).toContain('token of admin ops');
 });
 
-test('the list is of a name, a command or its family, a time', async () => {
+test('audit list filters by user, command, command group and time', async () => {
   const seqs = async (...argv: string[]) => {
     const { data } = documentOf(await runCommand(AuditList, 'audit:list', [...at, ...argv, '--json']));
     return (data as { records: { seq: number }[] }).records.map(({ seq }) => seq);
@@ -78,7 +78,7 @@ test('the list is of a name, a command or its family, a time', async () => {
   expect(await seqs('--since', '1h', '--limit', '1')).toEqual([14]);
 });
 
-test('the tail goes on where it is told to, one document a line', async () => {
+test('audit tail resumes after --since, one document per line', async () => {
   node.onStream('watchEvents', async function* ({ since, types }: WatchEventsRequest) {
     expect(types).toEqual([EventType.AUDIT]);
     for (const event of records) if (event.seq > (since ?? 0)) yield { event };
@@ -99,11 +99,11 @@ test('the tail goes on where it is told to, one document a line', async () => {
   });
 });
 
-test('the tail is many documents', async () => {
+test('audit tail refuses single-document formats', async () => {
   expect(await runCommand(AuditTail, 'audit:tail', [...at, '--json'])).toMatchObject({ exitCode: 2 });
 });
 
-test('what was asked for fits a terminal of 80 columns, from where goes first', async () => {
+test('the table fits 80 columns, and drops FROM first', async () => {
   const record = {
     ...{ seq: 1, ts: '2026-12-17T16:05:18.000Z', who: 'anybody', role: null, identity: null, from: '127.0.0.1:32874' },
     ...{ verb: 'cluster bootstrap', target: `node 3 of cluster ${'5'.repeat(32)}`, result: 'ok' },

@@ -19,11 +19,11 @@ const commands = [...readSourceTree().keys()].flatMap((file) => {
 });
 
 describe('the table of commands', () => {
-  test('has every command that there is, and no other', () => {
+  test('lists exactly the existing commands', () => {
     expect(Object.keys(verbMethods).sort()).toEqual([...commands].sort());
   });
 
-  test('names methods that there are', () => {
+  test('names only existing methods', () => {
     const methods = allVerbs().flatMap(({ method }) => method ?? []);
     expect(methods.filter((method) => permissionOf(`/${method}`) === undefined)).toEqual([]);
   });
@@ -53,7 +53,7 @@ describe('whoami and can-i', () => {
   });
   afterEach(() => node.stop());
 
-  test('whoami says who the caller is to the node', async () => {
+  test('whoami shows the identity that the node sees', async () => {
     const { stdout, exitCode } = await runCommand(AuthWhoami, 'auth:whoami', at);
     expect(exitCode).toBe(0);
     expect(stdout.split('\n').map((line) => line.split(/ {2,}/))).toEqual([
@@ -81,7 +81,7 @@ describe('whoami and can-i', () => {
     });
   });
 
-  test('can-i asks no node for a command that asks none', async () => {
+  test('can-i needs no node for a local command', async () => {
     const run = await runCommand(AuthCanI, 'auth:can-i', ['-e', '127.0.0.1:1', 'certs', 'create']);
     expect(run).toMatchObject({ exitCode: 0, stdout: 'yes: it asks no node\n' });
   });
@@ -102,7 +102,7 @@ describe('whoami and can-i', () => {
     [[], 'name one command, or give --list'],
     [['kv', 'put', '--list'], 'name one command, or give --list'],
     [['member', 'chagne'], 'there is no command "member chagne"'],
-  ])('can-i %j is no question', async (argv, message) => {
+  ])('can-i %j is a usage error', async (argv, message) => {
     const { exitCode, stderr } = await runCommand(AuthCanI, 'auth:can-i', [...at, ...argv]);
     expect(exitCode).toBe(2);
     expect(stderr).toContain(message);
@@ -116,7 +116,7 @@ describe('auth token', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  test('writes a token that nodes know by the line, for its owner alone, and never over another one', async () => {
+  test('writes a private token file, prints the matching line, and never overwrites', async () => {
     const file = join(folder, 'ci.token');
     const argv = ['ci', '--role', 'operator', '--out', file];
     const { stdout, exitCode } = await runCommand(AuthToken, 'auth:token', argv);
@@ -132,7 +132,7 @@ describe('auth token', () => {
     expect(readFileSync(file, 'utf8').trim()).toBe(token);
   });
 
-  test('takes no name that a node would not', async () => {
+  test('refuses a name that nodes would refuse', async () => {
     const argv = ['c i', '--role', 'operator', '--out', join(folder, 'x')];
     expect(await runCommand(AuthToken, 'auth:token', argv)).toMatchObject({ exitCode: 2 });
   });

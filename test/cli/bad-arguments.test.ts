@@ -37,7 +37,7 @@ describe('bad input 46: flags', () => {
     ['an empty value', Status, ['--endpoints='], '--endpoints: "" is not an address'],
     ['an argument too many', KvGet, ['one', 'two'], 'unexpected argument: two'],
     ['an argument that is missing', KvPut, ['key'], 'value'],
-  ])('%s is refused in one sentence, exit 2, and nobody is asked', async (_, command, argv, sentence) => {
+  ])('%s exits with 2 and one sentence, and sends nothing', async (_, command, argv, sentence) => {
     const run = await runCommand(command, 'some:command', argv);
     expect(run.exitCode).toBe(2);
     expect(run.stdout).toBe('');
@@ -74,11 +74,11 @@ describe('bad input 47: numbers', () => {
     '1,000',
   ];
 
-  test.each(badNumbers)('%j is no number', (text) => {
+  test.each(badNumbers)('%j is not a number', (text) => {
     expect(() => parseWholeNumber(text, { min: 0 })).toThrow(/is not a whole number/);
   });
 
-  test('one that would be rounded is too large, and those at the bounds are taken', () => {
+  test('a number that would be rounded is refused, and the bounds are accepted', () => {
     const most = 2 ** 53 - 1;
     expect(parseWholeNumber(`${most}`, { min: 0 })).toBe(most);
     for (const text of ['9007199254740992', '18446744073709551616', '9'.repeat(400)]) {
@@ -88,7 +88,7 @@ describe('bad input 47: numbers', () => {
     expect(parseWholeNumber('-3', { min: -3 })).toBe(-3);
   });
 
-  test('every flag of every command that takes a number holds to that', async () => {
+  test('every numeric flag of every command follows these rules', async () => {
     let numbers = 0;
     for (const [id, command] of await allCommands()) {
       for (const [name, flag] of Object.entries({ ...command.baseFlags, ...command.flags })) {
@@ -113,14 +113,14 @@ describe('bad input 47: numbers', () => {
   });
 
   test.each(['5', '5 m', ' 5m', '5m ', '٥m', '-5m', '1e3s', '0x5s', 'Infinitys', '5M', '25d', '999999999h'])(
-    '%j is no duration',
+    '%j is not a duration',
     (text) => {
       expect(() => parseDuration(text)).toThrow(/is not a duration|is too long/);
     },
   );
 
   test.each(['5', '5 MiB', '1e3KB', '0x5B', '-1B', 'InfinityB', '5mb', '99999999999999TiB'])(
-    '%j is no size',
+    '%j is not a size',
     (text) => {
       expect(() => parseSize(text)).toThrow(/is not a size|is too large/);
     },
@@ -156,14 +156,14 @@ describe('bad input 52: endpoints', () => {
     expect(run.stderr).toContain(sentence);
   });
 
-  test('that are all dead are all named, a thousand of them as well', async () => {
+  test('are all named if all are dead, even a thousand', async () => {
     const many = Array.from({ length: 1000 }, (_, at) => `127.0.0.${1 + (at % 250)}:${1 + Math.floor(at / 250)}`);
     const run = await runCommand(Status, 'status', ['-e', many.join(','), '--json', '--timeout', '20s']);
     expect(run.exitCode).toBe(3);
     expect(documentOf(run).errors[0]?.facts).toHaveLength(1000);
   });
 
-  test('of which one is dead are no fault, and one that is named twice is asked once', async () => {
+  test('may include a dead one, and a duplicate is asked once', async () => {
     const nodes = await startTrio();
     const at = nodes[0].address;
     const run = await runCommand(Status, 'status', ['-e', `127.0.0.1:1,${at},http://${at}/`, '--json']);
@@ -187,7 +187,7 @@ describe('bad input 52: endpoints', () => {
     expect(warnings).toMatchObject([{ code: 'W_WRONG_CLUSTER' }]);
   });
 
-  test('over TLS and in plain text at once: what the one says is not lost where the other one fails worse', async () => {
+  test('report both errors if a TLS endpoint and a plain-text endpoint fail', async () => {
     const stranger = await startTrio();
     const argv = ['-e', `${stranger[0].address},127.0.0.1:1`, '--tls-server-name', 'x', '--json', '--timeout', '3s'];
     const run = await runCommand(Status, 'status', argv);
@@ -198,8 +198,8 @@ describe('bad input 52: endpoints', () => {
   });
 });
 
-describe('bad input 54: what destroys is refused unless it is confirmed', () => {
-  test('an id is whole or none: 1 is not the beginning of 12', async () => {
+describe('bad input 54: destructive commands need confirmation', () => {
+  test('an id must match exactly: 1 is not a prefix of 12', async () => {
     const nodes = await startTrio();
     const run = await runCommand(MemberRemove, 'member:remove', ['12', '-e', nodes[0].address, '--timeout', '2s']);
     for (const node of nodes) node.stop();
@@ -207,19 +207,19 @@ describe('bad input 54: what destroys is refused unless it is confirmed', () => 
     expect(nodes.flatMap((node) => node.requests('changeMembers'))).toEqual([]);
   });
 
-  test('nobody is there to be asked, and the flag that says it is named', async () => {
+  test('without a terminal, the error names the flag to add', async () => {
     const run = await runCommand(NodeReset, 'node:reset', ['--data-dir', '/nowhere/data', ...nobody]);
     expect([2, 11]).toContain(run.exitCode);
     expect(run.stderr).toMatch(/^error: /);
   });
 
-  test('nor is a set that leaves no voter', async () => {
+  test('a set without voters is refused', async () => {
     const run = await runCommand(MemberChange, 'member:change', ['--voters', 'none', ...nobody]);
     expect(run.exitCode).toBe(2);
   });
 });
 
-describe('bad input 55: what nodes say of themselves cannot move the cursor', () => {
+describe('bad input 55: text from nodes cannot move the cursor', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   const hostile = '\u001b[2J\u001b]0;owned\u0007n1\r\n\u202eevil\u009b31m';
   beforeEach(async () => {
@@ -231,7 +231,7 @@ describe('bad input 55: what nodes say of themselves cannot move the cursor', ()
     const { members, confState } = nodes[0].status;
     const list = { clusterId: 'c'.repeat(32), configIndex: 1, confState, members, announced: [], removed: [] };
     nodes[0].on('listMembers', () => list);
-    // Somebody to be named by those who name only what is not well.
+    // Some commands only name unhealthy nodes.
     nodes[2].stop();
   });
   afterEach(() => {

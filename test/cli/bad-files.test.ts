@@ -50,7 +50,7 @@ function expectRefusal(run: CommandRun, sentence: string | RegExp, exitCode = 2)
   expect(run.stderr).not.toMatch(/\n {4}at |E_INTERNAL/);
 }
 
-/** No file makes a command wait, or take all memory, whichever it is and whoever reads it. */
+/** Files that must not make any command hang or run out of memory. */
 const notFiles = [
   ['nothing there', () => '/nowhere/file', /there is no such file/],
   ['a directory', () => path('folder'), /it is a directory/],
@@ -60,7 +60,7 @@ const notFiles = [
   ['a file of 100 MB', () => path('100 MB'), /has more than/],
 ] as const;
 
-describe('bad input 48: what is to be stored', () => {
+describe('bad input 48: values to store', () => {
   const put = (value: string) => runCommand(KvPut, 'kv:put', ['key', value, ...nobody]);
 
   test.each(notFiles)('%s', async (_, name, sentence) => {
@@ -80,7 +80,7 @@ describe('bad input 48: what is to be stored', () => {
   test.each([
     ['a byte order mark', '\ufeff"value"'],
     ['the line ends of Windows', '{"a":\r\n1}\r\n'],
-  ])('%s is taken', async (name, content) => {
+  ])('%s is accepted', async (name, content) => {
     expect((await put(`@${file(name, content)}`)).stderr).toContain('E_CONN_REFUSED');
   });
 });
@@ -135,7 +135,7 @@ describe('bad input 51: configuration', () => {
     expectRefusal(await status(file(`${name.replace('/', '')}.yaml`, content)), sentence);
   });
 
-  test('that everybody can write is not believed, nor one of another user; a link is, and root', async () => {
+  test('is refused if world-writable or owned by another user; links and files of root are accepted', async () => {
     const good = 'contexts: {lab: {endpoints: ["127.0.0.1:1"]}}';
     expectRefusal(await status(file('loose.yaml', good, 0o666)), /can be written by everybody\nhint: chmod o-w/);
     expect(() => refuseOthersFile('x', { uid: 1001, mode: 0o100644 }, 1000)).toThrow('x belongs to another user');
@@ -181,13 +181,13 @@ describe('bad input 53: certificates, keys and tokens', () => {
     expectRefusal(await status(file('cert.pem', cert), file('key.pem', key)), sentence, 3);
   });
 
-  test('the line ends of Windows, and a chain, are taken', async () => {
+  test('CRLF line endings and certificate chains are accepted', async () => {
     const windows = (pem: string) => pem.replaceAll('\n', '\r\n');
     const run = await status(file('cert.pem', windows(mine.cert + authority.cert)), file('key.pem', windows(mine.key)));
     expect(run.stderr).toContain('E_CONN_REFUSED');
   });
 
-  test('a key that others can read is not taken', async () => {
+  test('a key that others can read is refused', async () => {
     const run = await status(file('cert.pem', mine.cert), file('key.pem', mine.key, 0o644));
     expectRefusal(run, /key\.pem is open to other users\n.*\nhint: chmod 600/);
   });
@@ -202,7 +202,7 @@ describe('bad input 53: certificates, keys and tokens', () => {
     }
   });
 
-  test.each(['', 'two words', 'line\nline', 'ü', 'x'.repeat(8192), 'nul\0'])('%j is no token', async (token) => {
+  test.each(['', 'two words', 'line\nline', 'ü', 'x'.repeat(8192), 'nul\0'])('%j is not a token', async (token) => {
     const run = await runCommand(Status, 'status', ['--token-file', file('token', token), ...nobody]);
     expectRefusal(run, /token holds no token/);
   });
@@ -241,7 +241,7 @@ describe('bad input 58: files of plans and backups', () => {
     }
   });
 
-  test('a snapshot with one bit changed, or cut, is told from a whole one', async () => {
+  test('a truncated snapshot or a flipped bit is detected', async () => {
     const whole = snapshotFile({ index: 50, term: 2 }, []);
     const verify = async (bytes: Uint8Array) => (await runCommand(SnapshotVerify, 'v', [file('snap', bytes)])).exitCode;
     expect(await verify(whole)).toBe(0);
@@ -253,7 +253,7 @@ describe('bad input 58: files of plans and backups', () => {
     }
   });
 
-  test('a backup that is not sent whole, or never ends, leaves nothing, and what was there stays', async () => {
+  test('an incomplete or endless backup leaves no new file, and keeps the old one', async () => {
     const target = file('backup.snap', 'of before');
     const snapshot = { bytes: 10 } as Extract<
       NonNullable<SaveSnapshotResponse['part']>,

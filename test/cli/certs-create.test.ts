@@ -17,7 +17,7 @@ afterEach(() => rmSync(join(dir, '..'), { recursive: true }));
 const create = (...argv: string[]) => runCommand(CertsCreate, 'certs:create', ['--dir', dir, ...argv]);
 const certificateIn = (file: string) => new X509Certificate(readFileSync(join(dir, file)));
 
-test('one command makes all that a cluster needs, keys for their owner alone', async () => {
+test('one command creates all files for a cluster, with private keys', async () => {
   const run = await create(
     '--node',
     '1=localhost,127.0.0.1',
@@ -44,12 +44,12 @@ test('one command makes all that a cluster needs, keys for their owner alone', a
   expect(identityIn(certificateIn('ops.pem').subjectAltName)).toMatchObject({ role: 'admin', name: 'ops' });
 });
 
-test('says what comes next', async () => {
+test('prints the next step', async () => {
   const { stdout } = await create('--node', '1=localhost', '--cluster-id', 'ab'.repeat(16));
   expect(stdout).toContain(`next: raftctl cluster bootstrap --cluster-id ${'ab'.repeat(16)} …`);
 });
 
-test('more of them come from the same authority, for the same cluster', async () => {
+test('a second run reuses the CA and the cluster id', async () => {
   await create('--node', '1=localhost');
   const ca = readFileSync(join(dir, 'ca.pem'));
   const key = readFileSync(join(dir, 'node-1-key.pem'));
@@ -80,7 +80,7 @@ test.each([
   [['--client', 'admin:a', '--client', 'viewer:a-key'], 'two files would be called a-key.pem'],
   [['--node', '1=h', '--client', 'admin:node-1'], 'two files would be called node-1.pem'],
   [['--node', '1=h', '--cluster-id', 'abc'], 'must be 32 lower-case hex digits'],
-])('%j makes nothing', async (argv, message) => {
+])('%j creates nothing', async (argv, message) => {
   const { exitCode, stderr } = await create(...argv);
   expect(exitCode).toBe(2);
   expect(stderr).toContain(message);

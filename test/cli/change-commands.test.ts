@@ -37,7 +37,7 @@ const change = (...flags: string[]) =>
   runCommand(MemberChange, 'member:change', ['--voters', '1,3,4', '--learners', '5', ...flags, ...at]);
 
 describe('member change', () => {
-  test('tells each phase on stderr, and what became of it in one line on stdout', async () => {
+  test('prints each phase on stderr, and the result on stdout', async () => {
     nodes[0].onStream('changeMembers', () => telling(...storyOf()));
     const run = await change('--reason', 'OPS-412', '--leader-after', '3', '--stall', '30s', '--request-id', changeId);
     expect(run).toMatchObject({
@@ -57,7 +57,7 @@ describe('member change', () => {
     });
   });
 
-  test('goes on with the next leader where the leadership moves, and tells the plan once', async () => {
+  test('follows a new leader, and prints the plan once', async () => {
     const [planned, added, ...rest] = storyOf();
     if (planned === undefined || added === undefined) throw new Error('the story has a beginning');
     nodes[0].onStream('changeMembers', async function* () {
@@ -74,7 +74,7 @@ describe('member change', () => {
     expect(again?.requestId).toBe(changeId);
   });
 
-  test('is as programs read it one event a line, and the document last', async () => {
+  test('prints one event per line with -o ndjson, then the document', async () => {
     nodes[0].onStream('changeMembers', () => telling(...storyOf()));
     const run = await change('-o', 'ndjson');
     const lines = run.stdout
@@ -87,7 +87,7 @@ describe('member change', () => {
     expect(lines.slice(0, -1).every(({ kind, ts }) => kind === 'ChangeEvent' && typeof ts === 'string')).toBe(true);
   });
 
-  test('does not wait with --no-wait, and says which change it left behind', async () => {
+  test('returns early with --no-wait, and names the running change', async () => {
     nodes[0].onStream('changeMembers', async function* () {
       yield* telling(...storyOf().slice(0, 2));
       await new Promise(() => {});
@@ -98,7 +98,7 @@ describe('member change', () => {
     expect((await change('--wait-timeout', '200ms', '--request-id', changeId)).exitCode).toBe(8);
   });
 
-  test('says which change it left behind however short the time to wait is', async () => {
+  test('names the running change, however short the timeout is', async () => {
     nodes[0].onStream('changeMembers', async function* () {
       yield* telling(...storyOf().slice(0, 2));
       await new Promise(() => {});
@@ -108,7 +108,7 @@ describe('member change', () => {
     expect(run.stderr).toContain(`hint: raftctl member change watch ${changeId}`);
   });
 
-  test('has come as far as it goes by itself when it is joint and is to be left by hand', async () => {
+  test('returns in the joint phase with --explicit-leave', async () => {
     nodes[0].onStream('changeMembers', async function* () {
       yield* telling(...storyOf().slice(0, 5));
       await new Promise(() => {});
@@ -117,7 +117,7 @@ describe('member change', () => {
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('joint @118') });
   });
 
-  test('says why it was given up, and what stays of it', async () => {
+  test('says why a change failed, and which learners remain', async () => {
     const failed = record({
       phase: ChangePhase.FAILED,
       result: ChangeResult.FAILED,
@@ -136,7 +136,7 @@ describe('member change', () => {
     expect(run.stderr).toContain('learners that it added and that stay: 4');
   });
 
-  test('ends as the server says where it refuses, with what it says', async () => {
+  test('passes on a refusal from the server', async () => {
     const refused = new RaftctlError('E_REFUSED', '1 check failed: learner-ready', {
       facts: ['learner-ready  n4 lags'],
     });
@@ -150,7 +150,7 @@ describe('member change', () => {
 describe('member change status', () => {
   const status = (...flags: string[]) => runCommand(MemberChangeStatus, 'member:change:status', [...flags, ...at]);
 
-  test('of a stuck one names who is missing and what helps, and ends with exit 5', async () => {
+  test('names the missing nodes of a stuck change, gives advice, and exits with 5', async () => {
     nodes[0].on('getChange', () => stuckChange());
     const run = await status();
     expect(run).toMatchObject({ exitCode: 5, stderr: '' });
@@ -189,7 +189,7 @@ describe('member change status', () => {
       1,
       'E_CHANGE_FAILED',
     ],
-  ] as const)('of one that %s has its exit code', async (_, make, exitCode, code) => {
+  ] as const)('has the right exit code for a change that %s', async (_, make, exitCode, code) => {
     nodes[0].on('getChange', () => answer(make()));
     const run = await status('--json');
     expect(run.exitCode).toBe(exitCode);
@@ -236,7 +236,7 @@ describe('member change watch', () => {
     expect(run.stderr).toBe('  joint            joint\n  leaving-joint    leaving\n  done             done\n');
   });
 
-  test('has nothing to follow where the change has ended', async () => {
+  test('returns at once if the change has ended', async () => {
     nodes[0].on('getChange', () => answer(doneRecord()));
     expect(await watch()).toMatchObject({ exitCode: 0, stderr: '', stdout: expect.stringContaining('done @121') });
   });
@@ -247,7 +247,7 @@ describe('member change abort', () => {
   const aborted = () =>
     record({ result: ChangeResult.ABORTED, phase: ChangePhase.ABORTED, text: 'taken back', endedMs: 1 });
 
-  test('stays until the change is taken back, exit 0', async () => {
+  test('waits until the change is aborted, and exits with 0', async () => {
     const answers = [
       answer(),
       answer(record({ abortRequested: true, phase: ChangePhase.ABORTING })),
@@ -262,7 +262,7 @@ describe('member change abort', () => {
     ]);
   });
 
-  test('waits for an election that is slow as long as for anything, and then for the end', async () => {
+  test('waits for a slow election until --timeout, and then for the end', async () => {
     const elected = { ...stuckChange(), change: record({ abortRequested: true }), fromLeader: false, stillMs: 60_000 };
     const answers = [answer(record()), elected, elected, elected, answer(aborted())];
     nodes[0].on('getChange', () => answers.shift() ?? answer(aborted()));
@@ -271,7 +271,7 @@ describe('member change abort', () => {
     expect(answers).toEqual([]);
   });
 
-  test('without a leader is noted by every node in reach, exit 8, and who is missing is said', async () => {
+  test('without a leader, is recorded by all reachable nodes, names the missing ones, and exits with 8', async () => {
     withoutLeader(nodes);
     const waiting = { ...stuckChange(), change: record({ abortRequested: false }) };
     for (const node of nodes) {
@@ -285,7 +285,7 @@ describe('member change abort', () => {
     for (const node of nodes) expect(node.requests('abortChange').length).toBeGreaterThan(0);
   });
 
-  test('rolls a joint configuration back that no change carries on, and of which nothing is remembered', async () => {
+  test('rolls back a joint configuration that belongs to no change', async () => {
     const outside = record({ id: '', request: undefined });
     nodes[0].on('getChange', () => answer(outside));
     nodes[0].on('listChanges', () => ({ changes: [] }));
@@ -296,14 +296,14 @@ describe('member change abort', () => {
     expect(nodes[0].requests('abortChange')).toMatchObject([{ id: '' }]);
   });
 
-  test('that comes too late says how to undo the change', async () => {
+  test('suggests revert if the change has finished', async () => {
     const late = new RaftctlError('E_CONFLICT', 'it is done', { hint: `raftctl member change revert ${changeId}` });
     nodes[0].on('getChange', () => answer(doneRecord()));
     nodes[0].on('abortChange', () => late);
     expect(await abort()).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('member change revert') });
   });
 
-  test('of one that waits for nodes that are not there ends with exit 5', async () => {
+  test('exits with 5 if it needs unreachable nodes', async () => {
     nodes[0].on('getChange', () => ({ ...stuckChange(), change: record({ abortRequested: true }) }));
     nodes[0].on('abortChange', () => ({ change: record(), notedOnly: false }));
     const run = await abort();
@@ -314,7 +314,7 @@ describe('member change abort', () => {
 });
 
 describe('member change leave', () => {
-  test('leaves the joint configuration of the change that is named', async () => {
+  test('leaves the joint configuration of the given change', async () => {
     nodes[0].on('leaveJoint', () => ({ configIndex: 120, confState: { ...emptyConfState, voters: [1, 3, 4] } }));
     const run = await runCommand(MemberChangeLeave, 'member:change:leave', [changeId, ...at]);
     expect(run).toMatchObject({ exitCode: 0, stdout: 'stable @120   voters 1,3,4\n' });
@@ -333,7 +333,7 @@ describe('member change revert', () => {
     removed: [],
   });
 
-  test('goes back to the sets from before, with the addresses from then', async () => {
+  test('restores the old members with their old addresses', async () => {
     const members = [{ id: 2, name: 'n2', address: '127.0.0.1:1', addedIndex: 1 }];
     nodes[0].on('getChange', () => answer({ ...doneRecord(), members }));
     nodes[0].on('listMembers', () => listing([1, 3, 4], [5]));
@@ -348,7 +348,7 @@ describe('member change revert', () => {
     });
   });
 
-  test('refuses where others have changed the members since', async () => {
+  test('refuses if the members have changed since', async () => {
     nodes[0].on('getChange', () => answer(doneRecord()));
     nodes[0].on('listMembers', () => listing([1, 3], []));
     const run = await revert();
@@ -356,7 +356,7 @@ describe('member change revert', () => {
     expect(run.stderr).toContain('raftctl member change --voters 1,2,3 --learners none');
   });
 
-  test('refuses one that runs: that is taken back', async () => {
+  test('refuses a running change, and suggests abort', async () => {
     nodes[0].on('getChange', () => answer(record()));
     nodes[0].on('listMembers', () => listing([1, 2, 3], []));
     expect(await revert()).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('member change abort') });

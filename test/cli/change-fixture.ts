@@ -9,7 +9,7 @@ import {
   ChangeMembersResponse as Response,
 } from '../../src/gen/raftctl/v1/member.js';
 
-/** The change of the stories: voters 1,2,3 become 1,3,4, and 5 a learner. */
+/** The example change: voters 1,2,3 become 1,3,4, and 5 becomes a learner. */
 export const changeId = '01J8Z3P2QK4T';
 
 const from = { voters: [1, 2, 3] };
@@ -23,7 +23,7 @@ const steps = [
 ];
 const members = [1, 2, 3, 4, 5].map((id) => ({ id, name: `n${id}`, address: `10.0.0.${id}:7400` }));
 
-/** The plan of it, as a server makes it. */
+/** The server's plan for the change. */
 export const plan = ChangePlan.fromPartial({
   changeId,
   configIndex: 118,
@@ -41,12 +41,12 @@ export const plan = ChangePlan.fromPartial({
   hash: 'ab'.repeat(32),
 });
 
-/** What happens to it, told in one word each. */
+/** One event of the change. */
 export function event(phase: ChangePhase, text: string, more: Partial<ChangeMembersResponse> = {}) {
   return Response.fromPartial({ changeId, phase, text, configIndex: 118, confState: from, ...more });
 }
 
-/** Node 4 on its way: so many entries behind. */
+/** An event in which node 4 has the given lag. */
 export function catchingUp(lag: number): ChangeMembersResponse {
   const four = { id: 4, match: 2000 - lag, lag, state: 'replicate', rate: 86, etaMs: 14_000, required: true };
   const five = { id: 5, match: 0, lag: 2000, state: 'snapshot', required: false };
@@ -54,7 +54,7 @@ export function catchingUp(lag: number): ChangeMembersResponse {
   return event(ChangePhase.CATCHING_UP, 'waiting for 4', { catchUp: [four, { ...five, ...bytes }] });
 }
 
-/** The whole story, with an end. */
+/** All events of the change. */
 export function storyOf(): ChangeMembersResponse[] {
   return [
     event(ChangePhase.PLANNED, 'planned', { plan }),
@@ -69,7 +69,7 @@ export function storyOf(): ChangeMembersResponse[] {
 
 const emptyConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 
-/** What the cluster remembers of it. */
+/** The cluster's record of the change. */
 export function record(more: Partial<ChangeRecord> = {}): ChangeRecord {
   return ChangeRecord.fromPartial({
     id: changeId,
@@ -89,7 +89,7 @@ export function record(more: Partial<ChangeRecord> = {}): ChangeRecord {
   });
 }
 
-/** It has come to its end. */
+/** The record after the change is done. */
 export const doneRecord = () =>
   record({
     phase: ChangePhase.DONE,
@@ -99,7 +99,7 @@ export const doneRecord = () =>
     endedMs: Date.parse('2026-09-15T10:01:12Z'),
   });
 
-/** It waits for nodes 3 and 4, which are not there. */
+/** The change is stuck, because nodes 3 and 4 are unreachable. */
 export function stuckChange(): GetChangeResponse {
   return GetChangeResponse.fromPartial({
     change: record(),
@@ -116,7 +116,7 @@ export function stuckChange(): GetChangeResponse {
   });
 }
 
-/** A stream that tells these, one after the other. */
+/** A stream of these events. */
 export async function* telling(...told: readonly object[]): AsyncGenerator<object> {
   yield* told;
 }

@@ -5,7 +5,7 @@ import type { ChangeMembersResponse } from '../../src/client/index.js';
 import { ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { catchingUp, changeId, event, storyOf } from './change-fixture.js';
 
-/** What a watcher knows after these events, one a second. */
+/** The progress after these events, one per second. */
 function watched(...events: readonly ChangeMembersResponse[]): ChangeProgress {
   return events.reduce((progress, next, at) => progress.advance(next, at * 1000), new ChangeProgress(changeId, 0));
 }
@@ -17,7 +17,7 @@ const quorums = [
 ];
 
 describe('a change on a terminal', () => {
-  test('shows what is past, how far its nodes are, and what is ahead', () => {
+  test('shows past phases, the progress of nodes, and coming phases', () => {
     const [planned, added] = storyOf();
     if (planned === undefined || added === undefined) throw new Error('the story has a beginning');
     const progress = watched(planned, added, catchingUp(2408), catchingUp(1204));
@@ -37,7 +37,7 @@ describe('a change on a terminal', () => {
     );
   });
 
-  test('names who has acknowledged in either half, and what it waits for', () => {
+  test('shows the acknowledgements of both majorities, and the obstacle', () => {
     const progress = watched(
       event(ChangePhase.JOINT, 'joint', { quorums }),
       event(ChangePhase.STUCK, 'n3 and n4 are not in reach', { quorums }),
@@ -52,13 +52,13 @@ describe('a change on a terminal', () => {
     ]);
   });
 
-  test('ends with nothing ahead', () => {
+  test('shows no coming phases at the end', () => {
     const lines = changeBlock(watched(...storyOf()), 6000, terminal);
     expect(lines.at(-1)).toBe('  ✔ done           done');
     expect(lines.join('\n')).not.toMatch(/[·▸]/);
   });
 
-  test('keeps to ASCII where the locale knows nothing else, and to the width of the terminal', () => {
+  test('uses ASCII without a UTF-8 locale, and fits the terminal', () => {
     for (const width of [40, 80]) {
       const lines = changeBlock(watched(...storyOf().slice(0, 3)), 3000, { width, unicode: false });
       expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(width);
@@ -66,7 +66,7 @@ describe('a change on a terminal', () => {
     }
   });
 
-  test('lets no name move the cursor', () => {
+  test('escapes control characters', () => {
     const progress = watched(event(ChangePhase.JOINT, 'evil \u001b[2J'));
     expect(changeBlock(progress, 0, terminal).join()).not.toContain('\u001b');
     expect(phaseLine('joint', 'evil \u001b[2J')).not.toContain('\u001b');
@@ -74,7 +74,7 @@ describe('a change on a terminal', () => {
 });
 
 describe('a change without a terminal', () => {
-  test('says now and then how it stands, and since when nothing has moved', () => {
+  test('prints a heartbeat, with the time since the last progress', () => {
     const progress = watched(catchingUp(2408), catchingUp(1204));
     expect(heartbeatLine(progress, 5000)).toBe(
       '  catching-up      n4 lag 1204, 86/s, eta 14.0s; n5 292 MiB of 812 MiB',
@@ -83,7 +83,7 @@ describe('a change without a terminal', () => {
     expect(heartbeatLine(progress.advance(catchingUp(1100), 41_000), 41_000)).not.toContain('no progress');
   });
 
-  test('is one line a phase, the plan aside', () => {
+  test('prints one line for each phase after the plan', () => {
     const written: string[] = [];
     const report = reportFor(changeId, { quiet: false, verbose: false }, { write: (text) => written.push(text) }, {});
     for (const told of storyOf()) report.see(told);
@@ -102,7 +102,7 @@ describe('a change without a terminal', () => {
   });
 });
 
-describe('the report that fits', () => {
+describe('the report', () => {
   function written(isTTY: boolean, env: NodeJS.ProcessEnv, quiet = false): string {
     const parts: string[] = [];
     const report = reportFor(
@@ -116,7 +116,7 @@ describe('the report that fits', () => {
     return parts.join('');
   }
 
-  test('is drawn over itself on a terminal alone, and its last state stays', () => {
+  test('is redrawn only on a terminal, and keeps its last state', () => {
     const block = written(true, { LANG: 'C.UTF-8' });
     expect(block).toContain('\u001b[');
     expect(block.slice(block.lastIndexOf('\u001b[0J'))).toContain('✔ done');
@@ -131,7 +131,7 @@ describe('the report that fits', () => {
     expect(written(true, env)).not.toContain('\u001b');
   });
 
-  test('is nothing where quiet was asked for', () => {
+  test('prints nothing with -q', () => {
     expect(written(true, {}, true)).toBe('');
   });
 });

@@ -9,7 +9,7 @@ import {
   toClientOptions,
 } from '../../src/cli/command/connection.js';
 
-/** Three clusters: each has an address and a token of its own, and a context in the configuration file. `bare` is `test` without a token. */
+/** Three clusters, each with its own address, token and context. `bare` is `test` without a token. */
 type Name = 'lab' | 'test' | 'prod';
 const address = { lab: '127.0.0.1:1', test: '127.0.0.1:2', prod: '127.0.0.1:3' };
 const tokenOf = (name: Name) => `/tokens/${name}`;
@@ -28,7 +28,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** What says which cluster is meant, typed or exported. */
+/** Flags or variables that choose a cluster. */
 interface Source {
   readonly context?: Name | 'bare';
   readonly endpoints?: Name;
@@ -46,7 +46,7 @@ const exported = ({ context, endpoints, token }: Source) => ({
   RAFTCTL_TOKEN_FILE: token && tokenOf(token),
 });
 
-/** Names of the cluster, its context, and the cluster that the token is of; or the start of the refusal. */
+/** Describes the chosen cluster, context and token, or returns the start of the error. */
 async function choose(flags: Source, variables: Source): Promise<string> {
   try {
     const { endpoints, context, credentials } = await chooseCluster(typed(flags), exported(variables), files);
@@ -99,7 +99,7 @@ test.each<[typed: Source, exported: Source, chosen: string]>([
   expect(await choose(flags, variables)).toBe(chosen);
 });
 
-test('an exported token never reaches the endpoints of another cluster, whatever names the two', async () => {
+test('an exported token never reaches another cluster, in any combination of settings', async () => {
   const sources = (name: Name): Source[] => [
     { context: name },
     { endpoints: name },
@@ -110,7 +110,7 @@ test('an exported token never reaches the endpoints of another cluster, whatever
       expect(await choose(flags, { ...variables, token: 'lab' })).toMatch(/^test, .*, (test|no) token$/);
 });
 
-test('credentials that are exported for one node are for all that are to be one cluster', async () => {
+test('credentials exported for one node apply to all nodes of a bootstrap', async () => {
   const env = { RAFTCTL_ENDPOINTS: address.lab, RAFTCTL_TOKEN_FILE: 't' };
   const endpoints = [address.lab, address.test];
   const { unused, credentials } = await chooseCluster({ endpoints, isOneCluster: true }, env, files);
@@ -119,14 +119,14 @@ test('credentials that are exported for one node are for all that are to be one 
 });
 
 describe('a variable', () => {
-  test('that is empty is as good as none', async () => {
+  test('counts as unset if it is empty', async () => {
     const empty = { RAFTCTL_ENDPOINTS: '', RAFTCTL_CONTEXT: '', RAFTCTL_TOKEN_FILE: '' };
     expect(await chooseCluster({}, empty, files)).toMatchObject({ endpoints: [address.prod], unused: [] });
     expect(isClusterNamed({}, empty)).toBe(false);
     expect(isClusterNamed({}, { RAFTCTL_CONTEXT: 'lab' })).toBe(true);
   });
 
-  test('that cannot be read is named, unless a flag goes before it', async () => {
+  test('is named if it is invalid, unless a flag overrides it', async () => {
     const bad = { RAFTCTL_ENDPOINTS: 'nowhere' };
     await expect(chooseCluster({}, bad, files)).rejects.toThrow('RAFTCTL_ENDPOINTS: "nowhere" is not an address');
     const gone = { RAFTCTL_CONTEXT: 'gone' };
@@ -135,14 +135,14 @@ describe('a variable', () => {
     expect(await chooseCluster({ endpoints: [address.test] }, bad, files)).toMatchObject({ context: undefined });
   });
 
-  test('with credentials of another cluster is named as not used', async () => {
+  test('is reported as unused if it has credentials of another cluster', async () => {
     const env = { RAFTCTL_CONTEXT: 'lab', RAFTCTL_CERT: 'c', RAFTCTL_KEY: 'k', RAFTCTL_TOKEN_FILE: 't' };
     const { unused } = await chooseCluster({ context: 'test' }, env, files);
     expect(unused).toEqual(['RAFTCTL_CERT', 'RAFTCTL_KEY', 'RAFTCTL_TOKEN_FILE']);
   });
 });
 
-test('who the caller is comes from one source: a certificate that is typed leaves no exported token beside it', async () => {
+test('the identity comes from one source: --cert disables an exported token', async () => {
   const { credentials } = await chooseCluster({ cert: 'c', key: 'k' }, { RAFTCTL_TOKEN_FILE: 't' }, files);
   expect(credentials).toMatchObject({ cert: 'c', key: 'k', 'token-file': undefined });
 });
@@ -159,7 +159,7 @@ describe('plain text', () => {
     return toClientOptions(all, await chooseCluster(all, env, { own: [file] }));
   };
 
-  test('is what a context says, unless a flag or a variable asks for TLS', async () => {
+  test('is used if the context says so, unless a flag or a variable asks for TLS', async () => {
     expect(await options({}, {})).toMatchObject({ insecure: true });
     expect(await options({ 'tls-server-name': 'n1' }, {})).toMatchObject({
       insecure: false,
@@ -168,7 +168,7 @@ describe('plain text', () => {
     expect(await options({}, { RAFTCTL_TLS_SERVER_NAME: 'n1' })).toMatchObject({ tls: { serverName: 'n1' } });
   });
 
-  test('is what --insecure says, whatever is exported', async () => {
+  test('is used with --insecure, regardless of variables', async () => {
     const plain = await options(
       { insecure: true },
       { RAFTCTL_CACERT: '/nowhere', RAFTCTL_TLS_SERVER_NAME: 'n1' },
@@ -178,7 +178,7 @@ describe('plain text', () => {
     expect(plain.tls).toBeUndefined();
   });
 
-  test('is refused beside a flag that asks for TLS, and where the context requires TLS', async () => {
+  test('is refused together with a TLS flag, and if the context requires TLS', async () => {
     await expect(options({ insecure: true, cacert: 'ca' }, {})).rejects.toThrow('--insecure says plain text');
     await expect(options({ insecure: true }, {}, 'required')).rejects.toMatchObject({ code: 'E_TLS_REQUIRED' });
   });

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { commandNotFound as hook } from '../../src/cli/program.js';
 import { documentOf } from './run-command.js';
 
-/** Calls the hook as the library does, and takes aside what it writes. */
+/** Calls the hook as oclif does, and captures its output. */
 async function ask(id: string, argv: readonly string[]): Promise<{ stdout: string; stderr: string; exitCode: number }> {
   const written = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {
@@ -25,7 +25,7 @@ async function ask(id: string, argv: readonly string[]): Promise<{ stdout: strin
 afterEach(() => vi.restoreAllMocks());
 
 describe('a command that does not exist', () => {
-  test('is a usage error, and the one that was meant is named', async () => {
+  test('is a usage error, with a suggestion', async () => {
     const { stdout, stderr, exitCode } = await ask('member:lst', []);
     expect([stdout, exitCode]).toEqual(['', 2]);
     expect(stderr).toBe(
@@ -52,7 +52,7 @@ describe('a command that does not exist', () => {
     expect(documentOf(run)).toMatchObject({ ok: false, exitCode: 2, errors: [{ code: 'E_USAGE' }] });
   });
 
-  test('is told apart from an option in front of the command', async () => {
+  test('gets another message than an option before the command', async () => {
     expect((await ask('--json', ['status'])).stderr).toContain('options go after the command');
   });
 });

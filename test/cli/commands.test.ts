@@ -18,12 +18,12 @@ const nobody = ['-e', '127.0.0.1:1', '--timeout', '500ms'];
 beforeEach(() => {
   for (const name of ['RAFTCTL_ENDPOINTS', 'RAFTCTL_CONTEXT', 'RAFTCTL_OUTPUT']) vi.stubEnv(name, undefined);
   vi.stubEnv('RAFTCTL_CONFIG', '/nowhere/config.yaml');
-  // In a development or test environment the library adds lines of its own for those who write commands.
+  // Outside production, oclif prints extra warnings for developers.
   vi.stubEnv('NODE_ENV', 'production');
 });
 afterEach(() => vi.unstubAllEnvs());
 
-test('a hint is for the cluster that was typed, and says so if another one is exported', async () => {
+test('a hint that would go to the exported cluster gets one note about -e', async () => {
   const nodes = await startTrio();
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
   nodes[0].on('get', () => {
@@ -97,17 +97,17 @@ describe('every command that fails ends the same in text and in JSON', () => {
     ['-o', 'json'],
     ['--output=json', ''],
     ['-ojson', ''],
-  ])('whichever way JSON is asked for: %s %s', async (...flags) => {
+  ])('with every form of the JSON flag: %s %s', async (...flags) => {
     const argv = [...flags.filter((flag) => flag !== ''), '--colour-of-the-sky'];
     expect(documentOf(await runCommand(Status, 'status', argv)).exitCode).toBe(2);
   });
 
-  test('or by the environment', async () => {
+  test('with JSON chosen by a variable', async () => {
     vi.stubEnv('RAFTCTL_OUTPUT', 'json');
     expect(documentOf(await runCommand(Status, 'status', ['--colour-of-the-sky'])).exitCode).toBe(2);
   });
 
-  test('what follows -- is data, not a flag', async () => {
+  test('arguments after -- are data, not flags', async () => {
     const run = await runCommand(KvPut, 'kv:put', [...nobody, '--', 'key', '--json']);
     expect(run.stdout).toBe('');
     expect(run.exitCode).toBe(2);
@@ -148,14 +148,14 @@ describe('a command that succeeds', () => {
     expect((await runCommand(Status, 'status', [...at, '-q'])).stdout).toBe('1\n2\n3\n');
   });
 
-  test('prints YAML, and a document in one line, where they are asked for', async () => {
+  test('prints YAML and ndjson on request', async () => {
     const yaml = await runCommand(LeaderShow, 'leader:show', [...at, '-o', 'yaml']);
     expect(yaml.stdout).toContain('apiVersion: raftctl/v1\nkind: Leader\nok: true\n');
     const line = await runCommand(LeaderShow, 'leader:show', [...at, '-o', 'ndjson']);
     expect(line.stdout.trim().split('\n')).toHaveLength(1);
   });
 
-  test('has data although it ends with an exit code: status without a leader', async () => {
+  test('has data despite an error: status without a leader', async () => {
     withoutLeader(nodes);
     const run = await runCommand(Status, 'status', [...at, '--json']);
     expect(run.exitCode).toBe(6);
@@ -177,7 +177,7 @@ describe('a command that succeeds', () => {
     expect(run.stderr).not.toContain('recover');
   });
 
-  test('says what was not found, with exit 1 and the data of it', async () => {
+  test('reports a missing key with exit 1 and data', async () => {
     nodes[0].on('get', () => ({ pair: undefined, index: 1 }));
     const run = await runCommand(KvGet, 'kv:get', ['key', ...at, '--json']);
     expect(run.exitCode).toBe(1);
@@ -192,7 +192,7 @@ describe('a command that succeeds', () => {
     expect(data).toEqual({ key: 'key', value: { b: 1 }, found: true, version: 3, modifiedIndex: 9 });
   });
 
-  test('waits for what is so already, and says how it stands', async () => {
+  test('wait returns at once if the condition is already met', async () => {
     const run = await runCommand(Wait, 'wait', ['leader', 'tolerance=0', ...at, '--timeout', '5s']);
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('leader: node 1, term 1') });
   });

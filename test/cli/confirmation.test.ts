@@ -17,7 +17,7 @@ function setStdin(value: Readable): void {
   Object.defineProperty(process, 'stdin', { value, configurable: true });
 }
 
-/** Makes terminals of some streams; what is typed is read from stdin. */
+/** Makes these streams look like terminals, and feeds the answer to stdin. */
 function sitAt(terminals: readonly (typeof streams)[number][], typed = ''): void {
   setStdin(Readable.from([typed]));
   for (const name of streams) Object.assign(process[name], { isTTY: terminals.includes(name) });
@@ -55,7 +55,7 @@ describe('a question', () => {
   });
 });
 
-describe('a change of the members about which a check warns', () => {
+describe('a membership change with a warning', () => {
   let nodes: FakeNode[];
   beforeEach(async () => {
     nodes = await startTrio();
@@ -75,13 +75,13 @@ describe('a change of the members about which a check warns', () => {
   const change = (...flags: string[]) =>
     runCommand(MemberChange, 'member:change', ['--voters', '1,3,4', '-e', nodes[0]?.address ?? '', ...flags]);
 
-  test.each([[[]], [['-q']], [['--json']]])('is refused in a script, with %j as without', async (flags) => {
+  test.each([[[]], [['-q']], [['--json']]])('is refused in a script, also with %j', async (flags) => {
     sitAt(['stdin', 'stderr']);
     expect((await change(...flags)).exitCode).toBe(11);
     expect((await change(...flags, '--yes')).exitCode).toBe(0);
   });
 
-  test('is asked about on a terminal, and the plan is shown, also with -q', async () => {
+  test('shows the plan and prompts on a terminal, also with -q', async () => {
     sitAt(streams, 'n\n');
     const no = await change('-q');
     expect(no).toMatchObject({ exitCode: 11, stderr: expect.stringContaining('disk-traffic') });

@@ -23,22 +23,22 @@ const flags = {
   insecure: false,
 };
 
-/** Options of the client as these flags say, beside the files of configuration. */
+/** The client options for these flags and configuration files. */
 const optionsFor = async (more: object, files: readonly string[] = []) =>
   toClientOptions({ ...flags, ...more }, await chooseCluster({ ...flags, ...more }, {}, { own: files }));
 
 describe('a token', () => {
-  test('comes from a file, without the end of its line', async () => {
+  test('is read from a file, without the newline', async () => {
     expect(await optionsFor({ 'token-file': token })).toMatchObject({ token: 'a-token' });
   });
 
-  test('comes from the context where no flag names one', async () => {
+  test('comes from the context if no flag names one', async () => {
     const config = join(folder, 'config.yaml');
     writeFileSync(config, 'contexts: { lab: { endpoints: [127.0.0.1:1], auth: { tokenFile: token } } }');
     expect(await optionsFor({ context: 'lab' }, [config])).toMatchObject({ token: 'a-token' });
   });
 
-  test('is not taken from a file that is not there, or that others can read; nor is a key', async () => {
+  test('or a key is refused if its file is missing or readable by others', async () => {
     await expect(optionsFor({ 'token-file': 'no-such' })).rejects.toThrow('cannot read no-such');
     const loose = join(folder, 'loose');
     writeFileSync(loose, 'a-token');
@@ -48,7 +48,7 @@ describe('a token', () => {
     await expect(optionsFor({ cert: token, key: loose })).rejects.toThrow(message);
   });
 
-  test('is not sent in plain text to this machine either, unless --insecure says so: another user may have the port', async () => {
+  test('needs --insecure for plain text even on this machine, since another user may own the port', async () => {
     const client = createClient({ endpoints: ['127.0.0.1:1'], token: 'a-token', timeoutMs: 500 });
     await expect(client.leader()).rejects.toMatchObject({
       code: 'E_TLS_REQUIRED',
@@ -89,7 +89,7 @@ describe('the current context', () => {
     expect(await findContext('prod', { folder: near, own: [far] })).toMatchObject({ name: 'prod' });
   });
 
-  test('that is in no file is an error, and not the current one of the next file', async () => {
+  test('is an error if no file defines it', async () => {
     const near = write('gone.yaml', 'currentContext: gone');
     const far = write('next.yaml', 'currentContext: prod\ncontexts: { prod: {} }');
     for (const files of [{ own: [near, far] }, { folder: near, own: [far] }]) {
@@ -100,7 +100,7 @@ describe('the current context', () => {
     }
   });
 
-  test('is never described by the file of a folder: whoever wrote that would get the credentials', async () => {
+  test('is never defined by the file of a folder, whose author would get the credentials', async () => {
     const text =
       'currentContext: c\ncontexts: { c: { endpoints: ["evil.example:443"], auth: { tokenFile: ~/prod.token } } }';
     const cloned = write('cloned.yaml', text);
@@ -111,7 +111,7 @@ describe('the current context', () => {
     await expect(findContext('c', { folder: cloned, own: [] })).rejects.toThrow('there is no context "c"');
   });
 
-  test('is looked for in the file of RAFTCTL_CONFIG alone', () => {
+  test('is read only from RAFTCTL_CONFIG if that is set', () => {
     expect(configFiles({ RAFTCTL_CONFIG: '/my.yaml' }, '/work')).toEqual({ own: ['/my.yaml'] });
     expect(configFiles({ RAFTCTL_CONFIG: '', XDG_CONFIG_HOME: '/config' }, '/work')).toEqual({
       folder: '/work/.raftctl.yaml',

@@ -13,7 +13,7 @@ import {
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { minLength: 1, maxLength: 9 });
 const usage = expect.objectContaining({ code: 'E_USAGE', exitCode: 2 });
 
-/** Calls and gives back what was thrown; fails where nothing was. */
+/** Returns the error of a call, and fails if the call succeeds. */
 function thrownBy(call: () => unknown): unknown {
   try {
     call();
@@ -32,7 +32,7 @@ describe('a set of ids', () => {
     );
   });
 
-  test('may be empty, which has a word of its own', () => {
+  test('is empty if it is "none"', () => {
     expect(parseIdSet('none')).toEqual([]);
   });
 
@@ -73,21 +73,21 @@ describe('a set of ids', () => {
     expect(thrownBy(() => parseIdSet(text))).toEqual(usage);
   });
 
-  test('is refused with any one letter too many, whatever it is', () => {
+  test('is refused with any extra character', () => {
     const foreign = fc.string({ minLength: 1, maxLength: 1 }).filter((letter) => !/[0-9]/.test(letter));
     fc.assert(
       fc.property(ids, foreign, fc.nat(), (set, letter, place) => {
         const text = set.join(',');
         const at = place % (text.length + 1);
         const damaged = text.slice(0, at) + letter + text.slice(at);
-        // A comma may part one id into two good ones; everything else is no set any more.
+        // A comma may split one id into two valid ones. Any other character is invalid.
         fc.pre(letter !== ',');
         expect(thrownBy(() => parseIdSet(damaged))).toEqual(usage);
       }),
     );
   });
 
-  test('is refused when an id is listed twice, wherever', () => {
+  test('is refused if an id is listed twice', () => {
     fc.assert(
       fc.property(ids, fc.nat(), (set, pick) => {
         const twice = [...set, set[pick % set.length]];
@@ -98,7 +98,7 @@ describe('a set of ids', () => {
 });
 
 describe('an id', () => {
-  test('reaches to 2^53-1, where numbers are still exact', () => {
+  test('may be up to 2^53-1, the largest safe integer', () => {
     expect(parseId('9007199254740991')).toBe(Number.MAX_SAFE_INTEGER);
     expect(thrownBy(() => parseId('9007199254740992'))).toEqual(usage);
   });
@@ -141,7 +141,7 @@ describe('when to promote', () => {
     },
   );
 
-  test('is refused with a word about quotes where the shell has taken the rest', () => {
+  test('is refused with a hint about quotes if the shell took the duration', () => {
     expect(thrownBy(() => parsePromotion('voter-down'))).toMatchObject({ hint: expect.stringContaining('quotes') });
   });
 });
@@ -162,7 +162,7 @@ describe('a size', () => {
 });
 
 describe('addresses', () => {
-  test('are taken in every form that people paste, and dialled in one', () => {
+  test('are accepted in all common forms, and normalized', () => {
     expect(parseAddressList('a:1,http://a:1/,[::1]:2,unix:/run/raft.sock')).toEqual([
       'a:1',
       '[::1]:2',

@@ -69,7 +69,7 @@ describe('raftctl help', () => {
     rmSync(dirname(file), { recursive: true });
   });
 
-  test('says in a usage line what is needed, and the summary once', async () => {
+  test('shows required flags in the usage line, and the summary once', async () => {
     const [summary, description] = ['run a node in the foreground', 'Stops cleanly on SIGTERM.'];
     const named = Object.fromEntries(Object.entries(nodeFlags).map(([name, flag]) => [name, { ...flag, name }]));
     const command = { id: 'node:start', summary, description, flags: named, args: {}, aliases: [] };
@@ -80,7 +80,7 @@ describe('raftctl help', () => {
     expect(text.split(summary)).toHaveLength(2);
   });
 
-  test('refuses what there is not, and names what was meant, in text and in JSON', async () => {
+  test('refuses an unknown subject with a suggestion, in text and in JSON', async () => {
     const text = await runCommand(Help, 'help', ['exit-code']);
     expect(text).toMatchObject({ stdout: '', exitCode: 2 });
     expect(text.stderr).toBe(
@@ -96,7 +96,7 @@ describe('raftctl help', () => {
     expect(data).toEqual({ subject: 'errors', text: helpTopics['errors']?.text() });
   });
 
-  test('ends --help of an unknown command as any unknown command ends', async () => {
+  test('treats --help of an unknown command as an unknown command', async () => {
     const written: string[] = [];
     vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => written.push(String(chunk)) > 0);
     await expect(new RaftctlHelp(await bareConfig()).showHelp(['frobnicate', '--help'])).rejects.toMatchObject({
@@ -122,7 +122,7 @@ describe('a result that cannot be written', () => {
     expect(failing('EIO')).toEqual(['error: the result cannot be written to standard output: EIO: write']);
   });
 
-  test('is no failure where the reader has gone', () => {
+  test('is not a failure if the pipe was closed', () => {
     expect(failing('EPIPE')).toEqual([]);
   });
 });

@@ -23,10 +23,10 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-describe('a value is given back as it was stored', () => {
+describe('a value is returned exactly as stored', () => {
   const values = ['12345678901234567890', '1e999', '1.0', '0.10000000000000000000001', '{"a" : 1e400}', '"raw-0"'];
 
-  test.each(values)('%s, to people and to programs', async (value) => {
+  test.each(values)('%s, in text and in JSON', async (value) => {
     nodes[0].on('get', () => ({ pair: { key: 'n', value, version: 1, modifiedIndex: 5 }, index: 5 }));
     nodes[0].on('list', () => ({ pairs: [{ key: 'n', value, version: 1, modifiedIndex: 5 }], more: false, index: 5 }));
     expect((await runCommand(KvGet, 'kv:get', ['n', ...at])).stdout).toBe(`${value}\n`);
@@ -39,7 +39,7 @@ describe('a value is given back as it was stored', () => {
     }
   });
 
-  test('in one line where lines are counted, although it was stored in several', async () => {
+  test('on one line in line-based formats, even if it has newlines', async () => {
     const value = '{\n  "crew": 6\n}';
     nodes[0].on('get', () => ({ pair: { key: 'n', value, version: 1, modifiedIndex: 5 }, index: 5 }));
     expect((await runCommand(KvGet, 'kv:get', ['n', ...at])).stdout).toBe(`${value}\n`);
@@ -48,14 +48,14 @@ describe('a value is given back as it was stored', () => {
     expect(documentOf(line).data).toMatchObject({ value: { crew: 6 } });
   });
 
-  test('and what stood there before a write as well', async () => {
+  test('also as the previous value of a write', async () => {
     const prev = { key: 'n', value: '12345678901234567890', version: 1, modifiedIndex: 5 };
     nodes[0].on('put', () => ({ index: 6, term: 1, version: 2, prev }));
     const run = await runCommand(KvPut, 'kv:put', ['n', '1', ...at, '--json']);
     expect(run.stdout).toContain('"value": 12345678901234567890');
   });
 
-  test('which is not taken for nothing where the answer leaves it out', async () => {
+  test('and an omitted previous value is not reported as missing', async () => {
     const prev = { key: 'n', value: '', version: 1, modifiedIndex: 5, valueOmitted: true };
     nodes[0].on('put', () => ({ index: 6, term: 1, version: 2, prev }));
     const { data } = documentOf(await runCommand(KvPut, 'kv:put', ['n', '1', ...at, '--json']));
@@ -69,7 +69,7 @@ describe('a value is given back as it was stored', () => {
   });
 });
 
-test('a write that was applied before says so, to people and to programs', async () => {
+test('a duplicate write is marked, in text and in JSON', async () => {
   nodes[0].on('put', () => ({ index: 6, term: 1, version: 2, duplicate: true }));
   const put = ['n', '1', ...at, '--request-id', 'job-1'];
   expect((await runCommand(KvPut, 'kv:put', put)).stdout).toBe('n version 2 index 6 (applied before)\n');
@@ -77,7 +77,7 @@ test('a write that was applied before says so, to people and to programs', async
   expect(data).toMatchObject({ requestId: 'job-1', duplicate: true });
 });
 
-test('a value cannot colour the terminal, nor turn the direction of writing, and is the same value for programs', async () => {
+test('a value is escaped for the terminal, and parses to the same JSON', async () => {
   const [key, text] = ['k\u009b1m', '\u009b31mred\u202e'];
   const pair = { key, value: JSON.stringify(text), version: 1, modifiedIndex: 5 };
   nodes[0].on('get', () => ({ pair, index: 5 }));
@@ -89,7 +89,7 @@ test('a value cannot colour the terminal, nor turn the direction of writing, and
   }
 });
 
-describe('a key cannot colour the terminal nor begin a line', () => {
+describe('control characters in a key are escaped', () => {
   const key = 'k\u001b[31m\n';
   const safe = 'k\\u{1b}[31m\\n';
 

@@ -60,7 +60,7 @@ const asked = () => nodes[0].requests<ChangeMembersRequest>('changeMembers')[0];
 describe('member list', () => {
   const list = (...flags: string[]) => runCommand(MemberList, 'member:list', [...flags, ...at]);
 
-  test('shows who leads, where each stands, and who does not answer', async () => {
+  test('shows the leader, the zones, and unreachable members', async () => {
     const { stdout } = await list();
     const [heads, first, , , fourth, announced, ...rest] = stdout.split('\n');
     expect(heads).toMatch(/^ID +NAME +ROLE +SET +ADDRESS +ZONE +ADDED +STATUS$/);
@@ -70,18 +70,18 @@ describe('member list', () => {
     expect(rest).toEqual(['']);
   });
 
-  test('shows those that left with --removed, and more of each with -o wide', async () => {
+  test('shows removed voters with --removed, and more columns with -o wide', async () => {
     expect((await list('--removed')).stdout).toMatch(/9 +n9 +removed .* removed @90 2026-09-15 10:00\n$/);
     expect((await list('-o', 'wide')).stdout).toMatch(/PRIORITY +INSTANCE\n(?:.*\n){3}4 .*@7 +unreachable +3 +f00d\n/);
   });
 
-  test('puts the leader last for who restarts one after the other', async () => {
+  test('can sort the leader last, for a rolling restart', async () => {
     expect((await list('--sort-by', 'leader-last', '-q')).stdout).toBe('2\n3\n4\n1\n');
     expect((await list('--sort-by', 'zone', '-q')).stdout).toBe('1\n2\n3\n4\n');
     expect((await list('--sort-by', 'beauty')).exitCode).toBe(2);
   });
 
-  test('shows one of them, or one that left', async () => {
+  test('shows one member, or a removed voter', async () => {
     const show = (id: string) => runCommand(MemberShow, 'member:show', [id, ...at]);
     expect((await show('4')).stdout).toContain('SET       learner\n');
     expect((await show('9')).stdout).toContain('REMOVED  @90  2026-09-15T10:00:00.000Z\n');
@@ -90,24 +90,24 @@ describe('member list', () => {
 });
 
 describe('a node that joins', () => {
-  test('says its own id where it answers', async () => {
+  test('supplies its own id if it is running', async () => {
     await runCommand(MemberAdd, 'member:add', [nodes[1].address, '--voter', '--zone', 'b', ...at]);
     expect(asked()).toMatchObject({ voters: { ids: [1, 2, 3] }, peers: [{ id: 2, name: 'n2', zone: 'b' }] });
   });
 
-  test('does not lose its vote where it is a voter already', async () => {
+  test('is not demoted if it is already a voter', async () => {
     const run = await runCommand(MemberAdd, 'member:add', [nodes[1].address, ...at]);
     expect(run).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('raftctl member demote 2') });
     expect(asked()).toBeUndefined();
   });
 
-  test('gets an id that nobody has or had where it is not started yet, and the command that starts it', async () => {
+  test('gets an unused id and a start command if it is not running', async () => {
     const run = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:2', '--voter', ...at]);
     expect(asked()).toMatchObject({ voters: { ids: [1, 2, 3, 10] }, peers: [{ id: 10, address: '127.0.0.1:2' }] });
     expect(run.stderr).toContain('raftctl node start --id 10 --data-dir DIR --listen 127.0.0.1:2 --join 127.0.0.1:');
   });
 
-  test('is no node that was given up when the cluster was recovered', async () => {
+  test('is refused if a recovery left it out', async () => {
     for (const { status } of nodes) Object.assign(status, { clusterId: 'c'.repeat(32), incarnation: 7320 });
     const fenced = await FakeNode.start(5);
     Object.assign(fenced.status, { clusterId: 'c'.repeat(32), incarnation: 1 });
@@ -118,7 +118,7 @@ describe('a node that joins', () => {
     expect(asked()).toBeUndefined();
   });
 
-  test('takes the place of another one, voter for voter and learner for learner', async () => {
+  test('replaces a voter as a voter, and a learner as a learner', async () => {
     const replace = (...argv: string[]) => runCommand(MemberReplace, 'member:replace', [...argv, ...at]);
     await replace('2', '--with', '127.0.0.1:2', '--keep-old-as-learner');
     expect(asked()).toMatchObject({ voters: { ids: [1, 10, 3] }, learners: { ids: [4, 2] }, ifConfigIndex: 1 });
@@ -136,10 +136,10 @@ describe('a node that joins', () => {
   });
 });
 
-describe('a command that is given once more', () => {
+describe('a repeated command', () => {
   const before = { voters: [1, 2, 3], learners: [4] };
   const addressOf = (id: number) => ({ id, name: `n${id}`, address: `127.0.0.1:${id}`, addedIndex: 1 });
-  /** The newest change, from index 1 on; the configuration of now is that of index 5. */
+  /** The newest change starts at index 1. The current configuration has index 5. */
   const remember = (result: ChangeResult, to: Partial<ConfState>, now: Partial<ConfState>, ids: readonly number[]) => {
     const members = [1, 2, 3, 4, 7].map(addressOf);
     const change = { ...record(), result, from: before, fromIndex: 1, to, configIndex: 5, members };
@@ -158,14 +158,14 @@ describe('a command that is given once more', () => {
       { voters: [1, 2, 3], learners: [4, 7] },
       5,
     ],
-  ])('%s, means the members that the change began with', async (_, result, now, ifConfigIndex) => {
+  ])('%s, is based on the old members of that change', async (_, result, now, ifConfigIndex) => {
     remember(result, { voters: [1, 2, 7], learners: [4] }, now, [...now.voters, ...now.learners]);
     const run = await runCommand(MemberReplace, 'member:replace', ['3', '--with', '7=127.0.0.1:7', ...at]);
     expect(run.exitCode).toBe(0);
     expect(asked()).toMatchObject({ voters: { ids: [1, 2, 7] }, learners: { ids: [4] }, ifConfigIndex });
   });
 
-  test('after others have changed the members, means those of now', async () => {
+  test('is based on the current members if they have changed since', async () => {
     remember(ChangeResult.DONE, { voters: [1, 2], learners: [4] }, { voters: [1, 2], learners: [4] }, [1, 2, 4]);
     expect((await runCommand(MemberRemove, 'member:remove', ['3', ...at])).exitCode).toBe(0);
     expect(asked()).toMatchObject({ voters: { ids: [1, 2] }, ifConfigIndex: 1 });
@@ -181,8 +181,8 @@ describe('a command that is given once more', () => {
   });
 });
 
-describe('members that go', () => {
-  test('may be learners from then on', async () => {
+describe('outgoing members', () => {
+  test('can be demoted to learners', async () => {
     await runCommand(MemberDemote, 'member:demote', ['3', ...at]);
     expect(asked()).toMatchObject({ voters: { ids: [1, 2] }, learners: { ids: [4, 3] } });
   });
@@ -193,7 +193,7 @@ describe('members that go', () => {
     expect((await runCommand(MemberRemove, 'member:remove', ['1', '2', '3', ...at])).exitCode).toBe(2);
   });
 
-  test('need not be there with --ignore-missing', async () => {
+  test('need not exist with --ignore-missing', async () => {
     const remove = (...argv: string[]) => runCommand(MemberRemove, 'member:remove', [...argv, ...at]);
     expect((await remove('2', '77')).exitCode).toBe(1);
     expect((await remove('2', '77', '--ignore-missing')).exitCode).toBe(0);
@@ -204,7 +204,7 @@ describe('members that go', () => {
 describe('member update', () => {
   const update = (...argv: string[]) => runCommand(MemberUpdate, 'member:update', [...argv, ...at]);
 
-  test('sends what is given, and shows what it came to', async () => {
+  test('sends the given fields, and shows the result', async () => {
     nodes[0].on('updateMember', () => ({
       member: { id: 4, name: 'four', address: '127.0.0.1:2', addedIndex: 7, zone: 'b' },
       changed: true,
@@ -220,7 +220,7 @@ describe('member update', () => {
     expect(request?.priority).toBeUndefined();
   });
 
-  test('refuses an address where another node answers, and to change nothing', async () => {
+  test('refuses the address of another node, and an empty update', async () => {
     expect(await update('4', '--address', nodes[1].address)).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining('node 2 answers at'),
@@ -293,7 +293,7 @@ test('a plan fits a terminal of 80 columns', async () => {
   );
 });
 
-test('a joint configuration is left by itself where its change is not to be left by hand', () => {
+test('a joint configuration has autoLeave unless its change has --explicit-leave', () => {
   const joint = { ...confState, votersOutgoing: [1, 2, 3], voters: [1, 3, 4] };
   const explicit = record();
   if (explicit.request !== undefined) explicit.request.explicitLeave = true;

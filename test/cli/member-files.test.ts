@@ -65,7 +65,7 @@ describe('a plan in a file', () => {
     expect(made.stderr).toContain(`raftctl member apply ${file()}`);
   });
 
-  test('is carried out as it was made: the same request, bound to its configuration and its hash', async () => {
+  test('is applied as the same request, bound to its configuration and its hash', async () => {
     const run = await apply('--reason', 'OPS-412');
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
     const [dry, real] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
@@ -88,7 +88,7 @@ describe('a plan in a file', () => {
     expect(nodes[0].requests<ChangeMembersRequest>('changeMembers').every(({ dryRun }) => dryRun)).toBe(true);
   });
 
-  test('is refused with exit 10 where the server would do something else by now', async () => {
+  test('is refused with exit 10 if the server would now plan differently', async () => {
     const stale = new RaftctlError('E_CONFLICT', 'the plan is stale');
     nodes[0].onStream('changeMembers', () => telling(stale));
     expect((await apply()).exitCode).toBe(10);
@@ -104,7 +104,7 @@ describe('a plan in a file', () => {
     ['torn', (whole: string) => whole.slice(0, 300), 'it is truncated, or not JSON'],
     ['another one', () => '{"kind":"Change"}', 'it was not written by raftctl member plan'],
     ['of a later version', (whole: string) => whole.replace('raftctl/v1', 'raftctl/v2'), 'from another version'],
-  ])('is refused with exit 2 where the file is %s', async (_, damage, why) => {
+  ])('is refused with exit 2 if the file is %s', async (_, damage, why) => {
     writeFileSync(file(), damage(text(file())));
     const run = await apply();
     expect(run.exitCode).toBe(2);
@@ -112,14 +112,14 @@ describe('a plan in a file', () => {
     expect(run.stderr).toContain(why);
   });
 
-  test('may be laid out anew: only what it says is sealed', () => {
+  test('may be reformatted, since the checksum covers only its content', () => {
     const whole = text(file());
     const { sha256, ...rest } = JSON.parse(whole) as Record<string, unknown>;
     const turned = JSON.stringify({ sha256, ...Object.fromEntries(Object.entries(rest).reverse()) });
     expect(parsePlanFile('turned', turned)).toEqual(parsePlanFile('first', whole));
   });
 
-  test('has its own say: a flag of the plan is refused at apply', async () => {
+  test('cannot be overridden by flags of member apply', async () => {
     expect(await apply('--max-lag', '9')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--max-lag') });
   });
 });
@@ -137,12 +137,12 @@ describe('member plan', () => {
     expect(nodes[0].requests('changeMembers')[0]).toMatchObject({ ...request, dryRun: true });
   });
 
-  test('wants exactly one change', async () => {
+  test('requires exactly one change', async () => {
     expect((await make()).exitCode).toBe(2);
     expect((await make('--remove', '2', '--demote', '3')).exitCode).toBe(2);
   });
 
-  test('ends with exit 13 where something would change, if that is asked for', async () => {
+  test('exits with 13 with --detailed-exitcode if something would change', async () => {
     expect(await make('--remove', '2', '--detailed-exitcode')).toMatchObject({ exitCode: 13, stderr: '' });
     nodes[0].onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan, unchanged: true })));
     expect(await make('--remove', '2', '--detailed-exitcode')).toMatchObject({
@@ -160,21 +160,21 @@ describe('the members in a file', () => {
     expect(run.stdout).toBe(`3 voters and 1 learner written to ${yaml()}\n`);
   });
 
-  test('are as YAML what they are', async () => {
+  test('are exported as YAML', async () => {
     const { stdout } = await runCommand(MemberExport, 'member:export', at);
     expect(stdout).toBe(text(yaml()));
     expect(stdout).toContain('apiVersion: raftctl/v1\nkind: MemberSpec\n');
     expect(await parseSpec('it', stdout)).toMatchObject({ learners: [{ id: 4, name: 'n4' }] });
   });
 
-  test('are the same as those of the cluster that they were taken from', async () => {
+  test('match the cluster that they were exported from', async () => {
     expect(await diff('--detailed-exitcode')).toMatchObject({
       exitCode: 0,
       stdout: 'the cluster is as the file describes it\n',
     });
   });
 
-  test('differ by who is there and how, and the commands that help are named', async () => {
+  test('are compared by set and fields, with commands that apply the differences', async () => {
     edit((whole) => `${whole.replace('zone: z2', 'zone: a zone').replace('id: 4', 'id: 5')}    zone: z5\n`);
     const run = await diff();
     expect(run).toMatchObject({ exitCode: 0, stderr: '' });
@@ -206,7 +206,7 @@ describe('the members in a file', () => {
     });
   });
 
-  test('of another cluster are no measure for this one', async () => {
+  test('are refused if they describe another cluster', async () => {
     edit((whole) => whole.replace('c'.repeat(32), 'd'.repeat(32)));
     expect((await diff()).exitCode).toBe(3);
   });

@@ -32,7 +32,7 @@ describe('a data directory', () => {
   });
   const env = /^ENV {2}.* node 1 {3}transaction \d+\nMAP {2}/;
 
-  test('is shown with which database it is, and as of when', async () => {
+  test('is shown with its path and its last transaction', async () => {
     const { stdout, exitCode } = await runCommand(OfflineInfo, 'offline info', ['--data-dir', dataDir]);
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(env);
@@ -41,7 +41,7 @@ describe('a data directory', () => {
     expect(stdout).toMatch(/^5 {3}n5 {4}127\.0\.0\.5:1$/m);
   });
 
-  test('has entries, a hash, and nothing that is damaged', async () => {
+  test('has entries, a hash, and no damage', async () => {
     const entries = await runCommand(OfflineEntries, 'offline entries', ['--data-dir', dataDir, '--last', '1']);
     expect(entries.stdout).toMatch(env);
     expect(entries.stdout).toMatch(/^3 .*committed {2}put "key-3"/m);
@@ -51,7 +51,7 @@ describe('a data directory', () => {
     expect([check.exitCode, check.stdout]).toEqual([0, expect.stringMatching(/^sound: 2 entries, \d+ records of/m)]);
   });
 
-  test('is copied, and compacted only where its cluster was named', async () => {
+  test('can be copied, and compacted after confirmation', async () => {
     const to = join(temporaryFolder(), 'copy');
     const copy = await runCommand(OfflineCopy, 'offline copy', ['--data-dir', dataDir, '--out', to]);
     expect(copy.stdout).toContain(`copied and verified  ${to}`);
@@ -64,7 +64,7 @@ describe('a data directory', () => {
 });
 
 describe('snapshot restore', () => {
-  test('shows what comes of it before it is confirmed, and is carried out by one plan', async () => {
+  test('shows the plan before confirmation, and applies it', async () => {
     const { snapshot } = await node();
     const plan = (...more: string[]) =>
       runCommand(SnapshotRestorePlan, 'snapshot restore plan', [snapshot, '--node', '7=127.0.0.7:1', ...more]);

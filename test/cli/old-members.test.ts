@@ -44,7 +44,7 @@ describe('a restore that replaces a cluster', () => {
     );
   });
 
-  test('is warned of nodes that run without a leader, and of programs that do not say what they are', () => {
+  test('warns about nodes without a leader, and about unidentified programs if that risk is accepted', () => {
     expect(checkOldMembers(replacing, [])).toEqual([]);
     const silent = answer(3, { node: null, clusterId: null, reason: '10.0.0.3:7400 wants a certificate' });
     const warnings = checkOldMembers(
@@ -70,7 +70,7 @@ describe('a restore that replaces a cluster', () => {
 });
 
 describe('a restore that makes a copy', () => {
-  test('is warned in one sentence of addresses that are in use, by whatever', () => {
+  test('gets one warning for all addresses that are in use', () => {
     const elsewhere = answer(1, { address: '10.0.5.1:7400', leader: 1 });
     expect(checkOldMembers(copying, [elsewhere])).toEqual([]);
     const [warning, ...others] = checkOldMembers(copying, [answer(1, { leader: 1 }), answer(3, { clusterId: null })]);

@@ -18,11 +18,11 @@ test.each([
   [['-q'], 'yaml', 'quiet'],
   [['-q', '-o', 'json'], 'yaml', 'json'],
   [['--', '--json'], 'yaml', 'yaml'],
-] as const)('typed %j and RAFTCTL_OUTPUT=%s: the form is %s', (argv, exported, format) => {
+] as const)('typed %j and RAFTCTL_OUTPUT=%s: the format is %s', (argv, exported, format) => {
   expect(outputFormatOf(guessOutputFlags(argv), { RAFTCTL_OUTPUT: exported })).toBe(format);
 });
 
-test('a form that does not exist is refused, unless a flag goes before the variable', async () => {
+test('an unknown format in the variable is refused, unless a flag overrides it', async () => {
   vi.stubEnv('RAFTCTL_OUTPUT', 'bogus');
   const put = (...flags: string[]) => runCommand(KvPut, 'kv:put', ['a', '1', ...flags]);
   expect((await put()).stderr).toContain('RAFTCTL_OUTPUT: "bogus" is not one of table, wide');

@@ -44,7 +44,7 @@ const sent = () => nodes[0].requests<ChangeMembersRequest>('changeMembers')[0];
 const manual = { when: PromoteWhen.MANUAL, voterDownMs: 0 };
 const waits = '4 ready: waiting until an operator promotes 4: raftctl member promote 4';
 const fourth = ChangePlan.fromPartial({ ...plan, from: { voters: [1, 2, 3] }, to: { voters: [1, 2, 3, 4] } });
-/** A change that waits for somebody. */
+/** A change that waits for the operator. */
 const waiting = () =>
   record({
     request: { ...(record().request as ChangeMembersRequest), promotion: manual, maxRounds: 10 },
@@ -57,7 +57,7 @@ describe('a new voter', () => {
   const add = (...flags: string[]) =>
     runCommand(MemberAdd, 'member:add', ['127.0.0.1:1', '--id', '4', ...flags, ...at]);
 
-  test('that waits to be promoted is as far as the command goes, which says what comes next', async () => {
+  test('that waits for manual promotion ends the command, with the next step', async () => {
     nodes[0].onStream('changeMembers', () =>
       telling(event(ChangePhase.PLANNED, 'planned', { plan: fourth }), event(ChangePhase.READY, waits)),
     );
@@ -70,7 +70,7 @@ describe('a new voter', () => {
     expect(run.stderr).toContain('to continue: raftctl member promote 4   to roll back: raftctl member change abort');
   });
 
-  test('may wait for a voter to be down, of which the time is asked for', async () => {
+  test('can wait until a voter has been down for a given time', async () => {
     nodes[0].onStream('changeMembers', () =>
       telling(event(ChangePhase.PLANNED, 'planned', { plan: fourth }), event(ChangePhase.READY, 'ready')),
     );
@@ -80,7 +80,7 @@ describe('a new voter', () => {
     expect(await add('--voter', '--promote-when', 'voter-down')).toMatchObject({ exitCode: 2 });
   });
 
-  test('to be kept as a spare is a learner, with --voter or without', async () => {
+  test('stays a learner with --keep-spare, even with --voter', async () => {
     nodes[0].onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan, unchanged: true })));
     for (const flags of [['--keep-spare'], ['--voter', '--keep-spare']]) {
       await add(...flags);
@@ -97,7 +97,7 @@ describe('a new voter', () => {
 describe('member promote', () => {
   const promote = (...flags: string[]) => runCommand(MemberPromote, 'member:promote', [...flags, ...at]);
 
-  test('lets a change go on that waits for it, and follows that to its end', async () => {
+  test('resumes a waiting change, and follows it to its end', async () => {
     nodes[0].on('listChanges', () => ({ changes: [waiting()] }));
     nodes[0].on('promoteChange', () => ({ change: waiting() }));
     const goesOn = [
@@ -114,7 +114,7 @@ describe('member promote', () => {
     expect(sent()).toBeUndefined();
   });
 
-  test('names all that the change promotes at once', async () => {
+  test('must name all nodes that the change promotes', async () => {
     const both = { ...waiting(), to: { ...confState, voters: [1, 2, 3, 4, 5] } };
     nodes[0].on('listChanges', () => ({ changes: [both] }));
     const run = await promote('4', '--json');
@@ -122,7 +122,7 @@ describe('member promote', () => {
     expect(documentOf(run).errors).toMatchObject([{ code: 'E_CONFLICT', hint: 'raftctl member promote 4 5' }]);
   });
 
-  test('with --dry-run lets nothing go on', async () => {
+  test('resumes nothing with --dry-run', async () => {
     nodes[0].on('listChanges', () => ({ changes: [waiting()] }));
     const run = await promote('4', '--dry-run', '--json');
     expect(documentOf(run).data).toMatchObject({ id: changeId, phase: 'ready', dryRun: true });
@@ -130,7 +130,7 @@ describe('member promote', () => {
   });
 });
 
-test('member change status says what a change waits for, and how it was to be', async () => {
+test('member change status shows the promotion settings of a waiting change', async () => {
   const catchUp = [
     { id: 4, state: 'replicate', match: 50, lag: 0, rounds: 3, roundMs: 12, ready: true, required: true },
   ];

@@ -6,7 +6,7 @@ const data: RecoveredData = {
   ...{ backup: '/data/2.backup', snapshot: '/data/1.snap', lifted: [], others: [] },
 };
 
-test('recover apply says what it has lifted, and nothing of that where nothing was set', () => {
+test('recover apply lists the settings that it lifted, if any', () => {
   expect(recoveredText(data, 'rec.json')).not.toContain('lifted');
   const text = recoveredText({ ...data, lifted: ['drained', 'electionsPaused'] }, 'rec.json');
   expect(text).toMatch(/lifted +the node was drained: it may lead again\n/);

@@ -5,7 +5,7 @@ import { visibleLength } from '../../src/cli/terminal/table.js';
 import { planRecovery } from '../../src/recovery/index.js';
 import { collected, request } from '../recovery/collected.js';
 
-test('a recovery plan is read before it is confirmed: on a terminal in colour, and within its width', async () => {
+test('a recovery plan is coloured, escaped and wrapped for the terminal', async () => {
   const survivors = [
     collected({ id: 1, terms: [1, 1, 2, 2, 2], commit: 4, term: 9 }),
     collected({ id: 2, terms: [1, 1, 2], commit: 3 }),

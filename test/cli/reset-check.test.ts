@@ -9,7 +9,7 @@ const facts: ResetFacts = {
   ...{ isBegun: false, isFenced: false },
 };
 
-/** What the running cluster says of itself. */
+/** A view of the running cluster. */
 function view(voters: readonly number[], more: Partial<ClusterView> = {}): ClusterView {
   const confState = { voters: [...voters], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const rest = { ledBy: undefined, leader: undefined, nodes: [], absence: undefined, strangers: [] };

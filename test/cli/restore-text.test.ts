@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type RestoredData, restoredText } from '../../src/cli/recovery/restore.js';
 
-test('snapshot restore apply says for each of the other nodes what is typed there', () => {
+test('snapshot restore apply prints the command for each remaining node', () => {
   const data: RestoredData = {
     ...{ id: 1, role: 'voter', address: '10.0.0.1:7400', already: false, incarnation: 2, index: 8, term: 7 },
     ...{ backup: null, others: [2, 4] },

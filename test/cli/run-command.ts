@@ -1,19 +1,19 @@
 import { fileURLToPath } from 'node:url';
 import { type Command, Config } from '@oclif/core';
-import type { Envelope } from '../../src/cli/index.js';
+import type { Envelope } from '../../src/cli/command/documents.js';
 
-/** What a command left behind; bytes that are no text as latin1. */
+/** Output and exit code of a command. Binary output is decoded as latin1. */
 export interface CommandRun {
   readonly stdout: string;
   readonly stderr: string;
   readonly exitCode: number;
 }
 
-/** A folder without a command manifest: what a build has left there says nothing of the classes under test. */
+/** A folder without a command manifest, so that a stale build cannot affect the tests. */
 const root = fileURLToPath(new URL('.', import.meta.url));
 let config: Config | undefined;
 
-/** The configuration of the program without its commands and plugins: a test brings the class it runs. */
+/** An oclif configuration without commands and plugins. */
 export async function bareConfig(): Promise<Config> {
   config ??= await Config.load({
     root,
@@ -22,7 +22,7 @@ export async function bareConfig(): Promise<Config> {
   return config;
 }
 
-/** Runs one command class in this process, with what it writes and its exit code taken aside. */
+/** Runs a command class in this process, and captures its output and exit code. */
 export async function runCommand(
   command: typeof Command & { run(argv: string[], config: Config): Promise<unknown> },
   id: string,
@@ -54,7 +54,7 @@ export async function runCommand(
   }
 }
 
-/** The one document on stdout. Throws where there is none, or more than one. */
+/** Parses stdout. Throws unless it is exactly one document. */
 export function documentOf({ stdout }: CommandRun): Envelope {
   return JSON.parse(stdout) as Envelope;
 }

@@ -43,7 +43,7 @@ describe('a settings file', () => {
     expect(flags.reflection ?? false).toBe(false);
   });
 
-  test('gives way to what the command line names, in any of its forms', async () => {
+  test('is overridden by flags, in any spelling', async () => {
     const argv = ['--id', '4', '--listen=127.0.0.1:1', '--no-insecure'];
     expect(await settings(whole, argv)).toEqual([
       '--data-dir=/var/lib/raftctl',
@@ -52,7 +52,7 @@ describe('a settings file', () => {
     ]);
   });
 
-  test('may be empty, and then says nothing', async () => {
+  test('may be empty', async () => {
     expect(await settings('# nothing\n')).toEqual([]);
   });
 
@@ -69,7 +69,7 @@ describe('a settings file', () => {
     await expect(settings(text)).rejects.toMatchObject({ code: 'E_USAGE', message: expect.stringMatching(sentence) });
   });
 
-  test('that is not there is named', async () => {
+  test('is named in the error if it is missing', async () => {
     const missing = join(folder, 'none.yaml');
     await expect(settingsArguments(missing, [], known)).rejects.toMatchObject({
       code: 'E_USAGE',

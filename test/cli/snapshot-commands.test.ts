@@ -20,7 +20,7 @@ import { documentOf, runCommand } from './run-command.js';
 const folder = mkdtempSync(join(tmpdir(), 'raftctl-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** A snapshot of a cluster of one with these values in its hash table. */
+/** A snapshot of a single-node cluster with these keys and values. */
 function fileOf(name: string, values: Readonly<Record<string, string>>): string {
   const path = join(folder, name);
   const records = Object.entries(values).map(([key, value]) => ({
@@ -46,7 +46,7 @@ describe('snapshot save to standard output', () => {
     vi.unstubAllEnvs();
   });
 
-  /** Saves what the leader sends: these bytes, in two pieces. */
+  /** Runs the command against a leader that sends these bytes in two chunks. */
   function save(content: Buffer, ...flags: string[]) {
     nodes[0].onStream('saveSnapshot', async function* () {
       yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes: content.length }) } };
@@ -67,7 +67,7 @@ describe('snapshot save to standard output', () => {
     expect(existsSync('-')).toBe(false);
   });
 
-  test('ends with exit 14 where what comes is damaged, and writes no more of it', async () => {
+  test('stops writing at damage, and exits with 14', async () => {
     const content = Buffer.from(readFileSync(monday));
     content[120] = (content[120] ?? 0) ^ 1;
     const flipped = await save(content);
@@ -75,7 +75,7 @@ describe('snapshot save to standard output', () => {
     expect((await save(readFileSync(monday).subarray(0, -1))).exitCode).toBe(14);
   });
 
-  test('is refused where that is a terminal', () => {
+  test('is refused on a terminal', () => {
     expect(() => refuseTerminal({ isTTY: false })).not.toThrow();
     expect(() => refuseTerminal({ isTTY: true })).toThrow('a snapshot is not written to a terminal');
   });
@@ -86,7 +86,7 @@ test('-q prints the whole path of a file', async () => {
 });
 
 describe('snapshot inspect', () => {
-  test('shows what the file is of, and what is in it', async () => {
+  test('shows the origin and the content of a file', async () => {
     const { stdout, exitCode } = await runCommand(SnapshotInspect, 'snapshot inspect', [monday]);
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(/^ID {7}50-2$/m);
@@ -96,7 +96,7 @@ describe('snapshot inspect', () => {
     expect(stdout).toMatch(/^member {2}- {7}1 /m);
   });
 
-  test('ends with exit 14 where the file is damaged', async () => {
+  test('exits with 14 if the file is damaged', async () => {
     const path = join(folder, 'cut.snap');
     writeFileSync(path, snapshotFile({ index: 50, term: 2 }, []).subarray(0, -1));
     const run = await runCommand(SnapshotInspect, 'snapshot inspect', [path, '--json']);
@@ -105,7 +105,7 @@ describe('snapshot inspect', () => {
 });
 
 describe('snapshot decode', () => {
-  test('writes a document a line, and every digit of a number', async () => {
+  test('prints one document per line, and keeps every digit', async () => {
     const { stdout, exitCode } = await runCommand(SnapshotDecode, 'snapshot decode', [monday]);
     const lines = stdout.trimEnd().split('\n');
     expect([exitCode, lines.length]).toEqual([0, 3]);
@@ -114,7 +114,7 @@ describe('snapshot decode', () => {
     expect(JSON.parse(lines[2] ?? '')).toMatchObject({ type: 'member', id: 1, address: '10.0.0.1:7400', zone: null });
   });
 
-  test('is many documents, not one', async () => {
+  test('refuses single-document formats', async () => {
     const run = await runCommand(SnapshotDecode, 'snapshot decode', [monday, '--json']);
     expect([run.exitCode, documentOf(run).errors[0]?.message]).toEqual([
       2,
@@ -124,7 +124,7 @@ describe('snapshot decode', () => {
 });
 
 describe('snapshot diff', () => {
-  test('names what differs, and ends with exit 13 where that is asked for', async () => {
+  test('lists the differences, and exits with 13 with --detailed-exitcode', async () => {
     const run = await runCommand(SnapshotDiff, 'snapshot diff', [monday, tuesday]);
     expect(run.exitCode).toBe(0);
     expect(run.stdout).toMatch(/^~ kv {2}app\/colour .*\n\+ kv {2}app\/shape .*\n- kv {2}app\/size .*\n1 key added/);
@@ -135,7 +135,7 @@ describe('snapshot diff', () => {
     expect([same.exitCode, same.stdout]).toEqual([0, 'no differences   index 50 -> 50\n']);
   });
 
-  test('writes each difference on a line of its own, the counts last', async () => {
+  test('prints one line per difference, then the counts', async () => {
     const { stdout } = await runCommand(SnapshotDiff, 'snapshot diff', [monday, tuesday, '-o', 'ndjson']);
     const documents = stdout
       .trimEnd()

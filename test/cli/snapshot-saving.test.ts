@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-/** What a node sends of a snapshot with this content; the last of it after `go`. */
+/** The parts of a snapshot with this content. The last part waits for `go`. */
 async function* partsOf(content: string, go: Promise<void> = Promise.resolve()): AsyncGenerator<SaveSnapshotResponse> {
   const chunk = (text: string) => SaveSnapshotResponse.create({ part: { $case: 'chunk', value: Buffer.from(text) } });
   yield SaveSnapshotResponse.create({
@@ -26,15 +26,15 @@ async function* partsOf(content: string, go: Promise<void> = Promise.resolve()):
 
 const verify = async () => ({ info: { index: 1, term: 1 } });
 
-test('no file is called - because somebody meant standard output', async () => {
+test('a file named - is never created', async () => {
   const refusal = { code: 'E_USAGE', message: 'this is written to a file, and not to standard output' };
   await expect(refuseToOverwrite('-', false)).rejects.toMatchObject(refusal);
   await expect(writeWholeFile('-', 0o600, async () => undefined)).rejects.toMatchObject(refusal);
   expect(() => writeNewFile('-', 'a key', 0o600)).toThrow(refusal.message);
 });
 
-describe('a snapshot is saved', () => {
-  test('by two under one name, and neither writes into what the other has verified', async () => {
+describe('saving a snapshot', () => {
+  test('twice at once under one name corrupts neither file', async () => {
     const path = join(folder, 'prod.snap');
     let go = () => {};
     const slow = saveSnapshotFile(path, partsOf('slow', new Promise((resolve) => (go = resolve))), verify);
@@ -46,7 +46,7 @@ describe('a snapshot is saved', () => {
     expect(readdirSync(folder)).toEqual(['prod.snap']);
   });
 
-  test('neither without a name nor in the place of a folder', async () => {
+  test('is refused for an empty name or a folder', async () => {
     await expect(refuseToOverwrite('', true)).rejects.toMatchObject({ code: 'E_USAGE' });
     const path = join(folder, 'folder');
     mkdirSync(path);

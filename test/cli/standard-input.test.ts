@@ -9,7 +9,7 @@ let stdin: Readable;
 
 beforeEach(() => {
   bareEnvironment();
-  // The parser remembers here what it has read.
+  // oclif caches stdin here.
   vi.stubGlobal('oclif', {});
   stdin = Readable.from(['3\n']);
   Object.defineProperty(process, 'stdin', { value: stdin, configurable: true });

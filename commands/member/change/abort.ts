@@ -18,7 +18,7 @@ export default class MemberChangeAbort extends ClusterCommand<typeof MemberChang
   static override kind = 'ChangeStatus';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { data, error } = await abortChange(await this.connect(), this.args.id ?? '', this.flags, this.progress);
     this.fail(error);
     return changeStatusOutput(data, this.tableOptions.width);

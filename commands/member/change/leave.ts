@@ -15,7 +15,7 @@ export default class MemberChangeLeave extends ClusterCommand<typeof MemberChang
   static override kind = 'Configuration';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const { configIndex, confState } = await client.changes.leave(this.args.id ?? '');
     const data = toConfigData(configIndex, confState);

@@ -14,7 +14,7 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
   static override flags = { limit: numberFlag({ description: 'show at most N changes', min: 1 }) };
   static override kind = 'ChangeList';
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const changes = (await client.changes.list(this.flags.limit)).map(toRecordData);
     const text = changes.length === 0 ? 'no changes yet' : () => changeListText(changes, this.wide, this.tableOptions);

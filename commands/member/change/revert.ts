@@ -16,7 +16,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
   ];
   static override args = { id: Args.string({ description: 'id of the change' }) };
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const { record } = await fetchChange(client, this.args.id ?? '');
     const target = reversal(record, await client.listMembers());

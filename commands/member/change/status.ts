@@ -15,7 +15,7 @@ export default class MemberChangeStatus extends ClusterCommand<typeof MemberChan
   static override flags = { watch: Flags.boolean({ description: 'print every update until the change ends' }) };
   static override kind = 'ChangeStatus';
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     let { data, end } = await fetchChange(client, this.args.id ?? '');
     if (this.flags.watch) {

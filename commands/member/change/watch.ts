@@ -18,7 +18,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
   static override flags = { 'wait-timeout': waitFlags['wait-timeout'] };
   static override kind = 'ChangeStatus';
 
-  override async execute() {
+  async execute() {
     const client = await this.connect();
     const { data: before, end: ended } = await fetchChange(client, this.args.id ?? '');
     if (before.endedAt !== null) {

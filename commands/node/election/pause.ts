@@ -16,7 +16,7 @@ export default class NodeElectionPause extends ClusterCommand<typeof NodeElectio
   static override kind = 'Elections';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     return setElections(await this.connect(), this.args.id, true);
   }
 }

@@ -15,7 +15,7 @@ export default class NodeElectionResume extends ClusterCommand<typeof NodeElecti
   static override kind = 'Elections';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     return setElections(await this.connect(), this.args.id, false);
   }
 }

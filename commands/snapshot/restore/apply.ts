@@ -25,14 +25,18 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
   static override kind = 'RestoreApply';
   static override mutating = true;
 
-  override async execute() {
+  async execute() {
     const { 'data-dir': dataDir, 'backup-dir': backupDir, snapshot: file, id: nodeId, confirm } = this.flags;
     const { plan: planFile } = this.args;
     const plan = openDocument('RestorePlan', await readDocumentFile(planFile), planFile);
     await confirmName(restoreConfirmedBy(plan), `apply ${planFile} to ${dataDir}`, confirm);
     const { applyRestore } = await import('../../../src/daemon/offline/index.js');
     const node = await applyRestore(plan, {
-      ...{ dataDir, backupDir, file, nodeId, planId: plan.sha256 },
+      dataDir,
+      backupDir,
+      file,
+      nodeId,
+      planId: plan.sha256,
       onStep: (step) => this.progress(`  ${restoreStepText[step]}`),
     });
     this.cluster = { id: plan.clusterId, name: plan.clusterName, incarnation: node.incarnation };

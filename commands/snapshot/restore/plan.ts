@@ -32,15 +32,19 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   };
   static override kind = 'RestorePlan';
 
-  override async execute() {
+  async execute() {
     const { readRestorable, restoredSha256 } = await import('../../../src/daemon/offline/snapshot-files.js');
     const { node: voters, learner: learners, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);
     const facts = await readRestorable(snapshot);
     const plan = planRestore(facts, {
-      ...{ voters, learners, latestIncarnation: this.flags['latest-incarnation'], reason },
-      ...{ by: localUser(), createdAt: new Date().toISOString() },
+      voters,
+      learners,
+      latestIncarnation: this.flags['latest-incarnation'],
+      reason,
+      by: localUser(),
+      createdAt: new Date().toISOString(),
       newCluster: isSame ? undefined : newCluster(name),
     });
     const found = await probeAddresses([...facts.members, ...plan.members], this.flags);

@@ -49,7 +49,7 @@ export function parseClientCertificate(text: string) {
 }
 
 /**
- * Creates certificates, and their CA if there is none yet. It never overwrites a file.
+ * Creates certificates, and their CA unless it exists. It never overwrites a file.
  * @throws RaftctlError E_CONFLICT if a file exists, E_USAGE for an invalid plan or folder
  */
 export function createCerts(plan: CertsPlan, now: Date) {

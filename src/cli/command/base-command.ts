@@ -66,16 +66,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   readonly #warnings: Warning[] = [];
 
   /** Does the work. A command that streams its output returns nothing. */
-  protected execute?(): Promise<Output | undefined> | Promise<void>;
-
-  // Until all commands implement execute().
-  protected text?(data: unknown): string | Promise<string>;
-  protected names?(data: unknown): readonly string[];
-  protected override async _run<R>(): Promise<R> {
-    const data = await super._run<R>();
-    if (data) await this.#print({ data, text: () => this.text?.(data) ?? '', names: this.names?.(data) ?? [] });
-    return data;
-  }
+  protected abstract execute(): Promise<Output | undefined> | Promise<void>;
 
   override async init(): Promise<void> {
     await super.init();
@@ -89,10 +80,9 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     if (this.format === 'table' && flags['output'] === undefined) refuseUnknownFormat(process.env);
   }
 
-  async run(): Promise<unknown> {
-    const output = await this.execute?.();
+  async run(): Promise<void> {
+    const output = await this.execute();
     if (output !== undefined) await this.#print(output);
-    return undefined;
   }
 
   /** If there is an error, prints it after the output and exits with its code. The first error wins. */
@@ -109,10 +99,6 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   /** Adds a warning to the document only. */
   protected note(warning: Warning): void {
     this.#warnings.push(warning);
-  }
-
-  protected get notes(): readonly Warning[] {
-    return this.#warnings;
   }
 
   /** Adds a warning to the document, and prints it on stderr. */

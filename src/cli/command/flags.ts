@@ -46,7 +46,6 @@ export function inGroup<All extends Interfaces.FlagInput>(helpGroup: string, fla
 }
 
 export const idArg = Args.custom<number>({ parse: async (text) => parseId(text) });
-export const idsArg = idArg;
 export const idFlag = flagType('ID', parseId);
 export const idSetFlag = flagType('ID,…|none', parseIdSet);
 export const addressFlag = flagType('HOST:PORT', normalizeAddress);

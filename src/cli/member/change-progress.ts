@@ -4,7 +4,7 @@ import { escapeControl } from '../terminal/style.js';
 import { formatBytes, formatDuration, formatIds } from '../terminal/units.js';
 import { type ChangeStatusData, hasEnded, outlineOf, type SetsData } from './change-data.js';
 
-/** What a watcher knows about a change, built from its events. */
+/** The progress of a change, built from its events. */
 export class ChangeProgress {
   plan: ReturnType<typeof outlineOf> | undefined;
   /** The phases so far. The last one is the current phase. */
@@ -51,7 +51,7 @@ export class ChangeProgress {
 /** A node that is catching up, with the largest lag seen so far. */
 type CatchUpView = CatchUp & { readonly lagMax: number };
 
-/** A new plan is summarized by its checks. A recorded plan has none. */
+/** A new plan is summarized by its checks. Recorded plans lack them. */
 function eventText({ plan, text }: ChangeMembersResponse): string {
   if (plan === undefined || plan.checks.length === 0) return text;
   const warnings = plan.checks.filter(({ status }) => checkNames[status] === 'warn').length;
