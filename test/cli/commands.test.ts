@@ -26,7 +26,7 @@ afterEach(() => vi.unstubAllEnvs());
 test('a hint that would go to the exported cluster gets one note about -e', async () => {
   const nodes = await startTrio();
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
-  nodes[0].on('get', () => {
+  nodes[0].on('get', async () => {
     throw new RaftctlError('E_NOT_FOUND', 'not found', { hint: 'raftctl kv list' });
   });
   const advice = async (address: string) => {
