@@ -119,7 +119,7 @@ export const exitMeanings: Readonly<Record<keyof typeof ExitCode, string>> = {
   unknownOutcome: 'sent, and the result is not known',
   pending: 'accepted, not finished',
   refused: 'a check failed; nothing was changed',
-  conflict: 'somebody else was first, or it is in use',
+  conflict: 'a concurrent change came first, or it is in use',
   notConfirmed: 'a confirmation is needed and was not given',
   partial: 'some targets are done, others not',
   differs: 'what is there differs from what is wanted',

@@ -26,8 +26,8 @@ afterEach(() => vi.unstubAllEnvs());
 test('a hint that would go to the exported cluster gets one note about -e', async () => {
   const nodes = await startTrio();
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
-  nodes[0].on('get', async () => {
-    throw new RaftctlError('E_NOT_FOUND', 'not found', { hint: 'raftctl kv list' });
+  nodes[0].on('get', () => {
+    return new RaftctlError('E_NOT_FOUND', 'not found', { hint: 'raftctl kv list' });
   });
   const advice = async (address: string) => {
     const { stderr } = await runCommand(KvGet, 'kv:get', ['key', '-e', address, '--timeout', '2s']);

@@ -2,7 +2,7 @@ import type { ClusterView } from '../../client/index.js';
 import { membersIn } from './configuration.js';
 
 /** One clock, compared with the reference clock. */
-interface ClockData {
+export interface ClockData {
   /** Null for the machine that runs the command. */
   readonly node: number | null;
   readonly name: string;

@@ -1,4 +1,4 @@
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { type RaftctlError, usageError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import { type ColorChoice, colorChoices } from '../terminal/style.js';
 import { type OutputFormat, outputFormats, outputVariable } from './flags.js';

@@ -100,7 +100,7 @@ function isWhole(value: unknown): value is number {
 }
 
 /** `data` of `member diff`. */
-interface MemberDiffData {
+export interface MemberDiffData {
   readonly same: boolean;
   readonly differences: readonly MemberDifference[];
   /** Commands that make the cluster match the file, in order. */

@@ -6,7 +6,7 @@ import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, memberAddressFlag } from '../command/flags.js';
 import { phaseNames, resultNames } from '../command/wire-names.js';
 import { type SetsData, toSets } from './change-data.js';
-import { type ChangeTarget, spareFlag } from './change-flags.js';
+import type { ChangeTarget, spareFlag } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';
 
 /** Flags of `member change`. A list that is not given stays the same. */

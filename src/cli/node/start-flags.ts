@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { type RaftctlError, usageError } from '../../base/errors.js';
 import {
   addressFlag,
   addressListFlag,

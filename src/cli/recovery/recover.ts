@@ -145,7 +145,7 @@ export function recoveredText(data: RecoveredData, planFile: string): string {
   ].join('\n');
 }
 
-interface RecoveryCheck {
+export interface RecoveryCheck {
   readonly id: 'nodes-up' | 'incarnation' | 'configuration' | 'leader' | 'lost-absent';
   readonly ok: boolean;
   readonly message: string;
