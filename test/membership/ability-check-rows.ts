@@ -17,7 +17,7 @@ const knows = (...known: string[]): SaidFacts => ({
   abilities: { features: known, certificateNames: [] },
 });
 
-/** TLS, as far as these rows need it: a certificate is for the addresses that it names. */
+/** A minimal model of TLS: a certificate is valid for the addresses that it names. */
 const overTls: Partial<PlanningFacts> = {
   certificateMismatch: (address, names) => (names.includes(address) ? undefined : 'no such name'),
 };

@@ -281,7 +281,7 @@ describe('a plan is refused', () => {
     expect(planned.refusal).toBeUndefined();
   });
 
-  it('by a node that would not understand the log, whatever risk is accepted', () => {
+  it('if a node would not understand the log, even with all risks accepted', () => {
     const old = says(4, { abilities: { features: [], certificateNames: [] } });
     expect(codeOf(old, { learners: [4], peers: [4] })).toBe('E_REFUSED');
     const risked = () => codeOf(old, { learners: [4], peers: [4], acceptRisks: ['feature-compat'] });
@@ -351,7 +351,7 @@ describe('a plan is refused', () => {
     const planned = plan(healthy(learner, silent), wanted);
     expect(verdictOf(planned, 'learner-ready')).toBe('fail: n4 has an empty log and cannot become a voter');
     expect(planned.refusal).toMatchObject({ code: 'E_REFUSED', hint: 'fix the cause: this cannot be accepted' });
-    // A new leader has heard nothing of it either; but the cluster knows its data directory.
+    // A new leader has not heard from this node either, but the cluster knows its data directory.
     const members = healthy(learner).members.map((one) => (one.id === 4 ? { ...one, instance: directory('4') } : one));
     const dead = plan(healthy(learner, { ...silent, members }), wanted);
     expect(verdictOf(dead, 'learner-ready')).toBe('fail: n4 is not live');

@@ -8,7 +8,7 @@ export function member(id: number): Member {
   return { id, name: `n${id}`, address: `10.0.0.${id}:7400`, addedIndex: 1 };
 }
 
-/** A healthy cluster with a steady leader, node 1 unless said otherwise, if all nodes are live and level. */
+/** A healthy cluster: all nodes are live and caught up. Node 1 leads by default. */
 export function healthy(sets: Partial<ConfState>, differs: Partial<PlanningFacts> = {}): PlanningFacts {
   const confState = ConfState.create(sets);
   const ids = [

@@ -16,7 +16,7 @@ class Journey {
   leader: number;
   failedHandOvers = 0;
   isReady = true;
-  /** Left out: as soon as all are ready. */
+  /** By default, new voters are promoted as soon as all are ready. */
   isAcknowledged: boolean | undefined;
   readonly log: string[] = [];
 

@@ -34,7 +34,7 @@ describe('the plan of --voters 1,3 --learners 4,5', () => {
     ]);
   });
 
-  it('knows a target of the same nodes that tolerates more', () => {
+  it('suggests a target with the same nodes and a higher tolerance', () => {
     expect(planned.plan.instead).toBe('--voters 1,3,4 --learners 5');
   });
 
@@ -49,7 +49,7 @@ describe('the plan of --voters 1,3 --learners 4,5', () => {
 });
 
 describe('the steps of a plan', () => {
-  it('let a new voter learn before it votes', () => {
+  it('add a new voter as a learner first', () => {
     const planned = plan(healthy(three), { voters: [1, 3, 4], learners: [5], peers: [4, 5] });
     expect(stepsOf(planned)).toEqual([
       'ADDING_LEARNERS add learners 4,5: 2 simple changes, committed by 2 of {1,2,3}',
@@ -82,7 +82,7 @@ describe('the steps of a plan', () => {
     );
   });
 
-  it('hand leadership over to a new voter once it is one', () => {
+  it('transfer leadership to a new voter after its promotion', () => {
     const planned = plan(healthy({ voters: [1], learners: [2] }), { voters: [1, 2], leaderAfter: 2 });
     expect(stepsOf(planned).slice(1)).toEqual([
       'CHANGING promote learner 2: one simple change, committed by 1 of {1}',

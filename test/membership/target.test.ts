@@ -53,13 +53,13 @@ describe('the target of a change', () => {
     expect(attempt).toThrow(expect.objectContaining({ code: 'E_USAGE' }));
   });
 
-  it('takes an address from what a node announced of itself', () => {
+  it('uses the address that a node has announced', () => {
     const announced = [{ id: 5, name: 'new', address: 'elsewhere:1', addedIndex: 0 }];
     const planned = plan(healthy({ voters: [1] }, { announced }), { learners: [5] });
     expect(planned.target.members).toEqual([{ id: 5, name: 'new', address: 'elsewhere:1', addedIndex: 0 }]);
   });
 
-  it('does not take one address for two nodes', () => {
+  it('refuses the same address for two nodes', () => {
     const peers = [{ id: 5, name: '', address: '10.0.0.2:7400', addedIndex: 0 }];
     const wanted = { ...request({ learners: [4, 5] }), peers };
     expect(() => planChange(cluster, wanted)).toThrow('nodes 2 and 5 have the same address, 10.0.0.2:7400');

@@ -43,7 +43,7 @@ describe('the tolerance of a configuration', () => {
     expect([1, 2, 3, 4, 5, 6, 7].map(majority)).toEqual([1, 2, 2, 3, 3, 4, 4]);
   });
 
-  it('a very large configuration is answered, if not with every cut', () => {
+  it('a very large configuration gets a result, which may omit some cuts', () => {
     const voters = Array.from({ length: 63 }, (_, at) => at + 1);
     expect(tolerance([voters], new Set(voters))).toBe(31);
     expect(minimalCuts([voters], new Set(voters)).every((cut) => cut.length === 32)).toBe(true);
@@ -108,7 +108,7 @@ describe('compared with brute force', () => {
     expect(compared).toBe(31 * 31 * 32);
   });
 
-  it('all joint configurations of up to 7 nodes but for the names of the nodes, with every subset of them live', () => {
+  it('all joint configurations of up to 7 nodes, ignoring ids, with every subset of the nodes live', () => {
     let compared = 0;
     for (let nodes = 0; nodes <= 7; nodes += 1) {
       for (let onlyOutgoing = 0; onlyOutgoing <= nodes; onlyOutgoing += 1) {
@@ -137,7 +137,7 @@ describe('compared with brute force', () => {
     fc.assert(property, { numRuns: 5000 });
   });
 
-  it('losing a minimal cut stops writes, and sparing one of it does not', () => {
+  it('losing a minimal cut stops writes, and losing all but one of its nodes does not', () => {
     const half = fc.integer({ min: 1, max: 127 });
     fc.assert(
       fc.property(half, half, (outgoing, incoming) => {

@@ -63,7 +63,7 @@ describe('the outcome of a situation', () => {
 /** The states of a node: in neither half, in one, or in both; down or live. */
 const places = ['in', 'out', 'both'].flatMap((half) => [true, false].map((alive) => ({ half, alive })));
 
-/** All configurations of up to `count` nodes, up to the names of the nodes: those of one kind are alike. */
+/** All configurations of up to `count` nodes, ignoring ids. */
 function* configurations(count: number, from = 0): Iterable<{ half: string; alive: boolean }[]> {
   yield [];
   if (count === 0) return;

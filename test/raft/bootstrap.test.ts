@@ -8,7 +8,7 @@ import { stateOf } from './state-of.js';
 
 const peers = [1, 2, 3].map((id) => ({ id, context: bytes(`address of ${id}`) }));
 
-/** Three nodes that begin a group, and one that knows of none. */
+/** Three nodes that bootstrap a group, and one without a configuration. */
 function begun(): Network {
   const network = new Network();
   for (const id of [1, 2, 3]) network.addStranger(id).node.bootstrap(peers);

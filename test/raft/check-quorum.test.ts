@@ -5,7 +5,7 @@ import { message, Network, Peer, storageWith, testConfig } from './network.js';
 
 const checkQuorum = { checkQuorum: true };
 
-/** Lets this much time pass at a node that hears nothing. */
+/** Ticks a node that receives no messages. */
 function wait(network: Network, id: number, ticks: number): void {
   for (let i = 0; i < ticks; i++) network.node(id).tick();
 }
@@ -20,7 +20,7 @@ function led(settings = {}): Network {
 }
 
 describe('a leader with check-quorum', () => {
-  test('stays with a majority, learners and non-members not counted', () => {
+  test('keeps leading with a majority, and does not count learners or non-members', () => {
     const network = Network.of({ voters: [1, 2, 3], learners: [4, 5] }, checkQuorum);
     network.campaign(1);
     network.isolate(2);
@@ -89,7 +89,7 @@ describe('the lease that followers keep', () => {
     wait(network, 2, 9);
     network.campaign(3);
     expect(network.node(3).raft.role).toBe('candidate');
-    // The election timeout, not the randomised one, is the measure.
+    // The lease lasts for the base election timeout, not the randomised one.
     wait(network, 2, 1);
     expect(network.node(2).raft.role).toBe('follower');
     network.campaign(3);
@@ -138,7 +138,7 @@ describe('the lease that followers keep', () => {
     expect(network.leader.raft.id).toBe(3);
   });
 
-  test('a voter that does not know yet that it is one does not campaign, and follows', () => {
+  test('a node that does not know of its promotion follows, and does not campaign', () => {
     const network = Network.ofVoters(2, checkQuorum);
     network.node(2).applyConfChange({ id: 0, changeType: 1, nodeId: 2, context: EMPTY });
     expect(network.node(2).raft.promotable).toBe(false);
@@ -186,7 +186,7 @@ describe('the lease that followers keep', () => {
     expect(network.leader.raft.id).toBe(3);
   });
 
-  test('an old leader of a lower term learns of the new one by an empty answer, and only if one of the two options is on', () => {
+  test('an empty response tells an old leader the new term, only with check-quorum or pre-vote', () => {
     for (const [settings, answers] of [
       [{}, 0],
       [checkQuorum, 1],

@@ -22,7 +22,7 @@ function committedAfter(log: readonly number[], matches: readonly number[]): num
 
 describe('committing', () => {
   test.each([
-    // log before; last index acknowledged by each voter, the leader first, whose no-op is the entry behind the log
+    // Columns: the log before the leader's no-op; the last acknowledged index of each voter, the leader first.
     ['alone', [], [1], 1],
     ['alone, with an older entry', [1], [2], 2],
     ['two: the lower counts', [1], [2, 1], 0],
@@ -65,7 +65,7 @@ describe('committing', () => {
     for (const id of [1, 2, 3, 4, 5]) expect(network.peer(id).commands).toEqual(['a']);
   });
 
-  test('a member that is removed is no longer waited for, from when that is applied', () => {
+  test('a removed member stops counting once its removal is applied', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }));
     peer.node.campaign();
     peer.work();
@@ -282,7 +282,7 @@ describe('group commit (raft-rs)', () => {
     expect(knobs.checkGroupCommitConsistent()).toBe(consistent);
   });
 
-  test('what is committed already stays so when group commit is switched on', () => {
+  test('enabling group commit does not lower the commit index', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);

@@ -35,7 +35,7 @@ describe.each([
     expect(network.leader.raft.id).toBe(2);
   });
 
-  test('leadership goes round: each node in turn is elected over the one before', () => {
+  test('each node in turn is elected and replaces the previous leader', () => {
     const network = Network.ofVoters(3, { preVote });
     for (const id of [1, 2, 3, 1, 2, 3]) {
       network.campaign(id);
@@ -112,7 +112,7 @@ describe('competing candidates', () => {
     expect(standing(network)).toEqual(['leader of 1', 'follower of 1', 'follower of 1']);
   });
 
-  test('a candidate that hears from the leader of its term concedes, and takes what the leader has', () => {
+  test('a candidate that hears from the leader of its term concedes, and accepts its entries', () => {
     const network = Network.ofVoters(3);
     network.isolate(1);
     network.campaign(1);
@@ -163,7 +163,7 @@ describe('competing candidates', () => {
     network.tick(3, 40);
     expect(standing(network)).toEqual(['follower of 2', 'leader of 2', 'pre-candidate of 1']);
     network.recover();
-    // Only 2 is gone now. 3 is behind in term and log: told of the term it does not disturb, and 1 is elected.
+    // Only 2 is down now. 3 has an older term and log. It learns the term without disrupting, and 1 is elected.
     network.isolate(2);
     network.campaign(3);
     expect(standing(network)[2]).toBe('follower of 2');
@@ -202,7 +202,7 @@ describe('changing over to pre-vote', () => {
     expect(network.leader.raft.term).toBeGreaterThan(5);
   });
 
-  test('the one that is stuck at a higher term is freed by its leader’s step down', () => {
+  test('a node stuck at a higher term rejoins after the leader steps down', () => {
     const network = migrating();
     network.campaign(3);
     network.tick(1);
@@ -251,7 +251,7 @@ describe('asking for a vote', () => {
   });
 
   test.each<StateRole>(['follower', 'pre-candidate', 'candidate', 'leader'])(
-    'a %s that hears of a higher term follows in it, knowing a leader only if one spoke',
+    'a %s that sees a higher term becomes a follower, and knows the leader only if it sent the message',
     (role) => {
       for (const msgType of [MessageType.REQUEST_VOTE, MessageType.APPEND]) {
         const network = Network.ofVoters(3, { preVote: role === 'pre-candidate' });

@@ -68,7 +68,7 @@ describe('a node that is asked for its pre-vote by one with an older log', () =>
     network.isolate(3);
     network.propose(1, 'only here and there');
     network.recover();
-    // In the same term: a request for a later one is not even looked at.
+    // Use the same term: a request for a later term would be ignored.
     const { term } = network.node(2).raft;
     network.deliver(message(MessageType.REQUEST_PRE_VOTE, { from: 3, to: 2, term, index: 1, logTerm: 1 }));
     network.tick(2);

@@ -93,7 +93,7 @@ describe('campaigning', () => {
     expect(network.node(1).raft.role).toBe('candidate');
   });
 
-  test('a stale vote for oneself, of an election that is over, is ignored', () => {
+  test('a node ignores its own vote from an earlier election', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
     peer.node.campaign();
     const first = peer.node.ready();

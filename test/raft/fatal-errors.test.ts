@@ -62,7 +62,7 @@ describe('a fatal error of the log', () => {
       'storage failed to give entries: the disk is gone',
     );
     expectFatal(() => over({ snapshot: broken }).snapshot(0, 2), 'storage failed to give a snapshot: the disk is gone');
-    // An answer that may come later is one only to a reader that can wait.
+    // Storage may defer its answer only if the reader can wait.
     expect(() => over({ entries: later }).slice(1, 3, NO_LIMIT, sync)).toThrow('storage failed to give entries: ');
     expect(() => over({ entries: later }).slice(1, 3, NO_LIMIT, { ...sync, canAsync: true })).toThrow(
       LogTemporarilyUnavailableError,
@@ -71,7 +71,7 @@ describe('a fatal error of the log', () => {
 });
 
 describe('a fatal error for a Ready out of order', () => {
-  /** A node that has just come to lead, with a Ready to give. */
+  /** A newly elected leader with a pending Ready. */
   function node() {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1] }));
     peer.node.campaign();

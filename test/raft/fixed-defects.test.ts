@@ -65,7 +65,7 @@ describe('defects of raft-rs', () => {
     expect(network.node(2).raft.tracker.conf.toString()).toBe('voters=(1 2 3) learners=(4)');
   });
 
-  test('D4: a peer that has everything and was unreachable is back in the stream after one heartbeat, without a new entry', () => {
+  test('D4: an up-to-date peer that was unreachable returns to replicate after one heartbeat', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     network.node(1).reportUnreachable(2);
@@ -87,7 +87,7 @@ describe('defects of raft-rs', () => {
     expect(network.peer(2).commands).toEqual(['a', 'b', 'c']);
   });
 
-  test('D6: a member that comes to an empty log starts at its first entry', () => {
+  test('D6: a member added to an empty log starts at the first entry', () => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1] }));
     node.applyConfChange(change('v2'));
     expect(node.raft.raftLog.lastIndex()).toBe(0);
@@ -143,7 +143,7 @@ describe('defects of raft-rs', () => {
     }
   });
 
-  test('D10: a peer that reached the log by another snapshot than the one it was sent continues', () => {
+  test('D10: a peer continues if it caught up by a different snapshot than the one sent', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);
@@ -165,7 +165,7 @@ describe('defects of raft-rs', () => {
     expect([progress?.state, progress?.matched]).toEqual(['replicate', 4]);
   });
 
-  test('D11: the limit for applying ahead of the disk counts from the configuration on, for every leader', () => {
+  test('D11: the configured limit for applying unpersisted entries holds for every leader', () => {
     const network = Network.ofVoters(3, { maxApplyUnpersistedLogLimit: 7 });
     for (const id of [1, 2]) {
       network.campaign(id);
@@ -208,7 +208,7 @@ describe('defects of raft-rs', () => {
     for (const id of [1, 2, 3]) expect(network.peer(id).commands).toEqual(['x']);
   });
 
-  test('D15: a follower that has the log just up to where it was compacted needs no snapshot', () => {
+  test('D15: a follower whose log ends at the compacted index needs no snapshot', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.propose(1, 'a');

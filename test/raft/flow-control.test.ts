@@ -4,7 +4,7 @@ import type { Config } from '../../src/raft/config.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { bytes, message, Network, Peer, storageWith, testConfig } from './network.js';
 
-/** A leader of {1, 2} whose peer has everything, and what it sends that peer from now on. */
+/** A leader of {1, 2} with an up-to-date peer, and its later messages to that peer. */
 function leading(settings: Partial<Config> = {}): { peer: Peer; appends: () => Message[] } {
   const peer = new Peer(testConfig(1, settings), storageWith({ voters: [1, 2] }));
   peer.node.campaign();
@@ -90,7 +90,7 @@ describe('a peer that is probed', () => {
     expect(lengths(appends())).toEqual([3]);
   });
 
-  test('and has everything: the answer to one empty append brings it back to the stream', () => {
+  test('returns to replicate after one empty append if it is up to date', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     network.node(1).reportUnreachable(2);
@@ -114,7 +114,7 @@ describe('a peer that is probed', () => {
 });
 
 describe('sending the commit index', () => {
-  test('a follower that has all is told once', () => {
+  test('an up-to-date follower gets it once', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.sent.length = 0;
@@ -140,7 +140,7 @@ describe('sending the commit index', () => {
     expect([...network.node(2).raft.tracker.conf.learners]).toEqual([4]);
   });
 
-  test('a heartbeat tells no more than the peer is known to have', () => {
+  test('a heartbeat caps it at the peer’s matched index', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(3);
@@ -166,7 +166,7 @@ describe('options of raft-rs', () => {
     expect(more).toEqual([]);
   });
 
-  test('adjustMaxInflightMsgs: a smaller window drops nothing; none at all disables the peer', () => {
+  test('adjustMaxInflightMsgs: a smaller window drops nothing, and size 0 disables the peer', () => {
     const { peer, appends } = leading({ maxInflightMsgs: 4 });
     propose(peer, 3);
     appends();
@@ -186,7 +186,7 @@ describe('options of raft-rs', () => {
     peer.node.knobs.adjustMaxInflightMsgs(99, 1);
   });
 
-  test('entries that storage fetches in the background go out when they are there, if this node still leads', () => {
+  test('entries fetched in the background are sent when available, if this node still leads', () => {
     const { peer, appends } = leading();
     propose(peer, 2);
     appends();
@@ -225,7 +225,7 @@ describe('the quota of uncommitted proposals', () => {
     expect(network.peer(3).commands.at(-1)).toBe('fits again');
   });
 
-  test('a change that was dropped for it is not waited for', () => {
+  test('a change that it drops does not count as pending', () => {
     const { peer } = leading({ maxUncommittedSize: 4, maxSizePerMsg: 4 });
     propose(peer);
     const before = peer.node.raft.pendingConfIndex;

@@ -12,7 +12,7 @@ function held(): Network {
   return network;
 }
 
-test('groups that are assigned while entries wait for them let these be committed, and the peers are told', () => {
+test('assigning groups commits the waiting entries, and notifies the peers', () => {
   const network = held();
   network.node(1).knobs.assignCommitGroups([
     [1, 1],

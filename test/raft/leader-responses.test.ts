@@ -80,7 +80,7 @@ describe('a peer in state snapshot', () => {
   });
 });
 
-test('a peer that has asked for a snapshot while there was none gets it with its next message', () => {
+test('a peer that requested an unavailable snapshot gets it after its next message', () => {
   const peer = leading();
   answer(peer, { index: 1 });
   peer.compact();

@@ -26,7 +26,7 @@ describe('a learner', () => {
     expect(network.node(1).raft.tracker.get(2)?.matched).toBe(2);
   });
 
-  test('made a voter, campaigns and leads', () => {
+  test('can campaign and lead after its promotion', () => {
     const network = Network.of({ voters: [1], learners: [2] });
     network.campaign(1);
     network.node(1).proposeConfChange(EMPTY, change('v2'));

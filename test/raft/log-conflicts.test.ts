@@ -32,7 +32,7 @@ function elect(network: Network): void {
 }
 
 describe('finding the point at which two logs diverge', () => {
-  // Each side skips a whole term at a time, so that a few rounds do whatever the lengths.
+  // Each side skips a whole term at a time, so a few rounds suffice for logs of any length.
   test.each([
     [
       'a follower of one older term, shorter',
@@ -135,7 +135,7 @@ describe('finding the point at which two logs diverge', () => {
     expect(peer.work().map(({ index, rejectHint, logTerm }) => [index, rejectHint, logTerm])).toEqual([[99, 9, 5]]);
   });
 
-  test('a follower that no longer knows the entries asked about names the place before them, without a term', () => {
+  test('a follower that has compacted the probed entries hints at the index before them, without a term', () => {
     const storage = storageWith({ voters: [1, 2] }, runs([[3, 5]]));
     storage.setHardState({ term: 3, vote: 0, commit: 5 });
     storage.compact(5);
@@ -164,7 +164,7 @@ describe('messages out of order', () => {
     expect([progress?.matched, progress?.nextIdx, progress?.state]).toEqual([matched, nextIdx, 'replicate']);
   });
 
-  test('reordered answers: acknowledgements of old appends neither lower what is known nor send again', () => {
+  test('late acknowledgements neither lower the matched index nor cause a resend', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     const { node } = network.peer(1);
@@ -188,7 +188,7 @@ describe('messages out of order', () => {
     }
   });
 
-  test('an append of a leader of long ago changes nothing', () => {
+  test('an append from an old leader changes nothing', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.campaign(2);
@@ -241,7 +241,7 @@ describe('a follower that receives an append', () => {
     ]);
   });
 
-  test('one that lies before what is committed is answered with the commit index, not rejected', () => {
+  test('responds with its commit index if the append starts before it', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     network.propose(1, 'x');

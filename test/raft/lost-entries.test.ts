@@ -95,7 +95,7 @@ describe('a healthy follower is never told that it has lost entries', () => {
     network.deliver(...late);
   });
 
-  test('when it crashes before what it was sent is on its disk', () => {
+  test('when it crashes before the received entries are durable', () => {
     const network = group();
     const { storage } = network.peer(2);
     network.node(1).propose(EMPTY, bytes('d'));
@@ -106,7 +106,7 @@ describe('a healthy follower is never told that it has lost entries', () => {
     expect(atHeartbeat(network, 2)).toBeUndefined();
   });
 
-  test('when its log begins again with a snapshot that it has asked for', () => {
+  test('when a requested snapshot replaces its log', () => {
     const network = group();
     network.node(2).requestSnapshot();
     network.peer(1).compact();
@@ -138,7 +138,7 @@ describe('a healthy follower is never told that it has lost entries', () => {
   });
 });
 
-describe('a group that could continue without what is committed', () => {
+describe('a group whose majority lacks committed entries', () => {
   /**
    * Node 1 has committed entries 1 to 4; node 2 never had more than the first two; node 3 has lost the last two. All
    * have just started.
@@ -150,7 +150,7 @@ describe('a group that could continue without what is committed', () => {
       [1, 1],
     ]);
 
-  test('does not, once its nodes have heard what is committed', () => {
+  test('does not continue once its nodes have heard of the commit', () => {
     const network = afterLoss();
     for (const id of [2, 3]) network.node(id).hearCommitted({ index: 4, term: 1 });
     network.isolate(1);
@@ -162,7 +162,7 @@ describe('a group that could continue without what is committed', () => {
     expect([2, 3].map((id) => network.node(id).raft.raftLog.lastIndex())).toEqual([5, 5]);
   });
 
-  test('does not, if the candidate alone has not heard it', () => {
+  test('does not continue if only the candidate has not heard of the commit', () => {
     const network = afterLoss();
     network.node(3).hearCommitted({ index: 4, term: 1 });
     network.isolate(1);

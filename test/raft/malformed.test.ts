@@ -22,7 +22,7 @@ const snapshot = (metadata: object) => ({
   snapshot: { data: bytes('s'), metadata: { index: 9, term: 1, confState, ...metadata } },
 });
 
-describe('a malformed message is refused by name', () => {
+describe('a malformed message is refused with a reason', () => {
   test.each([
     ['an unknown type', from1(99 as MessageType, {})],
     ['no sender', from1(MessageType.HEARTBEAT, { from: 0 })],
@@ -101,7 +101,7 @@ describe('a malformed message is refused by name', () => {
     expect(stateOf(peer.node)).toEqual(before);
   });
 
-  test('to a leader: an acknowledgement of what was never sent', () => {
+  test('to a leader: an acknowledgement of entries that were never sent', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const forged = message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 1, index: 99 });

@@ -16,7 +16,7 @@ const sync = { kind: 'empty', canAsync: false } as const;
 const sending = { kind: 'send-append', to: 2, term: 1, aggressively: false } as const;
 const confState = { ...emptyConfState(), voters: [1, 2, 3] };
 
-/** Entries 3, 4, 5 of terms 3, 4, 5; what was before is compacted. */
+/** Entries 3, 4, 5 of terms 3, 4, 5. Earlier entries are compacted. */
 function storage(): MemStorage {
   const store = new MemStorage();
   store.append([1, 2, 3, 4, 5].map((i) => entry(i, i)));
@@ -77,7 +77,7 @@ describe('MemStorage', () => {
     expect(() => other.applySnapshot(older)).toThrow(SnapshotOutOfDateError);
   });
 
-  test('a snapshot from before what was compacted away does not bring the log back there', () => {
+  test('a snapshot older than the compacted index does not rewind the log', () => {
     const store = storage();
     store.compact(4);
     const snapshot = { data: bytes('old'), metadata: { confState, index: 3, term: 3 } };
@@ -92,7 +92,7 @@ describe('MemStorage', () => {
     expect(() => store.createSnapshot(4, confState, bytes('s'))).toThrow(SnapshotOutOfDateError);
   });
 
-  test('a snapshot that is not there yet is to be asked for again', () => {
+  test('an unavailable snapshot tells the caller to retry', () => {
     const store = storage();
     store.createSnapshot(4, confState, bytes('state'));
     expect(() => store.snapshot(5, 2)).toThrow(SnapshotTemporarilyUnavailableError);

@@ -17,7 +17,7 @@ const change = (changes: string, transition = AUTO) => ({
 function group(strangers: readonly number[] = [4], settings: Partial<Config> = {}): Network {
   const network = Network.ofVoters(3, settings);
   network.campaign(1);
-  // A newcomer learns the first configuration, which is not a entry of the log, by a snapshot.
+  // A new node learns the initial configuration from a snapshot, because no entry contains it.
   for (const id of [1, 2, 3]) network.peer(id).compact();
   for (const id of strangers) network.addStranger(id, settings);
   return network;
@@ -76,14 +76,14 @@ describe('changing the members', () => {
     for (const id of members) expect(network.peer(id).commands).toEqual(['still at work']);
   });
 
-  test('a learner goes', () => {
+  test('a learner is removed', () => {
     const network = group();
     changeMembers(network, { voters: [1, 2, 3], learners: [4] });
     changeMembers(network, { voters: [1, 2, 3] });
     for (const id of [1, 2, 3]) expect(configuration(network, id)).toBe('voters=(1 2 3)');
   });
 
-  test('the leader goes, and an election among the others follows', () => {
+  test('the leader is removed, and the others elect a new one', () => {
     const network = group([], { stepDownOnRemoval: true });
     changeMembers(network, { voters: [2, 3] });
     expect([network.node(1).raft.role, configuration(network, 1)]).toEqual(['follower', 'voters=(2 3)']);
@@ -110,7 +110,7 @@ describe('changing the members', () => {
     for (const id of [2, 3]) expect(configuration(network, id)).toBe('voters=(2 3)');
   });
 
-  test('a minority of the old voters is down from the beginning, and finds its place later', () => {
+  test('a minority of the old voters is down from the start, and catches up later', () => {
     const network = group([4, 5, 6]);
     network.isolate(3);
     changeMembers(network, { voters: [1, 2, 3, 4, 5], learners: [6] });
@@ -123,7 +123,7 @@ describe('changing the members', () => {
 });
 
 describe('refused changes', () => {
-  test('to leave what was never entered: refused when proposed, thrown when applied, harmless both times', () => {
+  test('leaving a configuration that is not joint: proposing is refused, applying throws, and nothing changes', () => {
     const network = group();
     const { node } = network.peer(1);
     expect(node.confChangeRefusal(change(''))).toBe('not in joint state; refusing empty conf change');
@@ -141,7 +141,7 @@ describe('refused changes', () => {
     );
   });
 
-  test('another member while a change is joint; afterwards it may come', () => {
+  test('adding a member while joint, which succeeds afterwards', () => {
     const network = halfWay();
     network.addStranger(5);
     network.node(1).proposeConfChange(EMPTY, change('v5'));
@@ -163,7 +163,7 @@ describe('power fails while joint', () => {
     ['the one that comes', [4]],
     ['the leader and the one that comes', [1, 4]],
     ['all of them', [1, 2, 3, 4]],
-  ])('of %s: the change is still while joint, and is brought to its end', (_, ids) => {
+  ])('on %s: the configuration stays joint, and the change completes', (_, ids) => {
     for (const compacted of [false, true]) {
       const network = halfWay();
       if (compacted) for (const id of [1, 2, 3, 4]) network.peer(id).compact();
@@ -180,7 +180,7 @@ describe('power fails while joint', () => {
   test.each([
     ['its log is whole', false],
     ['its log is compacted up to there', true],
-  ])('of a leader that is the only one to have applied the first half: %s', (_, compacted) => {
+  ])('on a leader that alone has applied the joint entry: %s', (_, compacted) => {
     const network = group();
     network.peer(1).onConfChange = () => network.isolate(1);
     network.node(1).proposeMembershipChange({ voters: [1, 3, 4] });
@@ -194,11 +194,11 @@ describe('power fails while joint', () => {
     elect(network, 1);
     network.tick(1, 4);
     expect(network.leader.raft.id).toBe(1);
-    // A leader that finds itself in a joint configuration to be left by itself leaves it.
+    // A new leader leaves a joint configuration that has auto-leave.
     for (const id of [1, 3, 4]) expect(configuration(network, id)).toBe('voters=(1 3 4)');
   });
 
-  test('of a leader that wrote down its applied index: it begins there, with the configuration of there', () => {
+  test('on a leader that stored its applied index: it restarts at that index, with its configuration', () => {
     const network = halfWay();
     const peer = network.peer(1);
     const { applied } = peer.node.raft.raftLog;

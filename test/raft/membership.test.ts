@@ -13,7 +13,7 @@ const change = (changes: string, transition = AUTO): ConfChangeV2 => ({
   context: EMPTY,
 });
 
-/** Three voters, of which 1 leads, and non-members 4 to 6; the first configuration can be had by a snapshot. */
+/** Three voters led by 1, and non-members 4 to 6. A snapshot holds the initial configuration. */
 function group(settings: Partial<Config> = {}): Network {
   const network = Network.ofVoters(3, settings);
   network.campaign(1);
@@ -31,7 +31,7 @@ function propose(network: Network, id: number, changes: string, transition = AUT
 const configuration = (network: Network, id: number) => network.node(id).raft.tracker.conf.toString();
 
 describe('one member at a time', () => {
-  test('a new voter learns all and counts', () => {
+  test('a new voter gets the whole log and counts towards the quorum', () => {
     const network = group();
     propose(network, 1, 'v4');
     for (const id of [1, 2, 3, 4]) expect(configuration(network, id)).toBe('voters=(1 2 3 4)');
@@ -40,7 +40,7 @@ describe('one member at a time', () => {
     expect(network.peer(4).commands).toEqual(['with the help of 4']);
   });
 
-  test('a learner learns all and does not count; it becomes a voter if it is made one', () => {
+  test('a learner gets the whole log, and counts only after its promotion', () => {
     const network = group();
     propose(network, 1, 'l4');
     network.isolate(2);
@@ -55,7 +55,7 @@ describe('one member at a time', () => {
     expect(network.leader.raft.id).toBe(4);
   });
 
-  test('with one member fewer, fewer are needed: what waited is committed when the change is applied', () => {
+  test('applying a removal shrinks the quorum, and commits waiting entries', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     network.node(1).proposeConfChange(EMPTY, change('r2'));
@@ -89,7 +89,7 @@ describe('one change after the other', () => {
     ]);
   });
 
-  test('a new leader takes none before it has applied all that it found in its log', () => {
+  test('a new leader accepts no change until it has applied its existing log', () => {
     const network = group();
     network.node(2).campaign();
     network.ignore(MessageType.APPEND_RESPONSE);
@@ -100,14 +100,14 @@ describe('one change after the other', () => {
     expect(network.node(2).confChangeRefusal(change('v5'))).toMatch(/^possible unapplied conf change/);
   });
 
-  test('what does not fit the configuration is refused by name', () => {
+  test('a change that does not fit the configuration is refused with a reason', () => {
     const network = group();
     const { node } = network.peer(1);
     expect(node.confChangeRefusal(change(''))).toBe('not in joint state; refusing empty conf change');
     expect(node.confChangeRefusal(change('', ROLLBACK))).toBe('not in joint state; refusing rollback');
     propose(network, 1, 'v4', EXPLICIT);
     expect(node.confChangeRefusal(change('v5'))).toBe('must transition out of joint config first');
-    // Empty, but of a transition that enters: it could be committed and never be applied.
+    // An empty change that enters a joint configuration could be committed, but never applied.
     expect(node.confChangeRefusal(change('', EXPLICIT))).toBe('must transition out of joint config first');
     expect(node.confChangeRefusal(change('v5', ROLLBACK))).toBe('must transition out of joint config first');
     expect(node.confChangeRefusal(change(''))).toBeUndefined();
@@ -127,7 +127,7 @@ describe('one change after the other', () => {
     ).toBe(true);
   });
 
-  test('a change that does not fit when it is applied is thrown, and nothing is changed', () => {
+  test('applying a change that does not fit throws, and changes nothing', () => {
     const { node } = group().peer(1);
     expect(() => node.applyConfChange(change('r1 r2 r3'))).toThrow('removed all voters');
     expect(() => node.applyConfChange(change(''))).toThrow("can't leave a non-joint config");
@@ -235,7 +235,7 @@ describe('a leader that leaves', () => {
 });
 
 describe('proposeMembershipChange', () => {
-  test('goes to a set of members, whatever changes that takes', () => {
+  test('makes all changes needed to reach the target members', () => {
     const network = group();
     const proposed = network.node(1).proposeMembershipChange({ voters: [1, 3], learners: [4, 5, 6] });
     expect(proposed.changes).toEqual(parseConfChange('l4 l5 l6 r2'));
@@ -261,7 +261,7 @@ describe('proposeMembershipChange', () => {
     expect(node.hasReady()).toBe(false);
   });
 
-  test("is the leader's, and refused while another change is in flight", () => {
+  test('works only on the leader, and not while another change is pending', () => {
     const network = group();
     expect(() => network.node(2).proposeMembershipChange({ voters: [1] })).toThrow('raft proposal dropped');
     propose(network, 1, 'v4', EXPLICIT);

@@ -25,7 +25,7 @@ test('the size of an entry is known without encoding it', () => {
   fc.assert(fc.property(anEntry, (entry) => entrySize(entry) === Entry.encode(entry).finish().length));
 });
 
-test('also at every number of bytes that a length or a number can take', () => {
+test('the size is right for every varint length', () => {
   for (let bits = 7; bits <= 49; bits += 7) {
     for (const term of [2 ** bits - 1, 2 ** bits]) {
       const entry = { entryType: 0, term, index: term, data: new Uint8Array(0), context: new Uint8Array(0) };
@@ -61,7 +61,7 @@ test('without a limit nothing is copied', () => {
   fc.assert(fc.property(fc.array(anEntry), (entries) => limitSize(entries, NO_LIMIT) === entries));
 });
 
-test('types that never come from another node, and types that answer', () => {
+test('message types are classified as local or as responses', () => {
   const types = Object.values(MessageType).filter((type) => typeof type === 'number') as MessageType[];
   expect(types.filter(isLocalMessage).map((type) => MessageType[type])).toEqual([
     'HUP',

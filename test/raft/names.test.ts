@@ -41,12 +41,12 @@ function missing(page: string, exported: ReadonlyMap<string, ReadonlySet<string>
 const page = readFileSync(join(checkout, 'docs/internals/names.md'), 'utf8');
 const exported = exportsOf(readFileSync(join(checkout, 'test/raft/public-api.txt'), 'utf8'));
 
-test('every name that the page of names gives for one of raft-rs or etcd/raft is exported', () => {
+test('every name that names.md maps to is exported', () => {
   expect(page.match(/^\| /gm)?.length).toBeGreaterThan(70);
   expect(missing(page, exported)).toEqual([]);
 });
 
-test('every method of a node and every knob is on that page', () => {
+test('names.md lists every method and setting of a node', () => {
   for (const type of ['RawNode', 'Knobs']) {
     const members = [...(exported.get(type) ?? [])].filter(
       (member) => !['constructor', 'raft', 'knobs'].includes(member),
@@ -56,7 +56,7 @@ test('every method of a node and every knob is on that page', () => {
   }
 });
 
-test('a name that is not there is found', () => {
+test('a missing name is reported', () => {
   const planted = '| raft-rs | here |\n|---|---|\n| `a` | `RawNode.fly`, `RawNode.tick`, `Nothing` |\n';
   expect(missing(planted, exported).map((one) => one.split(' ')[0])).toEqual(['RawNode.fly', 'Nothing']);
 });

@@ -108,7 +108,7 @@ export class Peer {
     this.readStates.push(...ready.readStates);
   }
 
-  /** Applies what was committed, and says so. */
+  /** Applies the committed entries, and reports that to the core. */
   apply({ committedEntries }: Ready | LightReady): void {
     for (const committed of committedEntries) {
       if (committed.entryType !== EntryType.NORMAL) {
@@ -174,7 +174,7 @@ export class Network {
     return peer;
   }
 
-  /** A node that knows of no group. */
+  /** A node without a configuration. */
   addStranger(id: number, settings: Partial<Config> = {}): Peer {
     return this.add(new Peer(testConfig(id, settings), new MemStorage()));
   }
@@ -202,7 +202,7 @@ export class Network {
     for (const id of ids) this.peers.set(id, this.peer(id).restarted());
   }
 
-  /** Nothing passes between these two. */
+  /** Drops all messages between two nodes. */
   cut(a: number, b: number): void {
     this.#cut.add(`${a}>${b}`).add(`${b}>${a}`);
   }
@@ -216,7 +216,7 @@ export class Network {
     this.#ignored.add(msgType);
   }
 
-  /** The network is whole again. */
+  /** Removes all network faults. */
   recover(): void {
     this.#cut.clear();
     this.#ignored.clear();

@@ -3,7 +3,7 @@ import { type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { text } from './network.js';
 import type { Member } from './world.js';
 
-/** How far the histories have come, all taken together. */
+/** Progress counters, summed over all histories. */
 export interface Reached {
   terms: number;
   committed: number;

@@ -29,7 +29,7 @@ function progressOf(peer: Peer, id = 2) {
 const spans = (appends: readonly Message[]) => appends.map(({ index, entries }) => [index, entries.length]);
 
 describe('the leader’s own progress', () => {
-  test('it has what is on its own disk, entry by entry', () => {
+  test('follows its persisted index, entry by entry', () => {
     const { peer } = leading();
     expect([progressOf(peer, 1).state, progressOf(peer, 1).matched]).toEqual(['replicate', 0]);
     peer.work();
@@ -47,7 +47,7 @@ describe('the leader’s own progress', () => {
 });
 
 describe('the commit indexes of the peers (raft-rs)', () => {
-  test('their answers tell it, and it never goes back', () => {
+  test('come from their responses, and never decrease', () => {
     const network = Network.ofVoters(3, { piggybackCommit: true });
     network.campaign(1);
     network.isolate(3);
@@ -64,7 +64,7 @@ describe('the commit indexes of the peers (raft-rs)', () => {
 });
 
 describe('a peer that is probed', () => {
-  test('gets one append with entries, whatever is proposed; a heartbeat response lets the next go', () => {
+  test('gets one append with entries, and the next only after a heartbeat response', () => {
     const { peer, appends } = leading();
     expect(spans(appends())).toEqual([[0, 1]]);
     for (let round = 1; round <= 3; round++) {
@@ -85,7 +85,7 @@ describe('a peer that is probed', () => {
     expect(progressOf(peer).isPaused()).toBe(true);
   });
 
-  test('its first acknowledgement opens the stream', () => {
+  test('enters state replicate with its first acknowledgement', () => {
     const { peer, appends } = leading();
     appends();
     peer.node.propose(EMPTY, bytes('x'));
@@ -115,7 +115,7 @@ describe('a peer that is probed', () => {
     expect(to(3).map(({ index, entries }) => [index, entries.length])).toEqual([[1, 1]]);
   });
 
-  test('a rejection lets the next probe go, further back', () => {
+  test('gets an earlier probe after a rejection', () => {
     const { peer, appends } = leading([1, 1, 1]);
     expect(spans(appends())).toEqual([[3, 1]]);
     answer(peer, { index: 3, reject: true, rejectHint: 1, logTerm: 1 });
@@ -137,7 +137,7 @@ describe('a peer in state replicate', () => {
   test.each([
     ['replicate', 3],
     ['probe', 2],
-  ])('a leader counts on what it sent, if the peer is in %s', (state, next) => {
+  ])('the next index after a send to a peer in %s', (state, next) => {
     const { peer, appends } = leading();
     appends();
     answer(peer, { index: 1 });
@@ -211,7 +211,7 @@ describe('appends that are joined before they leave (raft-rs)', () => {
     expect(spans(appends())).toEqual([[1, 2]]);
   });
 
-  test('one that does not follow on the last goes by itself', () => {
+  test('an append that does not continue the previous one is sent separately', () => {
     const { peer, appends } = leading([], { batchAppend: true });
     appends();
     answer(peer, { index: 1 });
@@ -233,7 +233,7 @@ describe('appends that are joined before they leave (raft-rs)', () => {
 });
 
 describe('windows', () => {
-  test('idle ones give their memory back on request', () => {
+  test('idle windows free their memory on request', () => {
     const { peer, appends } = leading();
     appends();
     answer(peer, { index: 1 });

@@ -58,7 +58,7 @@ describe('a proposal', () => {
     }
   });
 
-  test('is not forwarded if that is off; if it is on it reaches the leader', () => {
+  test('reaches the leader only if forwarding is on', () => {
     const on = Network.ofVoters(3);
     on.campaign(1);
     on.propose(3, 'x');
@@ -148,7 +148,7 @@ describe('a proposed configuration change', () => {
     expect([node.raft.raftLog.lastIndex(), node.raft.pendingConfIndex]).toEqual([1, 0]);
   });
 
-  test('to a new leader waits until all that it found in its log is applied', () => {
+  test('is not accepted until a new leader has applied its existing log', () => {
     for (const log of [[], [1, 1, 1]]) {
       const peer = new Peer(testConfig(1), storageWith({ voters: [1] }, log));
       peer.node.campaign();
@@ -163,7 +163,7 @@ describe('a proposed configuration change', () => {
     }
   });
 
-  test('made twice, each after the other was applied: adding a member again does no harm', () => {
+  test('that adds an existing member again does no harm', () => {
     const peer = leaderAlone();
     const version1 = { id: 7, changeType: 0, nodeId: 1, context: bytes('where it is') };
     for (let times = 0; times < 2; times++) {
@@ -207,7 +207,7 @@ describe('a proposed configuration change', () => {
       2,
     ],
     ['two steps', change('v2 l3'), EntryType.CONF_CHANGE_V2, 'voters=(1 2)&&(1) learners=(3) autoleave', 2],
-  ])('%s travels as it was made, and does what it says', (_, made, entryType, configuration, changes) => {
+  ])('%s is replicated unchanged, and takes effect', (_, made, entryType, configuration, changes) => {
     const peer = leaderAlone();
     peer.node.proposeConfChange(EMPTY, made);
     peer.work();
@@ -237,7 +237,7 @@ describe('the quota of uncommitted bytes', () => {
     return peer;
   }
 
-  test('one proposal of any size if nothing waits; empty ones always; then no more until something is applied', () => {
+  test('admits a first proposal of any size, then only empty ones until entries are applied', () => {
     const { node } = leaderOfTwo();
     node.propose(EMPTY, new Uint8Array(100));
     expect(() => node.propose(EMPTY, eight)).toThrow('raft proposal dropped');
@@ -264,7 +264,7 @@ describe('the quota of uncommitted bytes', () => {
     peer.node.propose(EMPTY, eight);
   });
 
-  test('it is given back when entries are applied, not when they are handed out', () => {
+  test('is released when entries are applied, not when they are handed out', () => {
     const peer = leaderOfTwo();
     peer.node.propose(EMPTY, eight);
     peer.work();
@@ -279,7 +279,7 @@ describe('the quota of uncommitted bytes', () => {
     expect(peer.node.raft.uncommittedSize).toBe(0);
   });
 
-  test('a new leader does not count what others left in its log, and gives nothing back for it', () => {
+  test('is neither charged nor released for entries of earlier leaders', () => {
     const storage = storageWith({ voters: [1, 2] });
     storage.append([1, 2, 3].map((index) => ({ ...newEntry(EntryType.NORMAL, eight, EMPTY), index, term: 1 })));
     storage.setHardState({ term: 1, vote: 0, commit: 0 });
@@ -290,14 +290,14 @@ describe('the quota of uncommitted bytes', () => {
     expect([peer.node.raft.uncommittedTail, peer.node.raft.uncommittedSize]).toEqual([3, 0]);
     for (let count = 0; count < 2; count++) peer.node.propose(EMPTY, eight);
     peer.work();
-    // Old and new entries come to be applied in one: only the new ones were counted.
+    // Old and new entries are applied together. Only the new ones were counted.
     peer.node.step(message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 2, index: 5 }));
     peer.work();
     expect(peer.node.raft.raftLog.applied).toBe(5);
     expect(peer.node.raft.uncommittedSize).toBe(8);
   });
 
-  test('a Ready of the last leadership that is applied late gives nothing back to the next', () => {
+  test('is not released by a late Ready from an earlier leadership', () => {
     const peer = leaderOfTwo();
     for (let count = 0; count < 2; count++) peer.node.propose(EMPTY, eight);
     peer.work();

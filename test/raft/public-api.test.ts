@@ -70,7 +70,7 @@ describe('planted', () => {
     expect(untyped).toEqual(['A', 'c']);
   });
 
-  test('another signature is another text', () => {
+  test('a changed signature changes the text', () => {
     const before = apiOf('/** F. */ export function f(a: number): void {}').text;
     expect(before).toBe('function f: (a: number) => void\n');
     expect(apiOf('/** F. */ export function f(a: string): void {}').text).not.toBe(before);

@@ -70,7 +70,7 @@ function isDocumented(checker: ts.TypeChecker, symbol: ts.Symbol): boolean {
   return symbol.getDocumentationComment(checker).length > 0;
 }
 
-/** A getter without a body, a method without a body: what a declaration file says of it, without comments. */
+/** A member as a declaration file shows it, without body or comments. */
 function show(checker: ts.TypeChecker, name: string, declaration: ts.Declaration): string {
   if (ts.isClassDeclaration(declaration)) return showClass(checker, name, declaration);
   if (ts.isInterfaceDeclaration(declaration)) {

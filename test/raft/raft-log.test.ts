@@ -27,7 +27,7 @@ function logOf(all: Entry[], stable = 0): RaftLog {
   return log;
 }
 
-/** Gives what is unstable to storage, durably. */
+/** Persists the unstable entries. */
 function persistAll(log: RaftLog): void {
   const last = log.unstable.all().at(-1);
   if (last === undefined) return;
@@ -90,7 +90,7 @@ describe('reading', () => {
     expect(() => log.slice(3, 5, NO_LIMIT, sync)).toThrow(FatalRaftError);
   });
 
-  test('a scan sees all pages, until it has seen enough', () => {
+  test('a scan visits all pages, or stops early on request', () => {
     const all = entries(1, 1, 1, 1, 1, 1);
     const log = logOf(all, 2);
     const seen: number[] = [];
@@ -166,7 +166,7 @@ describe('appending', () => {
     expect(log.committed).toBe(committed);
   });
 
-  test('what is committed is never replaced, and nothing is committed that is not there', () => {
+  test('committed entries are never replaced, and missing entries are never committed', () => {
     const log = logOf(entries(1, 1, 2, 3));
     log.commitTo(2);
     expect(() => log.append(entries(2, 4))).toThrow(FatalRaftError);
@@ -176,7 +176,7 @@ describe('appending', () => {
 });
 
 describe('handing out for apply', () => {
-  test('only what is committed and persisted, and as far past that as is allowed', () => {
+  test('only committed entries, and unpersisted ones only up to the limit', () => {
     const log = logOf(entries(1, 1, 1, 1, 1, 1), 2);
     log.commitTo(4);
     expect(log.nextEntriesSince(0, NO_LIMIT).map(({ index }) => index)).toEqual([1, 2]);
@@ -212,7 +212,7 @@ describe('persistence', () => {
     expect(log.persisted).toBe(1);
   });
 
-  test('the same entry again (ABA): a write that a later one is going to undo says nothing, though index and term agree', () => {
+  test('ABA: a write is ignored if a later write will undo it, even if index and term match', () => {
     const log = logOf(entries(1, 1, 1), 1);
     persistAll(log);
     const { store, unstable } = log;

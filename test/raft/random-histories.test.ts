@@ -50,7 +50,7 @@ function anyChange(number: number): ConfChangeV2 {
   return { transition, changes, context: EMPTY };
 }
 
-/** One step: what happens, to whom, with which choice among what is possible. */
+/** The random inputs of one step. */
 interface Happening {
   readonly world: World;
   readonly member: Member;
@@ -107,7 +107,7 @@ const HAPPENINGS: Readonly<Record<string, (happening: Happening, observer: Obser
 const FOR_LEADERS: ReadonlySet<string> = new Set(['propose', 'change members', 'leave joint', 'transfer', 'compact']);
 
 test(
-  'random histories: whatever happens, in whatever order, every invariant holds',
+  'every invariant holds in random histories',
   () => {
     const reached: Reached = { terms: 0, committed: 0, joint: 0, snapshots: 0, reads: 0 };
     fc.assert(

@@ -128,7 +128,7 @@ describe('Ready', () => {
     expect(again.node.raft.term).toBe(1);
   });
 
-  test('applyUnstableEntries: entries come to be applied with the Ready that has them to be written', () => {
+  test('applyUnstableEntries: one Ready has the same entries to write and to apply', () => {
     const peer = new Peer(testConfig(1, { applyUnstableEntries: true }), storageWith({ voters: [1, 2] }));
     peer.node.step(append({ entries: [entry(1, 1)], commit: 1 }));
     const ready = peer.node.ready();
@@ -137,7 +137,7 @@ describe('Ready', () => {
 });
 
 describe('writing later', () => {
-  test('several Readys may be in flight; a later one being durable means that those before are', () => {
+  test('several Readys may be in flight, and persisting one covers all earlier ones', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     const numbers = [1, 2, 3].map((index) => {
       peer.node.step(
@@ -242,7 +242,7 @@ describe('the configuration', () => {
     expect(() => new Peer(testConfig(1), storage)).toThrow("hard state's commit 5 is out of [0, 1]");
   });
 
-  test('group commit: an entry waits for two groups, and what is committed stays so', () => {
+  test('group commit: an entry waits for two groups, and the commit index never decreases', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const { knobs, raft } = network.node(1);
@@ -264,7 +264,7 @@ describe('the configuration', () => {
     expect(network.node(2).knobs.checkGroupCommitConsistent()).toBeUndefined();
   });
 
-  test('status tells what is needed to judge a member', () => {
+  test('status reports the progress of a member', () => {
     const network = Network.of({ voters: [1, 2], learners: [3] });
     network.campaign(1);
     network.isolate(3);

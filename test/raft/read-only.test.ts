@@ -54,7 +54,7 @@ describe('reads that wait on the leader', () => {
     expect(reads.release(three)).toEqual([]);
   });
 
-  test('nothing waits: heartbeats carry nothing', () => {
+  test('heartbeats carry no context if no read is pending', () => {
     expect(new ReadOnly().lastContext()).toHaveLength(0);
   });
 });

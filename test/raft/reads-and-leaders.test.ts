@@ -11,12 +11,12 @@ function read(network: Network, id: number, context: string): void {
 }
 
 describe('reads while leaders change', () => {
-  test('one that reaches an old leader is forwarded to the new one', () => {
+  test('a read that reaches an old leader is forwarded to the new one', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.cut(1, 2);
     network.campaign(3);
-    // 2 took part in the election of 3, but still believes in 1 as far as this read goes.
+    // Node 2 took part in the election of 3, but this read still goes to 1.
     network.recover();
     network.tick(3);
     const token = [{ entryType: 0, term: 0, index: 0, data: bytes('12345678'), context: bytes('') }];
@@ -27,7 +27,7 @@ describe('reads while leaders change', () => {
     expect(answers.map(({ from, to, index }) => [from, to, index])).toEqual([[3, 2, 2]]);
   });
 
-  test('one that comes to a leader before the first commit of its term waits, wherever it was asked', () => {
+  test('a read from any node waits for the leader’s first commit of its term', () => {
     const network = Network.ofVoters(3);
     network.campaign(2);
     network.propose(2, 'x');
@@ -42,7 +42,7 @@ describe('reads while leaders change', () => {
     expect([...reads(network, 1), ...reads(network, 3)]).toEqual(['own@3', 'passed on@3']);
   });
 
-  test('none is kept by a node whose term or role changes', () => {
+  test('a node drops its reads when its term or role changes', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.isolate(1);
@@ -53,7 +53,7 @@ describe('reads while leaders change', () => {
     expect(network.node(1).raft.readOnly.lastContext().length).toBe(0);
   });
 
-  test('lease-based without check-quorum, switched off while it runs: a round of heartbeats, as there is no lease', () => {
+  test('a lease-based read needs heartbeats after check-quorum is switched off', () => {
     const network = Network.ofVoters(3, { checkQuorum: true, readOnlyOption: 'lease-based' });
     network.campaign(1);
     network.node(1).knobs.setCheckQuorum(false);
@@ -91,7 +91,7 @@ describe('reads while leaders change', () => {
     expect(reads(network, 1)).toEqual(['x@1']);
   });
 
-  test('a candidate answers none', () => {
+  test('a candidate answers no reads', () => {
     const network = Network.ofVoters(3);
     network.isolate(1);
     network.campaign(1);

@@ -77,7 +77,7 @@ describe('safe reads', () => {
     expect(reads(network, 1)).toEqual(['x@1']);
   });
 
-  test('a single voter answers at once, but only what it surely knows: after the first commit of its term', () => {
+  test('a single voter answers at once, but only after the first commit of its term', () => {
     const storage = storageWith({ voters: [1] }, [1, 1, 1]);
     const peer = new Peer(testConfig(1), storage);
     peer.node.campaign();
@@ -125,8 +125,7 @@ describe('contexts', () => {
     // Another node leads meanwhile, and commits.
     network.campaign(2);
     network.propose(2, 'newer');
-    // The old leader, which knows nothing of that, is asked again under the same context: the held-up answer confirms
-    // the first read only, which came before.
+    // The old leader gets a second read with the same context. The delayed response confirms only the first read.
     network.node(1).readIndex(bytes('same'));
     network.peer(1).work();
     network.node(1).step(delayed);
@@ -175,7 +174,7 @@ describe('lease-based reads', () => {
     expect(network.node(1).raft.readStates.map(({ index }) => index)).toEqual([1]);
   });
 
-  test('fall back to a round of heartbeats if it does not, and during a transfer, which passes the lease', () => {
+  test('fall back to heartbeats without an active quorum, and during a transfer', () => {
     const network = Network.ofVoters(3, lease);
     network.campaign(1);
     network.ignore(MessageType.TIMEOUT_NOW);

@@ -20,7 +20,7 @@ function take(peer: Peer): Ready {
   return ready;
 }
 
-/** Node 1, which leads {1, 2, 3} in term 1; of what it does from now on nothing is durable by itself. */
+/** Node 1 leads {1, 2, 3} in term 1. The test decides when its later writes become durable. */
 function leader(settings: Partial<Config> = {}): Peer {
   const peer = new Peer(testConfig(1, settings), storageWith({ voters: [1, 2, 3] }));
   peer.node.campaign();
@@ -56,7 +56,7 @@ describe('starting', () => {
     expect(indexes(take(peer).committedEntries)).toEqual([2]);
   });
 
-  test('again, from what was stored: term, vote and commit are known, what was committed is handed out again', () => {
+  test('a restart restores term, vote and commit, and hands out committed entries again', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1, 1]);
     storage.setHardState({ term: 2, vote: 2, commit: 2 });
     const { node } = new Peer(testConfig(1), storage);
@@ -66,7 +66,7 @@ describe('starting', () => {
     expect([indexes(ready.entries), indexes(ready.committedEntries)]).toEqual([[], [1, 2]]);
   });
 
-  test('again, after a snapshot: from there on', () => {
+  test('a restart continues after the snapshot', () => {
     const storage = storageWith({ voters: [1, 2, 3] });
     storage.applySnapshot(snapshotOf(2, 1));
     storage.append([entry(3, 1, 'foo')]);
@@ -76,7 +76,7 @@ describe('starting', () => {
     expect(node.raft.tracker.conf.toString()).toBe('voters=(1 2 3)');
   });
 
-  test('again, with applied past the stored commit index: no entry is handed out twice', () => {
+  test('a restart with applied past the stored commit index hands out no entry twice', () => {
     // The node applied unpersisted entries and then crashed.
     const storage = storageWith({ voters: [1, 2] }, [1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 1 });
@@ -173,7 +173,7 @@ describe('a leader whose disk is slow', () => {
 });
 
 describe('a follower whose disk is slow', () => {
-  test('acknowledges in each Ready what that Ready holds, to be sent when it is durable', () => {
+  test('acknowledges the entries of each Ready once they are durable', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     const readys = [1, 2, 3].map((index) => {
       const logTerm = index === 1 ? 0 : 1;
@@ -212,7 +212,7 @@ describe('a follower whose disk is slow', () => {
     ]);
   });
 
-  test('whose vote for itself comes back when it has started over, or a pre-vote when it runs, is ignored', () => {
+  test('ignores its own vote or pre-vote from an earlier campaign', () => {
     for (const preVote of [false, true]) {
       const peer = new Peer(testConfig(1, { preVote }), storageWith({ voters: [1, 2, 3] }));
       peer.node.campaign();
@@ -312,7 +312,7 @@ describe('entries that storage fetches in the background', () => {
     return { network, context };
   }
 
-  test('go out when they are there', () => {
+  test('are sent once available', () => {
     const { network, context } = fetching();
     expect(network.peer(2).commands).toEqual([]);
     network.node(1).onEntriesFetched(context);
@@ -338,7 +338,7 @@ describe('entries that storage fetches in the background', () => {
         expect(network.leader.raft.id).toBe(1);
       },
     ],
-  ])('do not go out any more %s', (_, happens) => {
+  ])('are no longer sent %s', (_, happens) => {
     const { network, context } = fetching();
     happens(network);
     network.peer(1).work();

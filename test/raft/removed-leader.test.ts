@@ -4,7 +4,7 @@ import { EMPTY } from '../../src/raft/messages.js';
 import { Network } from './network.js';
 
 test.each([true, false])(
-  'the others find a leader after one that alone knows of its removal (steps down: %s)',
+  'the others elect a leader if only the old leader knows of its removal (steps down: %s)',
   (stepDownOnRemoval) => {
     const network = Network.ofVoters(2, { stepDownOnRemoval });
     network.campaign(1);
@@ -14,7 +14,7 @@ test.each([true, false])(
     network.node(1).proposeConfChange(EMPTY, { transition: ConfChangeTransition.AUTO, changes: [], context: EMPTY });
     for (const message of network.peer(1).work()) network.node(2).step(message);
     const acknowledgements = network.peer(2).work();
-    // From here on nothing of node 1 arrives: neither a longer log nor that the change is committed.
+    // All later messages from node 1 are lost, including its entries and the commit of the change.
     network.isolate(1);
     network.node(1).propose(EMPTY, Uint8Array.of(1));
     for (const message of acknowledgements) network.node(1).step(message);

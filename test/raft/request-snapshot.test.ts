@@ -15,7 +15,7 @@ function withDeafLeader(): Network {
 }
 
 describe('a follower that waits for a snapshot', () => {
-  test('lets the group commit what the snapshot must hold: its request acknowledges what it has', () => {
+  test('acknowledges its entries in the request, so that the group can commit them', () => {
     const network = withDeafLeader();
     const { raftLog } = network.node(1).raft;
     expect([raftLog.committed, raftLog.lastIndex()]).toEqual([2, 3]);
@@ -32,7 +32,7 @@ describe('a follower that waits for a snapshot', () => {
     const network = withDeafLeader();
     network.node(2).requestSnapshot();
     network.peer(2).work();
-    // Node 1 loses its lead and takes it back before the request has reached it.
+    // Node 1 loses and regains leadership before the request arrives.
     network.deliver(message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 5, reject: true }));
     expect(network.node(1).raft.role).toBe('follower');
     network.campaign(1);
@@ -45,7 +45,7 @@ describe('a follower that waits for a snapshot', () => {
     expect(network.peer(2).storage.firstIndex()).toBe(raftLog.lastIndex() + 1);
   });
 
-  test('gives up nothing that it has acknowledged for a snapshot from before its request', () => {
+  test('keeps acknowledged entries if the snapshot is older than its request', () => {
     const network = Network.ofVoters(2);
     network.campaign(1);
     for (const data of ['a', 'b', 'c']) network.propose(1, data);

@@ -65,7 +65,7 @@ describe('roles', () => {
 });
 
 describe('the timeout', () => {
-  test('is reached with the randomised number of ticks and not one before', () => {
+  test('expires after exactly the randomised number of ticks', () => {
     const { node } = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     node.knobs.setRandomizedElectionTimeout(13);
     for (let ticks = 0; ticks < 12; ticks++) node.tick();
@@ -93,7 +93,7 @@ describe('the timeout', () => {
     expect([...drawn].sort()).toEqual([15, 16, 17]);
   });
 
-  test('seldom comes for two nodes at once', () => {
+  test('rarely expires on two nodes at once', () => {
     let clashes = 0;
     for (let round = 0; round < 200; round++) {
       const seeded = Array.from(

@@ -42,7 +42,7 @@ const to3 = (network: Network) =>
     .filter(({ to }) => to === 3);
 
 describe('a full window', () => {
-  test('stays so if a part of its oldest message is acknowledged: nothing new goes out', () => {
+  test('stays full if only part of its oldest message is acknowledged', () => {
     const peer = leading({ maxInflightMsgs: 1 });
     peer.node.proposeBatch(['a', 'b'].map((data) => ({ context: EMPTY, data: bytes(data) })));
     expect(spans(peer.work())).toEqual([[1, 2]]);
@@ -55,7 +55,7 @@ describe('a full window', () => {
 });
 
 describe('a window', () => {
-  test('that is full stays so as well if the acknowledgement commits nothing', () => {
+  test('also stays full if the acknowledgement commits nothing', () => {
     const network = Network.ofVoters(5, { maxInflightMsgs: 1 });
     network.campaign(1);
     const { node } = network.peer(1);
@@ -103,7 +103,7 @@ describe('a peer that needs compacted entries', () => {
     expect(to3(network)).toEqual([]);
   });
 
-  test('gets none while it is silent', () => {
+  test('gets no snapshot while it is silent', () => {
     const network = compactedLeader();
     const progress = network.node(1).raft.tracker.get(3);
     network.node(1).raft.tracker.quorumRecentlyActive(1);

@@ -3,7 +3,7 @@ import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { bytes, message, Network } from './network.js';
 
-/** Types of what node 1 sends after one proposal, to node 2 alone, while its group of three is whole. */
+/** The types of the messages from node 1 to node 2 after one proposal, in a healthy group of three. */
 function saidTo2AfterProposal(network: Network): string[] {
   const from = network.sent.length;
   network.propose(1, 'x');
@@ -51,7 +51,7 @@ describe('settings that change while the node runs', () => {
     ).toHaveLength(1);
   });
 
-  test('adjustMaxInflightMsgs to nothing: an answer to what was in flight brings the disabled peer nothing more', () => {
+  test('adjustMaxInflightMsgs to 0: a late response triggers no append to the disabled peer', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const { node } = network.peer(1);

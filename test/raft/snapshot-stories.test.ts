@@ -9,7 +9,7 @@ const snapshotOf = (index: number, term: number, confState: Partial<ConfState>) 
   metadata: { index, term, confState: { ...emptyConfState(), ...confState } },
 });
 
-/** Node 1, which leads {1, 2} from a snapshot of index 11 on, and of which node 2 has rejected the first append. */
+/** Node 1 leads {1, 2}, with a snapshot at index 11. Node 2 has rejected the first append. */
 function leaderBehindSnapshot(): Peer {
   const storage = storageWith({ voters: [1, 2] });
   storage.applySnapshot(snapshotOf(11, 11, { voters: [1, 2] }));
@@ -33,7 +33,7 @@ function progressOf(peer: Peer, id = 2) {
 }
 
 describe('a peer that needs a snapshot', () => {
-  test('is sent the newest, and which one is remembered', () => {
+  test('gets the newest one, and the leader records its index', () => {
     const peer = leaderBehindSnapshot();
     needsSnapshot(peer);
     expect([progressOf(peer).state, progressOf(peer).pendingSnapshot]).toEqual(['snapshot', 11]);
@@ -134,7 +134,7 @@ describe('a peer that needs a snapshot', () => {
     expect(network.peer(3).commands).toEqual(['after']);
   });
 
-  test('a group that begins from a snapshot of a term it has not taken part in elects its leader after it', () => {
+  test('a group that starts from a snapshot elects its leader in a later term', () => {
     for (const preVote of [true, false]) {
       const network = new Network();
       for (const id of [1, 2]) {
@@ -169,7 +169,7 @@ describe('a snapshot that comes in', () => {
     expect(durable.firstIndex()).toBe(12);
   });
 
-  test('starts a new log: nothing of what was not persisted is taken for durable', () => {
+  test('starts a new log, and does not count unpersisted entries as durable', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }, [1, 1, 1]));
     install(peer, snapshotOf(11, 11, { voters: [1, 2] }));
     expect([peer.node.raft.raftLog.persisted, peer.node.raft.raftLog.firstIndex()]).toEqual([0, 12]);
@@ -270,7 +270,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect([network.leader.raft.id, network.node(2).raft.pendingRequestSnapshot]).toEqual([2, 0]);
   });
 
-  test('a report ends it on the leader’s side: the follower, if it still wants one, asks again', () => {
+  test('ends on the leader with a report, and the follower may ask again', () => {
     const network = led();
     network.ignore(MessageType.SNAPSHOT);
     network.peer(1).compact();
@@ -311,7 +311,7 @@ describe('asking for a snapshot (raft-rs)', () => {
     expect(network.peer(1).readStates.map(({ index }) => index)).toEqual([4]);
   });
 
-  test('in a term of which the log has nothing yet is refused', () => {
+  test('is refused until the log has an entry of the current term', () => {
     const network = led();
     network.node(2).step(message(MessageType.HEARTBEAT, { from: 3, to: 2, term: 9 }));
     expect(() => network.node(2).requestSnapshot()).toThrow('request snapshot dropped');

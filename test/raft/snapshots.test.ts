@@ -8,7 +8,7 @@ const snapshotOf = (index: number, term: number, confState: Partial<ConfState>) 
   metadata: { index, term, confState: { ...emptyConfState(), ...confState } },
 });
 
-/** A group whose node 3 lags behind what the leader, 1, has compacted; the network is whole again. */
+/** A connected group in which node 3 needs entries that the leader, 1, has compacted. */
 function withLaggard(): Network {
   const network = Network.ofVoters(3);
   network.campaign(1);
@@ -47,7 +47,7 @@ describe('sending a snapshot', () => {
     expect(snapshotsSent(network)).toBe(0);
   });
 
-  test("its arrival is known by the peer's acknowledgement, without any report", () => {
+  test('ends with the peer’s acknowledgement, without a report', () => {
     const network = withLaggard();
     network.tick(1, 2);
     expect(network.node(1).raft.tracker.get(3)?.state).toBe('replicate');
@@ -68,7 +68,7 @@ describe('sending a snapshot', () => {
     expect(network.node(3).raft.raftLog.applied).toBe(4);
   });
 
-  test('one that was reported to have arrived is followed by a probe after it', () => {
+  test('is followed by a probe once success is reported', () => {
     const network = withLaggard();
     network.ignore(MessageType.SNAPSHOT);
     network.tick(1, 2);
@@ -90,7 +90,7 @@ describe('sending a snapshot', () => {
 });
 
 describe('installing a snapshot', () => {
-  test('begins log and configuration again, and nothing is applied until it is durable', () => {
+  test('replaces log and configuration, and nothing is applied until it is durable', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2] }, [1, 1]));
     const snapshot = snapshotOf(11, 4, { voters: [1, 2, 3] });
     peer.node.step(message(MessageType.SNAPSHOT, { from: 2, to: 1, term: 5, snapshot }));

@@ -9,10 +9,7 @@ import { bytes, entry, message, Network, Peer, testConfig } from './network.js';
 
 type Read = 'firstIndex' | 'term' | 'entries' | 'snapshot';
 
-/**
- * Storage whose reads fail when the test says so: with an error of its own, or with the answer that is put in their
- * place.
- */
+/** Storage whose reads throw, or return a planted result, when the test says so. */
 class FailingStorage extends MemStorage {
   fails: Partial<Record<Read, () => unknown>> = {};
 
@@ -90,7 +87,7 @@ describe('storage whose reads fail', () => {
     expect(() => network.node(1).step(answerOf3(network))).toThrow(error);
   });
 
-  test('a read that stops during a campaign: the vote for itself never leaves', () => {
+  test('a failed read during a campaign keeps the node’s own vote from being sent', () => {
     const { network, storage } = leaderOnFailingStorage();
     network.powerCycle(1);
     const { node } = network.peer(1);
@@ -100,7 +97,7 @@ describe('storage whose reads fail', () => {
     expect(() => node.ready()).toThrow('the disk is gone');
   });
 
-  test('one that knows its last index but not its term cannot be voted on', () => {
+  test('a node cannot vote if the term of its last entry is unreadable', () => {
     const { network, storage } = leaderOnFailingStorage();
     network.powerCycle(1);
     storage.fails = {
@@ -111,7 +108,7 @@ describe('storage whose reads fail', () => {
     expect(() => network.node(1).campaign()).toThrow('storage does not know the term of the last entry: 4');
   });
 
-  test('one that does not even say where it begins', () => {
+  test('the first index is unreadable', () => {
     const { network, storage } = leaderOnFailingStorage();
     network.powerCycle(1);
     storage.fails = { firstIndex: broken };
@@ -122,7 +119,7 @@ describe('storage whose reads fail', () => {
     ['initialState', 'storage failed to give its initial state: the disk is gone'],
     ['firstIndex', 'storage failed to say where it begins: the disk is gone'],
     ['lastIndex', 'storage failed to say where it ends: the disk is gone'],
-  ] as const)('one that fails at startup: %s', (read, error) => {
+  ] as const)('a read fails at startup: %s', (read, error) => {
     const storage = Object.assign(new MemStorage(), { [read]: broken });
     expect(() => new Peer(testConfig(1), storage)).toThrow(FatalRaftError);
     expect(() => new Peer(testConfig(1), storage)).toThrow(error);
@@ -132,7 +129,7 @@ describe('storage whose reads fail', () => {
     [3, 1],
     [0, 0],
     [1, Number.NaN],
-  ])('one that says it begins at %d and ends at %d', (first, last) => {
+  ])('the log claims to begin at %d and end at %d', (first, last) => {
     const storage = Object.assign(new MemStorage(), { firstIndex: () => first, lastIndex: () => last });
     expect(() => new Peer(testConfig(1), storage)).toThrow(`storage begins at ${first} and ends at ${last}`);
   });
@@ -188,7 +185,7 @@ describe('storage whose reads fail', () => {
   });
 });
 
-describe('entries that were compacted away while they were wanted', () => {
+describe('requested entries that were compacted', () => {
   const compacted = (): never => {
     throw new CompactedError();
   };

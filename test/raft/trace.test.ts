@@ -97,7 +97,7 @@ describe('replication', () => {
     network.propose(1, 'x');
   });
 
-  test('an append says where it begins and how much it brings, and how far the leader itself is', () => {
+  test('an append has its start index, its entry count and the leader’s progress', () => {
     expect(events.filter(({ name }) => name === 'SendAppendEntriesRequest').slice(0, 2)).toMatchObject(
       ['2', '3'].map((to) => ({
         msg: {
@@ -239,12 +239,12 @@ describe('a snapshot', () => {
   });
 });
 
-test('a line holds the event and nothing that JSON cannot', () => {
+test('a line holds the event, with only JSON values', () => {
   network.campaign(1);
   for (const event of events) expect(JSON.parse(traceLine(event))).toEqual({ tag: 'trace', event });
 });
 
-test('a restarted node begins with what it knows', () => {
+test('a restarted node begins with its stored state', () => {
   events = [];
   const storage = MemStorage.withConfState({ voters: [1] });
   const peer = new Peer(testConfig(1), storage);

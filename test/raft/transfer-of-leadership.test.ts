@@ -127,7 +127,7 @@ describe('a leader that is to leave', () => {
     expect(network.peer(2).commands).toEqual(['goes on']);
   });
 
-  test('gives the lead to the successor that was named, although that one lags, when it steps down', () => {
+  test('hands over to the named successor when it steps down, even if the successor lags', () => {
     const network = led({ stepDownOnRemoval: true });
     network.isolate(3);
     network.propose(1, 'x');

@@ -81,7 +81,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.node(1).raft.raftLog.lastIndex()).toBe(before);
   });
 
-  test('to the same node again: the timeout does not start over; to another: the first is given up; to the leader: it stays', () => {
+  test('a second request keeps the timeout for the same node, replaces the transfer for another, and aborts it for the leader', () => {
     const network = led();
     network.isolate(3);
     transfer(network, 1, 3);
@@ -95,7 +95,7 @@ describe('transfer of leadership (thesis §3.10)', () => {
     expect(network.leader.raft.id).toBe(2);
   });
 
-  test('a tick that ends it says that there may be a Ready, also if no heartbeat is due', () => {
+  test('the tick that ends it signals a possible Ready, even if no heartbeat is due', () => {
     const network = led({ heartbeatTick: 4 });
     network.isolate(3);
     const { node } = network.peer(1);

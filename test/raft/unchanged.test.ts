@@ -69,7 +69,7 @@ const step = fc.record({
   delivered: fc.boolean(),
 });
 
-test('a call that fails leaves the node as it was, whatever state it was in', () => {
+test('a failed call leaves the node unchanged, in any state', () => {
   const failed = new Map<RaftErrorKind, number>();
   fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), (steps) => {
@@ -104,7 +104,7 @@ test('a call that fails leaves the node as it was, whatever state it was in', ()
     }),
     { numRuns: 200 },
   );
-  // Every kind of failure that a call can end in, storage aside, was met, and more than once.
+  // Every kind of error, except storage errors, occurred more than once.
   expect([...failed.keys()].sort()).toEqual([
     'conf-change',
     'config-invalid',

@@ -91,7 +91,7 @@ describe('the unstable tail of the log', () => {
     expect(unstable.offset).toBe(10);
   });
 
-  test('behaves as an array of entries would, whatever comes', () => {
+  test('behaves like an array of entries for any sequence of calls', () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('append' as const), back: fc.nat(6), count: fc.integer({ min: 1, max: 600 }) }),
       fc.record({ kind: fc.constant('stable' as const), part: fc.double({ min: 0, max: 1, noNaN: true }) }),

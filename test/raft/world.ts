@@ -10,7 +10,7 @@ import type { ReadState } from '../../src/raft/read-only.js';
 import type { Ready } from '../../src/raft/ready.js';
 import { bytes, testConfig } from './network.js';
 
-/** A write that was begun: storage shows it, but a crash takes it back. */
+/** A write in flight: storage shows it, but a crash loses it. */
 interface Write {
   readonly ready: Ready;
   readonly number: number;
@@ -179,7 +179,7 @@ export class World {
     this.try(() => this.members.get(message.to)?.node.step(Message.decode(Message.encode(message).finish())));
   }
 
-  /** Calls a node, which may refuse by a typed error and by no other. */
+  /** Calls a node, which may throw only typed errors. */
   try(call: () => void): void {
     try {
       call();

@@ -48,13 +48,13 @@ describe('a transcript', () => {
     expect(keys(steps[1]?.args ?? [])).toEqual([['a', '2']]);
   });
 
-  test('with blank lines in what is printed is written with two lines above and below it', () => {
+  test('uses double separators if the output has blank lines', () => {
     const outputs = ['out', 'line\n\nanother', ''];
     let at = 0;
     expect(rewriteStory(text, () => outputs[at++] ?? '')).toBe(text);
   });
 
-  test('is written again with what was printed, and then passes', () => {
+  test('passes after it is rewritten with the actual output', () => {
     const again = rewriteStory(text, ({ command }) => `printed by ${command}`);
     expect(playStory(again, ({ command }) => `printed by ${command}`)).toBeUndefined();
     expect(again).toContain('# A comment.');
@@ -71,7 +71,7 @@ describe('a transcript', () => {
     expect(steps.map(({ command, line }) => [command, line])).toEqual([['first', 3]]);
   });
 
-  test('without steps has none', () => {
+  test('may have no steps', () => {
     expect(parseTranscript('# only a comment\n').directives).toEqual([]);
   });
 });

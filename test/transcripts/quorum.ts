@@ -92,7 +92,7 @@ function vote({ config, votesById }: Given): string {
   return `${mirrored === result ? '' : `${VOTE_NAMES[mirrored]} <-- via symmetry\n`}${VOTE_NAMES[result]}\n`;
 }
 
-/** Another way to the same result must lead to the same result; if it does not, the output says so. */
+/** An equivalent calculation must give the same result. The output shows any difference. */
 function note(way: string, other: number, index: number): string {
   return other === index ? '' : `${printIndex(other)} <-- via ${way}\n`;
 }

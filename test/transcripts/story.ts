@@ -1,9 +1,9 @@
 import { type Directive, parseTranscript, renderTranscript } from './datadriven.js';
 
-/** Runs one step of a story and says what it printed. Each story gets its own. */
+/** Runs one step and returns its output. Each story has its own runner. */
 export type StepRunner = (directive: Directive) => string;
 
-/** The first step of a story that printed something else than it should. */
+/** The first step with unexpected output. */
 export interface Failure {
   readonly line: number;
   readonly command: string;
@@ -11,7 +11,7 @@ export interface Failure {
   readonly actual: string;
 }
 
-/** Runs a story up to its first failure; undefined: there was none. */
+/** Runs a story and returns its first failure, if any. */
 export function playStory(text: string, run: StepRunner): Failure | undefined {
   for (const directive of parseTranscript(text).directives) {
     const { line, command } = directive;
@@ -22,7 +22,7 @@ export function playStory(text: string, run: StepRunner): Failure | undefined {
   return undefined;
 }
 
-/** Runs a story whatever it prints, and writes it again with that. */
+/** Runs a story, and rewrites it with the actual output. */
 export function rewriteStory(text: string, run: StepRunner): string {
   const transcript = parseTranscript(text);
   return renderTranscript(
@@ -31,7 +31,7 @@ export function rewriteStory(text: string, run: StepRunner): string {
   );
 }
 
-/** Lines that only one side has, marked - and +, with what both have between them. */
+/** A line diff, marked with - and +. */
 export function diff(expected: string, actual: string): string {
   const left = expected.split('\n');
   const right = actual.split('\n');
@@ -58,8 +58,8 @@ function play(directive: Directive, run: StepRunner): string {
 }
 
 /**
- * The protocol is compared, not the wording of logs: transcripts of etcd/raft have log lines among their output, ours
- * have none. A step that logged and did nothing else prints `ok`.
+ * Removes the log lines of etcd/raft's transcripts, because only the protocol is compared. A step that only logged
+ * prints `ok`.
  */
 function withoutLogLines(expected: string): string {
   const lines = expected.split(/(?<=\n)/);

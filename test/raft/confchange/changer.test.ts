@@ -39,7 +39,7 @@ function configurationOf(changes: string): Configuration {
   return parseConfChange(changes).reduce((conf, one) => move(conf, 'simple', [one]).conf, new Configuration());
 }
 
-/** Any configuration that changes can lead to, joint ones among them. */
+/** Any reachable configuration, including joint ones. */
 const anyConfiguration = fc
   .array(anyMove, { maxLength: 8 })
   .map((moves) => moves.reduce((conf, [name, changes]) => tryMove(conf, name, changes), configurationOf('v1 v2')));
@@ -77,7 +77,7 @@ test('a rollback restores the old voters, and loses only the learners that the c
   );
 });
 
-test('whatever changes come, the invariants of a configuration hold', () => {
+test('the invariants of a configuration hold after any sequence of changes', () => {
   fc.assert(
     fc.property(anyConfiguration, (conf) => {
       const { incoming, outgoing } = conf.voters;
@@ -118,7 +118,7 @@ test('a refused change leaves the configuration unchanged', () => {
 });
 
 describe('restore', () => {
-  test('builds any configuration again from what a snapshot keeps of it', () => {
+  test('rebuilds any configuration from its ConfState', () => {
     fc.assert(
       fc.property(anyConfiguration, (conf) => {
         const tracker = new ProgressTracker(8);

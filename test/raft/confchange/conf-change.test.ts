@@ -36,7 +36,7 @@ describe('a change in an entry', () => {
     expect(intoV2(change)).toMatchObject({ transition: ConfChangeTransition.AUTO, changes: parseConfChange('r7') });
   });
 
-  test('of version 2 comes back whole; the empty one has no bytes', () => {
+  test('of version 2 survives a round trip, and an empty one has no bytes', () => {
     const change = { transition: ConfChangeTransition.ROLLBACK, changes: parseConfChange('v1 l2'), context };
     expect(decodeConfChange(encodeConfChange(change))).toEqual(change);
     expect(

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { MessageType } from '../../../src/gen/raft/v1/raft.js';
 import { message, Network, Peer, storageWith, testConfig } from '../network.js';
 
-/** How many of `votes` are granted by whom, as a candidate of a group of `size` would hear it. */
+/** Delivers `votes` to a candidate in a group of `size`. */
 function electionOutcome(size: number, granted: readonly number[]): string {
   const voters = Array.from({ length: size }, (_, i) => i + 1);
   const peer = new Peer(testConfig(1), storageWith({ voters }));
@@ -111,14 +111,14 @@ describe('§5.2 Leader election', () => {
     expect([...seen].sort((a, b) => a - b)).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
-  test('a voter hears a candidate: granting a vote starts its own timeout over', () => {
+  test('granting a vote resets the voter’s election timeout', () => {
     const peer = new Peer(testConfig(1), storageWith({ voters: [1, 2, 3] }));
     for (let ticks = 0; ticks < 5; ticks++) peer.node.tick();
     peer.node.step(message(MessageType.REQUEST_VOTE, { from: 2, to: 1, term: 1 }));
     expect(peer.node.raft.electionElapsed).toBe(0);
   });
 
-  test('a vote counts, and its answer leaves, only once it is durable', () => {
+  test('a vote is counted and sent only once it is durable', () => {
     const network = Network.ofVoters(3);
     const { node } = network.peer(2);
     node.step(message(MessageType.REQUEST_VOTE, { from: 1, to: 2, term: 1 }));

@@ -167,7 +167,7 @@ describe('§5.3 Log replication', () => {
     expect(network.node(1).raft.role).toBe('leader');
   });
 
-  test('a late, shorter append does not cut off what a longer one brought', () => {
+  test('a late, shorter append does not truncate the entries of a longer one', () => {
     const peer = follower([]);
     const both = [entry(1, 3, 'a'), entry(2, 3, 'b')];
     peer.node.step(message(MessageType.APPEND, { from: 2, to: 1, term: 3, entries: both }));

@@ -85,7 +85,7 @@ describe('§5.4 Safety', () => {
     expect(node.raft.tracker.get(1)?.matched).toBe(index);
   });
 
-  test('an entry can be committed by the others alone, before the leader has it on its own disk, and is not applied there until then', () => {
+  test('followers alone can commit an entry, but the leader applies it only after its own write', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     const peer = network.peer(1);

@@ -86,7 +86,7 @@ describe('figure 3: "Raft guarantees that each of these properties is true at al
           const highest = leaders.sort((left, right) => right.node.raft.term - left.node.raft.term)[0];
           if (highest === undefined) return;
           const { terms } = logOf(network, highest.id);
-          // One that was elected before the entry was committed by a later leader need not have it.
+          // A leader elected before the entry was committed need not have it.
           if (highest.node.raft.term >= (committed.at(-1) ?? 0))
             expect(terms.slice(0, committed.length)).toEqual(committed);
         });

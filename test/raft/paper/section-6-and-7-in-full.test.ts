@@ -6,7 +6,7 @@ import { bytes, entry, message, Network, Peer, storageWith, testConfig } from '.
 
 const { AUTO, EXPLICIT } = ConfChangeTransition;
 
-/** Three nodes that began their group in the log, led by 1, and two that wait to be let in. */
+/** Three bootstrapped nodes led by 1, and two that are not members yet. */
 function group(): Network {
   const network = new Network();
   const peers = [1, 2, 3].map((id) => ({ id, context: EMPTY }));
@@ -64,12 +64,12 @@ describe('§6 Cluster membership changes', () => {
     expect(network.node(2).raft.tracker.conf.isJoint()).toBe(true);
   });
 
-  test('single changes by two leaders one after the other (the flaw that was corrected in 2015): only one comes into force, as a change counts from its commit on', () => {
+  test('only one of two single changes by successive leaders takes effect (the flaw corrected in 2015)', () => {
     const network = group();
     change(network, 1, 'v4');
     expect(String(network.node(1).raft.tracker.conf)).toBe('voters=(1 2 3 4)');
     network.isolate(1);
-    // Were it in force as soon as it is in the log, 1 and 5 and one more could decide.
+    // If a change took effect when appended, 1, 5 and one more node would be a quorum.
     change(network, 1, 'v5');
     network.campaign(2);
     change(network, 2, 'r1');

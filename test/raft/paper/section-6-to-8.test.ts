@@ -14,7 +14,7 @@ describe('§6 Cluster membership changes', () => {
   test('"Agreement (for elections and entry commitment) requires separate majorities from both the old and new configurations."', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
-    // New nodes learn of the first configuration, which is not a entry of the log, by a snapshot.
+    // New nodes learn the initial configuration from a snapshot, because no entry contains it.
     network.peer(1).compact();
     for (const id of [4, 5]) network.addStranger(id);
     network.node(1).proposeConfChange(EMPTY, explicitly('r2 r3 v4 v5'));
@@ -128,7 +128,7 @@ describe('§8 Client interaction', () => {
     expect(network.peer(2).readStates.map(({ index }) => index)).toEqual([3]);
   });
 
-  test('a leader does not know what is committed before its no-op is: reads wait for that', () => {
+  test('reads wait until the leader has committed its no-op', () => {
     const network = Network.ofVoters(3);
     network.campaign(1);
     network.ignore(MessageType.APPEND);

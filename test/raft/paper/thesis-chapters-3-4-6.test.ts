@@ -134,7 +134,7 @@ describe('§4.2 Availability', () => {
     ).toBe(true);
   });
 
-  test('§4.2.1 whether it has caught up is told by the status: what it lacks shrinks to nothing', () => {
+  test('§4.2.1 the status shows a learner’s lag shrinking to zero', () => {
     const network = led();
     settleChange(network, 1, change('l4'));
     network.isolate(4);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { type GroupAckedIndexer, JointConfig, MajorityConfig, type Votes } from '../../../src/raft/quorum.js';
 
-/** As many voters as a test can try every subset of. */
+/** Few enough voters for a test to try every subset. */
 export const NODES = 7;
 
 /** Any set of voters out of seven, the empty one too. */
@@ -14,7 +14,7 @@ export const anyJoint = fc
   .tuple(anyVoters, anyVoters)
   .map(([incoming, outgoing]) => new JointConfig(incoming, outgoing));
 
-/** Indexes and groups of seven nodes; of some nothing is known, some have no group, and equal ones are common. */
+/** Indexes and groups of seven nodes. Some are unknown, some have no group, and ties are common. */
 export const anyAcked: fc.Arbitrary<GroupAckedIndexer> = fc
   .array(fc.tuple(fc.option(fc.nat(6), { nil: undefined }), fc.nat(3)), { minLength: NODES, maxLength: NODES })
   .map((known) => ({

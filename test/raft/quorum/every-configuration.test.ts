@@ -26,7 +26,7 @@ class Acked implements GroupAckedIndexer {
   readonly indexes = new Array<number>(NODES).fill(0);
   readonly groups = new Array<number>(NODES).fill(0);
 
-  /** Of a node that has nothing nothing is known. */
+  /** A node without entries has no acknowledged index. */
   ackedIndex(id: number): number | undefined {
     return this.indexes[id - 1] || undefined;
   }
@@ -44,8 +44,8 @@ class Acked implements GroupAckedIndexer {
 }
 
 /**
- * Lets `visit` see each order that the indexes of `count` nodes can be in, equal ones among them: no two that differ in
- * no comparison. Indexes are 0, 1, 2, …, without a gap.
+ * Calls `visit` once for each ordering of the indexes of `count` nodes, including ties. Indexes are 0, 1, 2, …, without
+ * a gap.
  */
 function everyOrder(count: number, acked: Acked, visit: (highest: number) => void): void {
   const used = new Array<number>(count).fill(0);
@@ -85,7 +85,7 @@ function everyShape(visit: (incoming: number, outgoing: number, count: number) =
 }
 
 describe('the committed index of every configuration of up to seven nodes', () => {
-  test('whatever order their logs are in: the highest that both halves have', () => {
+  test('is the highest that both halves have, for every ordering of the logs', () => {
     const acked = new Acked();
     let compared = 0;
     const shapes = everyShape((incoming, outgoing, count) => {
@@ -102,7 +102,7 @@ describe('the committed index of every configuration of up to seven nodes', () =
     expect([shapes, compared]).toEqual([120, 1_846_310]);
   });
 
-  test('whatever the names of the nodes: an entry that some have is committed if they decide', () => {
+  test('covers an entry if a quorum has it, for any node ids', () => {
     const acked = new Acked();
     let compared = 0;
     for (let incoming = 1; incoming <= ALL; incoming++) {
@@ -144,7 +144,7 @@ describe('the vote of every configuration of up to seven nodes', () => {
   });
 });
 
-/** Lets `visit` see each way to put `count` nodes into groups or into none, whatever the groups are called. */
+/** Calls `visit` for each grouping of `count` nodes, ignoring group ids. A node may have no group. */
 function everyGrouping(count: number, acked: Acked, visit: () => void): void {
   const place = (at: number, groups: number) => {
     if (at === count) {
@@ -161,8 +161,7 @@ function everyGrouping(count: number, acked: Acked, visit: () => void): void {
 }
 
 /**
- * By definition: the highest index that a majority has, and of which nodes of two groups have; without two groups, see
- * `groupCommittedIndex`.
+ * By definition: the highest index that a majority and two groups have. For fewer groups, see `groupCommittedIndex`.
  */
 function groupCommitted(voters: number, acked: Acked): { index: number; usedGroupCommit: boolean } {
   if (voters === 0) return { index: NO_LIMIT, usedGroupCommit: true };
@@ -189,11 +188,10 @@ describe('the committed index with commit groups', () => {
     const acked = new Acked();
     let compared = 0;
     for (let count = 0; count <= NODES; count++) {
-      // Nodes that go down from one to the next by one entry or none: with every grouping, that is every order up to
-      // the nodes' names.
+      // Each node has the index of the previous one, or one less. With all groupings, this covers every ordering.
       for (let steps = 0; steps < 2 ** Math.max(0, count - 1); steps++) {
         let index = sizeOf(steps);
-        // Names that do not go with the order, so that nothing can rely on it.
+        // The ids are out of order, so that the code cannot rely on their order.
         const nameAt = (at: number) => (at % 2 === 0 ? at / 2 : count - (at + 1) / 2);
         for (let at = 0; at < count; at++) {
           acked.indexes[nameAt(at)] = index;

@@ -3,9 +3,7 @@ import { expect, test } from 'vitest';
 import { JointConfig, type VoteResult, type Votes } from '../../../src/raft/quorum.js';
 import { anyJoint, anyVoters, anyVotes, majoritiesOf, subsetsOf } from './arbitraries.js';
 
-/**
- * By definition: won if some majority is for it; lost if no majority can still come to be for it; pending otherwise.
- */
+/** By definition: won if a majority has voted yes, lost if that is no longer possible, and otherwise pending. */
 function resultByDefinition(ids: readonly number[], votes: Votes): VoteResult {
   if (ids.length === 0) return 'won';
   const majorities = majoritiesOf(ids);
@@ -13,7 +11,7 @@ function resultByDefinition(ids: readonly number[], votes: Votes): VoteResult {
   return majorities.some((subset) => subset.every((id) => votes.get(id) !== false)) ? 'pending' : 'lost';
 }
 
-test('a vote is won, lost or pending as counting every majority says', () => {
+test('the result of a vote agrees with brute force', () => {
   fc.assert(
     fc.property(anyVoters, anyVotes, (voters, votes) => {
       expect(voters.voteResult(votes)).toBe(resultByDefinition(voters.ids, votes));

@@ -36,7 +36,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('setCap' as const), limit: fc.nat(20) }) },
 );
 
-test('the ring does what a list would', () => {
+test('the ring buffer behaves like a list', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20 }),

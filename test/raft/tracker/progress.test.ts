@@ -67,7 +67,7 @@ describe('while replicating', () => {
     expect(progress.isPaused()).toBe(true);
   });
 
-  test('a rejection starts over after what matches; one that is older than that is ignored', () => {
+  test('a rejection restarts after the matched index, and an older rejection is ignored', () => {
     const progress = replicating(10);
     progress.sentEntries(5, 5);
     expect(progress.maybeDecrTo(10, 3)).toBe(false);
@@ -86,7 +86,7 @@ describe('while a snapshot is in flight', () => {
     expect(() => progress.sentEntries(1, 1)).toThrow('snapshot');
   });
 
-  test('the probe that follows starts after it, or after what matches if it was lost', () => {
+  test('the next probe starts after it, or after the matched index if it was lost', () => {
     const arrived = new Progress(3, 3);
     arrived.becomeSnapshot(20);
     arrived.becomeProbe();
@@ -119,14 +119,14 @@ describe('a request for a snapshot', () => {
 });
 
 describe('the commit index that a peer was told', () => {
-  test('is told again only if it can move the peer', () => {
+  test('is sent again only if it can advance the peer', () => {
     const progress = replicating(10);
     progress.sentEntries(2, 2);
     progress.sentCommit(11);
     expect(progress.canBumpCommit(11)).toBe(false);
     expect(progress.canBumpCommit(12)).toBe(true);
     progress.sentCommit(12);
-    // The peer will have no more than 12: a higher index says nothing to it until more is sent.
+    // The peer has at most entry 12, so a higher commit index is useless until more is sent.
     expect(progress.canBumpCommit(30)).toBe(false);
     progress.sentEntries(1, 1);
     expect(progress.canBumpCommit(30)).toBe(true);
@@ -143,7 +143,7 @@ describe('the commit index that a peer was told', () => {
     expect(progress.canBumpCommit(15)).toBe(true);
   });
 
-  test('that a peer tells of itself never goes back', () => {
+  test('never decreases if the peer has reported it', () => {
     const progress = replicating(10);
     progress.updateCommitted(7);
     progress.updateCommitted(4);

@@ -4,7 +4,7 @@ import { parseConfChange } from '../../../src/raft/conf-change.js';
 import { Progress } from '../../../src/raft/tracker/progress.js';
 import { ProgressTracker } from '../../../src/raft/tracker/progress-tracker.js';
 
-test('check-quorum: a leader counts on itself, although it never hears from itself', () => {
+test('check-quorum: a leader always counts itself as active', () => {
   const tracker = new ProgressTracker(16);
   const { conf } = new Changer(tracker).simple(parseConfChange('v1'));
   tracker.applyConf(conf, [{ id: 1, type: 'add' }], 1);
@@ -16,7 +16,7 @@ test('check-quorum: a leader counts on itself, although it never hears from itse
   }
 });
 
-test('a peer to which entries are sent again is taken to know no commit index from there on', () => {
+test('resending entries lowers the commit index that the peer is assumed to know', () => {
   const progress = new Progress(11, 8);
   progress.maybeUpdate(10);
   progress.becomeReplicate();

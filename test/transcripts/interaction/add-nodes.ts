@@ -31,8 +31,8 @@ const SETTINGS: Readonly<Record<string, (value: string) => Partial<Config>>> = {
 };
 
 /**
- * `add-nodes 3 voters=(1,2,3) learners=(4) index=2 content=foo …`: nodes with the next ids, all begun from the snapshot
- * that `voters`, `learners`, `index` and `content` make; without these, nodes that know of no group.
+ * `add-nodes 3 voters=(1,2,3) learners=(4) index=2 content=foo …`: adds nodes with the next ids. The arguments define
+ * their initial snapshot. Without arguments, the nodes have no configuration.
  */
 export function addNodes({ nodes }: Environment, directive: Directive): void {
   const snapshot: Snapshot = {

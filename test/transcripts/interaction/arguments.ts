@@ -28,7 +28,7 @@ export function numberOf(text: string): number {
   return value;
 }
 
-/** Go's reading of a boolean. */
+/** Parses a boolean as Go does. */
 export function booleanOf(text: string): boolean {
   if (['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text)) return true;
   if (['0', 'f', 'F', 'false', 'FALSE', 'False'].includes(text)) return false;

@@ -82,7 +82,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\v': '\\v',
 };
 
-/** Bytes as Go's `%q` prints them: UTF-8 in quotes, with escapes for what cannot be seen or is not a text. */
+/** Bytes as Go's `%q` prints them: quoted UTF-8, with escapes for unprintable characters and invalid bytes. */
 function quote(bytes: Uint8Array): string {
   let text = '';
   for (let at = 0; at < bytes.length; ) {

@@ -34,7 +34,7 @@ export class Output {
     return text;
   }
 
-  /** Prints what `act` prints, each line whole and two spaces further in. */
+  /** Indents the output of `act` by two spaces. */
   indented(act: () => void): void {
     const before = this.take();
     try {
@@ -46,7 +46,7 @@ export class Output {
   }
 }
 
-/** A step that could not be carried out: its message is what the step prints. */
+/** A failed step. The message becomes its output. */
 export class StepError extends Error {
   override readonly name = 'StepError';
 }

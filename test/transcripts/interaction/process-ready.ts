@@ -44,7 +44,7 @@ export function processReadyOf(environment: Environment, id: number): void {
   node.advanceApply();
 }
 
-/** Applies an entry: the data of the snapshot before, and the entry's after it. */
+/** Applies an entry by appending its data to the previous snapshot's data. */
 function apply({ node, storage: { history, newest } }: StoryNode, entry: Entry): void {
   const isChange = entry.entryType !== EntryType.NORMAL;
   const change = isChange ? decodeConfChange(entry) : undefined;

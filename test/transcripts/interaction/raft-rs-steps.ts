@@ -4,18 +4,14 @@ import type { Environment } from './environment.js';
 import { StepError } from './output.js';
 import { StoryNode } from './story-node.js';
 
-/*
- * Steps for what etcd/raft does not have, and its transcripts therefore have no commands for.
- */
+/* Steps for features that etcd/raft does not have. */
 
 /** `ping 1`: a leader sends heartbeats now. */
 export function ping(environment: Environment, directive: Directive): void {
   environment.nodeOf(firstNumber(directive)).node.ping();
 }
 
-/**
- * `restart 1`: the power of node 1 fails and comes back. It has its storage, and applies again from where that begins.
- */
+/** `restart 1`: power-cycles node 1. It keeps its storage, and applies its log again. */
 export function restart(environment: Environment, directive: Directive): void {
   const id = firstNumber(directive);
   environment.nodes[id - 1] = StoryNode.restarted(environment.nodeOf(id));
@@ -39,7 +35,7 @@ export function reportSnapshot(environment: Environment, directive: Directive): 
   environment.nodeOf(firstNumber(directive)).node.reportSnapshot(numberNamed(directive, 'peer'), status);
 }
 
-/** `set-priority 1 priority=3`: how much others should want node 1 to lead. */
+/** `set-priority 1 priority=3`: sets the election priority of node 1. */
 export function setPriority(environment: Environment, directive: Directive): void {
   environment.nodeOf(firstNumber(directive)).node.knobs.setPriority(numberNamed(directive, 'priority'));
 }
@@ -71,7 +67,7 @@ export function logUnavailable(environment: Environment, directive: Directive): 
   environment.nodeOf(firstNumber(directive)).storage.triggerLogUnavailable(on);
 }
 
-/** `entries-fetched 1`: what the storage of node 1 was last asked for is there. */
+/** `entries-fetched 1`: completes the last background fetch of node 1. */
 export function entriesFetched(environment: Environment, directive: Directive): void {
   const { node, storage } = environment.nodeOf(firstNumber(directive));
   const context = storage.takeEntriesContext();
@@ -79,7 +75,7 @@ export function entriesFetched(environment: Environment, directive: Directive): 
   node.onEntriesFetched(context);
 }
 
-/** `propose-membership-change 1 voters=(1,3) learners=(4)`: the members that the group is to have. */
+/** `propose-membership-change 1 voters=(1,3) learners=(4)`: proposes these members as the target. */
 export function proposeMembershipChange(environment: Environment, directive: Directive): void {
   const target = {
     voters: valuesOf(directive, 'voters').map(numberOf),

@@ -36,7 +36,7 @@ import {
   transferLeadership,
 } from './steps.js';
 
-/** Carries out one step. What it prints goes to the environment's output. */
+/** Runs one step, which prints to the environment's output. */
 export type Handler = (environment: Environment, directive: Directive) => void;
 
 const HANDLERS: Readonly<Record<string, Handler>> = {
@@ -77,9 +77,8 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
 };
 
 /**
- * Stories of nodes that talk to each other: each step does something to a node or lets messages go, and prints what
- * came of it. The commands are those of etcd/raft's interaction tests, and beside them some for what only raft-rs and
- * this core have.
+ * Runs interaction transcripts. Each step acts on a node or delivers messages, and prints the result. The commands come
+ * from etcd/raft's interaction tests, with additions for raft-rs and this core.
  */
 export function interactionRunner(): StepRunner {
   const environment = new Environment();

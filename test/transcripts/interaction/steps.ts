@@ -27,7 +27,7 @@ export function forgetLeader(environment: Environment, directive: Directive): vo
   environment.nodeOf(firstNumber(directive)).node.forgetLeader();
 }
 
-/** `transfer-leadership from=1 to=2`: asks node 1 to see to it that node 2 leads. */
+/** `transfer-leadership from=1 to=2`: asks node 1 to transfer leadership to node 2. */
 export function transferLeadership(environment: Environment, directive: Directive): void {
   environment.nodeOf(numberNamed(directive, 'from')).node.transferLeader(numberNamed(directive, 'to'));
 }
@@ -41,13 +41,13 @@ export function reportUnreachable(environment: Environment, directive: Directive
   environment.nodeOf(on).node.reportUnreachable(reported);
 }
 
-/** `tick-election 1`: as many ticks as an election takes to time out at the earliest. */
+/** `tick-election 1`: ticks for the minimum election timeout. */
 export function tickElection(environment: Environment, directive: Directive): void {
   const { node, config } = environment.nodeOf(firstNumber(directive));
   for (let tick = 0; tick < config.electionTick; tick++) node.tick();
 }
 
-/** `tick-heartbeat 1`: as many ticks as there are from one heartbeat to the next. */
+/** `tick-heartbeat 1`: ticks for one heartbeat interval. */
 export function tickHeartbeat(environment: Environment, directive: Directive): void {
   const { node, config } = environment.nodeOf(firstNumber(directive));
   for (let tick = 0; tick < config.heartbeatTick; tick++) node.tick();
@@ -55,12 +55,12 @@ export function tickHeartbeat(environment: Environment, directive: Directive): v
 
 /** `set-randomized-election-timeout 1 timeout=5`: until the node changes its role or term. */
 export function setRandomizedElectionTimeout(environment: Environment, directive: Directive): void {
-  // Stories also ask for timeouts that the range of the configuration does not have.
+  // Transcripts may set a timeout outside the configured range.
   const { raft } = environment.nodeOf(firstNumber(directive)).node;
   Object.assign(raft, { randomizedElectionTimeout: numberNamed(directive, 'timeout') });
 }
 
-/** `send-snapshot 1 3`: puts node 1's newest snapshot on its way to node 3, as if the leader had sent it. */
+/** `send-snapshot 1 3`: queues node 1's newest snapshot for node 3, as if the leader had sent it. */
 export function sendSnapshot(environment: Environment, directive: Directive): void {
   const [from = 0, to = 0] = idsOf(directive);
   const { node, storage } = environment.nodeOf(from);

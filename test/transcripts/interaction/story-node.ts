@@ -16,7 +16,7 @@ export class StoryNode {
   /** Hard state as the last Ready left it. */
   hardState: HardState;
 
-  /** @param snapshot what the node starts from; undefined: it knows of no group */
+  /** @param snapshot the initial state; undefined for a node without a configuration */
   constructor(
     readonly config: Config,
     snapshot: Snapshot | undefined,
@@ -31,10 +31,7 @@ export class StoryNode {
     return this.config.id;
   }
 
-  /**
-   * The same node after its power has failed: its storage is there, of its state machine what it last wrote to a
-   * snapshot.
-   */
+  /** The node after a power failure. It keeps its storage, and its state machine returns to the last snapshot. */
   static restarted({ config, storage }: StoryNode): StoryNode {
     storage.forgetAppliedState();
     return new StoryNode({ ...config, applied: 0 }, undefined, storage);
@@ -83,7 +80,7 @@ class StoryStorage extends MemStorage {
   }
 }
 
-/** Settings of a node as etcd/raft's stories have them: nothing of raft-rs alone is on. */
+/** The settings of etcd/raft's transcripts. All raft-rs extensions are off. */
 export function storyConfig(id: number): Config {
   return {
     ...defaultConfig(id, seededRandom(id), silentLogger),
