@@ -2,15 +2,18 @@ import { afterAll, afterEach } from 'vitest';
 
 type CleanUp = () => unknown;
 
-/** What is to be done behind a test, and behind a file. Files of tests share helpers, and a hook in one of those would be that of the file that loads it first. */
+/**
+ * Clean-up after each test and each file. Shared helpers cannot use hooks: a hook would belong to the first file that
+ * loads the helper.
+ */
 const [behindTest, behindFile]: [CleanUp[], CleanUp[]] = [[], []];
 
-/** Has something done behind the test that runs, the last one first. */
+/** Registers a clean-up for the end of the current test. The last one runs first. */
 export function afterThisTest(cleanUp: CleanUp): void {
   behindTest.push(cleanUp);
 }
 
-/** Has something done when all tests of the file have run. */
+/** Registers a clean-up for the end of the current file. */
 export function afterThisFile(cleanUp: CleanUp): void {
   behindFile.push(cleanUp);
 }

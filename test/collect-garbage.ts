@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** Has V8 give back at once everything that nobody holds; what is left has come into the old generation. */
+/** Runs a full garbage collection. Surviving objects move to the old generation. */
 export function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
   const collect: () => void = runInNewContext('gc');

@@ -1,4 +1,4 @@
 import { registerCleanUp } from './clean-up.js';
 
-// Runs before each file of tests, also where a process runs many.
+// Runs before each test file, even if files share a process.
 registerCleanUp();

@@ -4,7 +4,7 @@ import { isLeaderStatus, putRequest, rangeRequest } from '../../bench/clusters/e
 import { comparisonTable, type Load, type Run, ratioOf } from '../../bench/compare/comparison.js';
 import type { LoadFigures } from '../../bench/compare/measure-load.js';
 
-/** What the comparison with etcd makes of its rounds, and the few messages of etcd that it knows. */
+/** Tests the statistics of the comparison with etcd, and the encoding of etcd's messages. */
 
 const load: Load = { kind: 'write', valueBytes: 256, inFlight: 64 };
 const figuresOf = (perSecond: number): LoadFigures => ({
@@ -20,7 +20,7 @@ const runs: readonly Run[] = [
   { contender: 'etcd', round, load, figures: figuresOf(theirs) },
 ]);
 
-test('a ratio is taken round by round, so that a machine whose speed drifts treats both alike', () => {
+test('ratios are taken per round, so that a drift in speed affects both systems alike', () => {
   expect(ratioOf(runs, ({ perSecond }) => perSecond)).toEqual({
     ...{ median: 2, lowest: 1, highest: 3 },
     error: expect.closeTo(Math.sqrt(Math.PI / 6)),
@@ -29,7 +29,7 @@ test('a ratio is taken round by round, so that a machine whose speed drifts trea
   expect(ratioOf(alone, ({ perSecond }) => perSecond)).toBeUndefined();
 });
 
-test('the table has one line a load, and is Markdown', () => {
+test('the table is Markdown, with one row per load', () => {
   const [titles = '', rule = '', ...lines] = comparisonTable([load], runs).trimEnd().split('\n');
   expect(lines).toHaveLength(1);
   const cells = (line: string) => line.split('|').map((cell) => cell.trim());
@@ -46,13 +46,13 @@ test('the table has one line a load, and is Markdown', () => {
   expect(cells(titles)).toHaveLength(cells(rule).length);
 });
 
-test('messages of etcd are as its API has them', () => {
+test('the messages match etcd’s API', () => {
   expect([...putRequest('k', 'v')]).toEqual([10, 1, 107, 18, 1, 118]);
   expect([...rangeRequest('k', false)]).toEqual([10, 1, 107]);
   expect([...rangeRequest('k', true)]).toEqual([10, 1, 107, 56, 1]);
 });
 
-test('a member of etcd leads where it names itself: ids are larger than a number of JavaScript', () => {
+test('an etcd member leads if it names itself, even with an id above 2^53', () => {
   const status = (member: string, leader: string) => {
     const header = new BinaryWriter().uint32(8).uint64('7').uint32(16).uint64(member).finish();
     return new BinaryWriter().uint32(10).bytes(header).uint32(18).string('3.4').uint32(32).uint64(leader).finish();

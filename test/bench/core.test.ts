@@ -5,7 +5,7 @@ import { replicationBenchmarks } from '../../bench/core/replication.js';
 import { singleNodeBenchmarks } from '../../bench/core/single-node.js';
 import { storageReads } from '../../bench/core/storage-reads.js';
 
-/** The measurements of the core, each done once and not timed, so that none can rot unseen. */
+/** Runs each benchmark of the core without timing it, to check that it still works. */
 
 const benchmarks = [...replicationBenchmarks, ...singleNodeBenchmarks];
 

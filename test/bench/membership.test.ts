@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { stretchOf } from '../../bench/generator/steady-writers.js';
 import { measuredChanges } from '../../bench/membership/changes.js';
 
-/** What the measurement of the changes makes of its acknowledgements; the clusters themselves are started by `npm run bench -- membership` alone. */
+/** Tests how the benchmark finds gaps between acknowledgements. No cluster is started. */
 
 const acknowledgements = [
   { askedMs: 0, atMs: 10 },
@@ -12,13 +12,13 @@ const acknowledgements = [
   { askedMs: 520, atMs: 560 },
 ];
 
-test('a gap counts from the last acknowledgement before it, whichever writer that was', () => {
+test('a gap starts at the last acknowledgement of any writer', () => {
   const stretch = stretchOf(acknowledgements, 25);
   expect(stretch).toEqual({ longestGapMs: 500, slowestWriteMs: 515, acknowledged: 3, perSecond: (3 * 1000) / 535 });
   expect(stretchOf(acknowledgements, 525)).toMatchObject({ longestGapMs: 30, slowestWriteMs: 515, acknowledged: 2 });
 });
 
-test('a stretch without an acknowledgement before it begins when it begins', () => {
+test('without an earlier acknowledgement, a gap starts with the measured period', () => {
   expect(stretchOf(acknowledgements, 0)).toMatchObject({ longestGapMs: 500, acknowledged: 5 });
   expect(stretchOf([], 0)).toEqual({ longestGapMs: 0, slowestWriteMs: 0, acknowledged: 0, perSecond: 0 });
 });

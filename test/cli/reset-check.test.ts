@@ -26,8 +26,8 @@ function outcome(of: Partial<ResetFacts>, seen?: ClusterView, accepted: readonly
 }
 
 test.each([
-  ['a voter of which nobody was asked', outcome({}), 'E_REFUSED'],
-  ['a damaged directory of which nobody was asked', outcome({ membership: 'unknown' }), 'E_REFUSED'],
+  ['a voter, without asking the cluster', outcome({}), 'E_REFUSED'],
+  ['a damaged directory, without asking the cluster', outcome({ membership: 'unknown' }), 'E_REFUSED'],
   ['a voter that is a member still', outcome({}, view([1, 2, 3])), 'E_REFUSED'],
   ['endpoints of another cluster', outcome({}, view([1], { clusterId: 'c2' })), 'E_WRONG_CLUSTER'],
   ['a risk that there is not', outcome({}, undefined, ['anything']), 'E_USAGE'],

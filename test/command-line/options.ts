@@ -1,7 +1,7 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { messageOf } from '../../src/base/errors.js';
 
-/** What is wrong with the options of a command of the repository. */
+/** An invalid option of a development script. */
 export class UsageError extends Error {}
 
 type Options = NonNullable<ParseArgsConfig['options']>;
@@ -13,8 +13,8 @@ export const text = { type: 'string' } as const;
 export const flag = { type: 'boolean' } as const;
 
 /**
- * The options that a command was given. `--help` prints the usage and ends the process.
- * @throws UsageError for one that there is not
+ * Parses the options. `--help` prints the usage and ends the process.
+ * @throws UsageError for an unknown option
  */
 export function readOptions<T extends Options>(
   usage: string,
@@ -33,7 +33,7 @@ export function readOptions<T extends Options>(
   }
 }
 
-/** The number behind an option. @throws UsageError where it is none, or out of bounds */
+/** Parses a whole number. @throws UsageError if it is invalid or out of bounds */
 export function wholeNumber(name: string, value: string, min = 0, max = Number.MAX_SAFE_INTEGER): number {
   const number = Number(value);
   if (value.trim() !== '' && Number.isSafeInteger(number) && number >= min && number <= max) return number;
@@ -41,26 +41,26 @@ export function wholeNumber(name: string, value: string, min = 0, max = Number.M
   throw new UsageError(`--${name} takes a whole number${bounds}`);
 }
 
-/** A number above 0 behind an option. @throws UsageError where it is none */
+/** Parses a number above 0. @throws UsageError if it is invalid */
 export function positiveNumber(name: string, value: string): number {
   const number = Number(value);
   if (number > 0) return number;
   throw new UsageError(`--${name} takes a number above 0`);
 }
 
-/** The numbers behind an option, with commas between them. @throws UsageError as `wholeNumber` */
+/** Parses comma-separated numbers. @throws UsageError as `wholeNumber` */
 export function wholeNumbers(name: string, list: string, min = 0, max?: number): number[] {
   return list.split(',').map((one) => wholeNumber(name, one, min, max));
 }
 
-/** One of a list behind an option. @throws UsageError where it is none of them */
+/** Parses one of the choices. @throws UsageError for any other value */
 export function oneOf<T extends string>(name: string, value: string, choices: readonly T[]): T {
   const choice = choices.find((one) => one === value);
   if (choice !== undefined) return choice;
   throw new UsageError(`--${name} is one of ${choices.join(', ')}`);
 }
 
-/** Runs a command: what is wrong with its options is said without a stack, and ends it with 2. */
+/** Runs a script. A usage error is printed without a stack, and exits with 2. */
 export async function runCommand(main: () => Promise<void> | void): Promise<void> {
   try {
     await main();

@@ -38,7 +38,7 @@ const unexpected = (): never => {
 export class FakeNode implements NodeApi {
   readonly id = 1;
   stateMachine = 'kv';
-  /** What `status()` says beside the defaults. */
+  /** Overrides for the result of `status()`. */
   state: Partial<NodeStatus> = { role: Role.FOLLOWER, leader: 2, clusterId: 'c1' };
   log: DescribedEntry[] = [];
   readonly #listeners = new Set<() => void>();

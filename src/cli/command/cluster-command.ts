@@ -46,7 +46,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const cluster = await this.chosenCluster();
     if (this.verbose) this.#explain(cluster);
     const onRetry = ({ message }: Error) => {
-      if (this.verbose) this.progress(`again: ${message}`);
+      if (this.verbose) this.progress(`again: ${escapeControl(message)}`);
     };
     const client = await openClient({
       ...(await toClientOptions(this.#connectionFlags, cluster)),
