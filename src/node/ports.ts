@@ -163,7 +163,7 @@ export interface SnapshotStore {
 
 /** The state at one moment. Release it soon: the database cannot reuse its pages while it is held. */
 export interface HeldState {
-  /** The node's whole keyspace. @throws RaftctlError E_STOPPED once it is released, or the store closed */
+  /** The node's whole keyspace. @throws RaftctlError E_STOPPED after release or close, E_ABORTED past the time limit */
   readonly view: StateView;
   release(): void;
 }

@@ -18,6 +18,14 @@ export type { CollectedNode, EntryFacts, EntryRange, FencedNode, NamedNode, Term
 export { configurationsAlong } from './logs.js';
 export { contentDigest, planRecovery, type RecoveryRequest } from './plan-recovery.js';
 export { type NewCluster, planRestore, replacesCluster } from './plan-restore.js';
-export type * from './plans.js';
+export type {
+  Plan,
+  PlannedSurvivor,
+  RecoveryPlan,
+  RestoredNode,
+  RestorePlan,
+  RestoreResult,
+  SnapshotFacts,
+} from './plans.js';
 export { recoveredWithout } from './refusals.js';
 export { openDocument, sealDocument } from './sealed-document.js';

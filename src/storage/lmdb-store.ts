@@ -46,7 +46,7 @@ import { KeyspaceReader } from './state/keyspace-reader.js';
 import { Overlay } from './state/overlay.js';
 
 /** The opened and verified parts of a data directory. */
-export interface LmdbStoreParts extends SnapshotParts {
+interface LmdbStoreParts extends SnapshotParts {
   readonly dataDir: string;
   /** Undefined if the database needs no background check. */
   readonly check: DatabaseCheck | undefined;

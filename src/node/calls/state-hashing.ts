@@ -17,8 +17,6 @@ const REMEMBERED_MAX = 16;
 const IDLE_MS_MAX = 5000;
 /** A hash that is not polled for this long may be replaced. The leader waits longer, so that all nodes agree. */
 const REPLACEABLE_MS = { onLeader: 3000, onApply: 1500 } as const;
-/** Limits how long the state is held, because the database grows in the meantime. */
-const HELD_MS_MAX = 3_600_000;
 /** Lowest allowed rate, in bytes per second. */
 const RATE_MIN = 64 * 1024;
 
@@ -116,9 +114,6 @@ export class StateHashing implements HashTrigger {
       const now = options.clock();
       if (this.#running !== index || now - this.#polledMs > IDLE_MS_MAX) {
         throw new RaftctlError('E_ABORTED', 'cancelled: the caller stopped polling');
-      }
-      if (now - startedMs > HELD_MS_MAX) {
-        throw new RaftctlError('E_ABORTED', 'cancelled: it took longer than an hour. A higher rate may help');
       }
       return now >= startedMs + pauseMs;
     });

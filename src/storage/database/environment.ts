@@ -88,7 +88,7 @@ export class Environment {
 
   /**
    * Holds the database as it is now, in a read transaction. LMDB cannot reuse freed pages meanwhile, so writes grow the
-   * file. The first write after `limitMs` therefore ends the hold.
+   * file. The first read or write after `limitMs` therefore ends the hold.
    */
   hold(limitMs = HOLD_MS_MAX): HeldTransaction {
     const held = new HeldTransaction(this.database.useReadTransaction(), limitMs);

@@ -99,6 +99,7 @@ export class HeldTransaction {
 
   /** @throws RaftctlError E_STOPPED after `release`, E_ABORTED if it has expired */
   readOptions(): { transaction: Transaction } {
+    this.releaseIfExpired();
     if (this.#ended !== undefined) throw this.#ended;
     return { transaction: this.transaction };
   }
