@@ -1,6 +1,6 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { dataDirFlag, fileFlag } from '../../src/cli/command/flags.js';
-import { writeDocumentFile } from '../../src/cli/files/write-file.js';
+import { dataDirFlag, fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
+import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { collectedText } from '../../src/cli/recovery/recover.js';
 import { sealDocument } from '../../src/recovery/index.js';
 
@@ -12,12 +12,17 @@ export default class RecoverCollect extends BaseCommand<typeof RecoverCollect> {
     'raftctl recover collect --data-dir data/1 --out n1.json',
     "raftctl recover collect --data-dir data/1 --out n1.json --json | jq '.data.log.last'",
   ];
-  static override flags = { 'data-dir': dataDirFlag, out: fileFlag({ description: 'file to write', required: true }) };
+  static override flags = {
+    'data-dir': dataDirFlag,
+    out: fileFlag({ description: 'file to write', required: true }),
+    overwrite: overwriteFlag,
+  };
   static override kind = 'RecoveryFacts';
 
   async execute() {
     const { collectNode } = await import('../../src/daemon/offline/index.js');
     const { out: file, 'data-dir': dataDir } = this.flags;
+    await refuseToOverwrite(file, this.flags.overwrite);
     const node = await collectNode(dataDir, new Date());
     const document = sealDocument('RecoveryFacts', node);
     await writeDocumentFile(file, document);

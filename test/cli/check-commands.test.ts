@@ -44,7 +44,7 @@ describe('check disk', () => {
     ]);
   });
 
-  test("compares flush times with the election timeout", () => {
+  test('compares flush times with the election timeout', () => {
     const flushes = { count: 100, mean: 9, p50: 8, p90: 9, p99: 40, p999: 50, max: 60 };
     expect(failed({ flushes })).toEqual([]);
     expect(failed({ flushes, electionTimeoutMs: 200 }).map(({ name }) => name)).toEqual(['fsync-p99']);
@@ -82,7 +82,7 @@ function linked(view: ClusterView, rttMs = 0.4): ClusterView {
 }
 
 describe('check net', () => {
-  test("passes if all nodes reach each other", () => {
+  test('passes if all nodes reach each other', () => {
     const data = toCheckNetData([linked(steady()), linked(steady())]);
     // Four from here, six between four nodes.
     expect(data.links).toHaveLength(10);
@@ -103,7 +103,7 @@ describe('check net', () => {
     );
   });
 
-  test("fails a link that only one end reports as connected", () => {
+  test('fails a link that only one end reports as connected', () => {
     const view = linked(steady());
     const link = view.nodes[1]?.status?.links.find(({ id }) => id === 3);
     Object.assign(link ?? {}, { connected: false, error: 'no answer' });
@@ -119,7 +119,7 @@ describe('check net', () => {
     expect(data.results.filter(({ pass }) => !pass)).toMatchObject([{ name: 'links-lost', value: 3 }]);
   });
 
-  test("requires ten round trips per election timeout, and suggests a longer tick", () => {
+  test('requires ten round trips per election timeout, and suggests a longer tick', () => {
     const error = checkNetError(toCheckNetData([linked(steady(), 250)]));
     expect(error?.hint).toBe('start all nodes with a --tick 3 times as long');
   });

@@ -44,21 +44,21 @@ const link = (id: number, fields: Partial<PeerLink> = {}) =>
   PeerLink.fromPartial({ id, address: `10.0.0.${id}:7400`, connected: true, lastSeenMs: 20, ...fields });
 
 describe('the doctor', () => {
-  test("names a member that does not answer at its listed address", () => {
+  test('names a member that does not answer at its listed address', () => {
     const view = saying(steady(), 2, { saysAddress: '10.0.9.2:7400' });
     expect(examined(view, { misplaced: [2] }).findings).toMatchObject([
       { id: 'wrong-address', severity: 'warning', next: ['raftctl member update 2 --address 10.0.9.2:7400'] },
     ]);
   });
 
-  test("finds nothing in a healthy cluster, and says what it checked", () => {
+  test('finds nothing in a healthy cluster, and says what it checked', () => {
     const data = examined(steady());
     expect(data).toMatchObject({ looked: { nodes: 4, reachable: 4, leader: 1 }, findings: [] });
     expect(doctorText(data, plainStyle, 80)).toBe('nothing found: 4 nodes checked, 4 reachable, node 1 leads');
     expect(doctorError(data)).toBeUndefined();
   });
 
-  test("puts critical findings first, each with its next steps", () => {
+  test('puts critical findings first, each with its next steps', () => {
     const data = examined(saying(leaderless(), 1, { drained: true }));
     expect(doctorText(data, plainStyle, 80)).toBe(
       [
@@ -85,20 +85,20 @@ describe('the doctor', () => {
     expect(doctorError(data)?.exitCode).toBe(5);
   });
 
-  test("does not fail on warnings", () => {
+  test('does not fail on warnings', () => {
     const data = examined(saying(steady(), 2, { drained: true }));
     expect(data.findings).toMatchObject([{ rank: 1, id: 'drained', severity: 'warning', nodes: [2] }]);
     expect(doctorError(data)).toBeUndefined();
   });
 });
 
-describe("why there is no leader", () => {
+describe('why there is no leader', () => {
   const followers = (fields: Partial<NodeStatus>) => {
     const view = [1, 2, 3].reduce((sight, id) => saying(sight, id, { leader: 0, role: 1, ...fields }), steady());
     return { ...view, ledBy: undefined, leader: undefined };
   };
 
-  test("all reachable voters are drained", () => {
+  test('all reachable voters are drained', () => {
     expect(examined(followers({ drained: true })).findings[0]).toMatchObject({
       id: 'no-leader',
       what: expect.stringContaining('no reachable voter with an up-to-date log may campaign'),
@@ -127,14 +127,14 @@ describe("why there is no leader", () => {
 });
 
 describe('single nodes', () => {
-  test("an unreachable node that will need a snapshot", () => {
+  test('an unreachable node that will need a snapshot', () => {
     expect(examined(oneDown()).findings[0]).toMatchObject({
       id: 'unreachable-node',
       evidence: expect.arrayContaining(['it is behind the compacted log and will need a snapshot']),
     });
   });
 
-  test("a stalled snapshot is critical, a moving one is a warning", () => {
+  test('a stalled snapshot is critical, a moving one is a warning', () => {
     const sending = (bytes: number) => {
       const view = steady();
       const progress = (view.leader?.progress ?? []).map((peer) =>
@@ -165,14 +165,14 @@ describe('single nodes', () => {
     expect(ids(saying(steady(), 2, fields))).toEqual([[id, severity]]);
   });
 
-  test("a removed node that still runs", () => {
+  test('a removed node that still runs', () => {
     const view = { ...steady(), confState: { ...steady().confState, learners: [] } };
     expect(ids(view)).toEqual([['removed-node-running', 'warning']]);
     const refused = [1, 2, 3].map((id) => link(id, { connected: false, error: 'node 4 is not a member' }));
     expect(ids(saying(view, 4, { links: refused }))).toEqual([['removed-node-running', 'warning']]);
   });
 
-  test("a wiped node, reported by itself or by its peers", () => {
+  test('a wiped node, reported by itself or by its peers', () => {
     const stranger = { address: '10.0.0.3:7400', id: 3, clusterId: '', incarnation: 0 };
     expect(ids({ ...steady(), strangers: [stranger] })).toEqual([['wiped-node', 'acts-now']]);
     const refused = link(3, { error: 'node 3 has come with another data directory, 12 instead of 34' });
@@ -180,7 +180,7 @@ describe('single nodes', () => {
     expect(ids(view)).toEqual([['wiped-node', 'acts-now']]);
   });
 
-  test("a node of another cluster or incarnation at a member’s address", () => {
+  test('a node of another cluster or incarnation at a member’s address', () => {
     const at = { address: '10.0.0.3:7400', id: 3 };
     expect(ids({ ...steady(), strangers: [{ ...at, clusterId: 'ffff', incarnation: 1 }] })[0]?.[0]).toBe(
       'other-cluster',
@@ -199,7 +199,7 @@ describe('a later incarnation', () => {
     ]);
   });
 
-  test("that has fenced nodes off is reported as the cause, with the command to undo it", () => {
+  test('that has fenced nodes off is reported as the cause, with the command to undo it', () => {
     const fenced = { supersededBy: 7, role: Role.NONE, leader: 0 };
     let all: ClusterView = { ...steady(), leader: undefined };
     for (const id of [1, 2, 3, 4]) all = saying(all, id, fenced);
@@ -214,7 +214,7 @@ describe('a later incarnation', () => {
 });
 
 describe('between nodes', () => {
-  test("a link works in one direction only", () => {
+  test('a link works in one direction only', () => {
     const view = saying(saying(steady(), 2, { links: [link(3)] }), 3, {
       links: [link(2, { connected: false, error: 'no route to host' })],
     });
@@ -229,7 +229,7 @@ describe('between nodes', () => {
     expect(ids(view)).toEqual([['broken-link', 'acts-now']]);
   });
 
-  test("there are many elections", () => {
+  test('there are many elections', () => {
     const events = [1, 2, 3, 4].map((minutes) =>
       HistoryEvent.fromPartial({ type: EventType.LEADER, cause: 'elected', atMs: now.getTime() - minutes * 60_000 }),
     );
@@ -270,7 +270,7 @@ describe('a membership change', () => {
   const record = (phase: ChangePhase) =>
     ChangeRecord.fromPartial({ id: 'ab12', phase, text: 'waits for n3', startedMs, updatedMs: startedMs });
 
-  test("that is stuck is reported with the missing voters", () => {
+  test('that is stuck is reported with the missing voters', () => {
     const view = saying(steady(), 1, { runningChange: 'ab12', change: record(ChangePhase.STUCK) });
     const change = GetChangeResponse.fromPartial({
       fromLeader: true,
@@ -289,7 +289,7 @@ describe('a membership change', () => {
     ]);
   });
 
-  test("that runs normally is not reported", () => {
+  test('that runs normally is not reported', () => {
     expect(ids(saying(steady(), 1, { runningChange: 'ab12', change: record(ChangePhase.CATCHING_UP) }))).toEqual([]);
   });
 

@@ -37,7 +37,7 @@ describe('load on a cluster', () => {
     for (const node of nodes) node.stop();
   });
 
-  test("is measured and saved, and its keys are removed", async () => {
+  test('is measured and saved, and its keys are removed', async () => {
     const out = join(temporaryFolder(), 'run.json');
     const flags = ['--clients', '4', '--read-ratio', '50%', '--size', '64B', '--out', out];
     const run = await runCommand(BenchRun, 'bench run', [...at, ...flags, '--json']);
@@ -54,7 +54,7 @@ describe('load on a cluster', () => {
     expect(stored).toEqual(new Set());
   });
 
-  test("does not start if the result cannot be saved, or without a key-value store", async () => {
+  test('does not start if the result cannot be saved, or without a key-value store', async () => {
     const nowhere = await runCommand(BenchRun, 'bench run', [...at, '--out', '/nowhere/run.json']);
     expect([nowhere.exitCode, nowhere.stderr]).toEqual([2, expect.stringContaining('/nowhere/run.json cannot be')]);
     const plan = join(temporaryFolder(), 'restore.json');
@@ -69,21 +69,21 @@ describe('load on a cluster', () => {
     expect(nodes[0].requests('delete')).toEqual([]);
   });
 
-  test("at a fixed rate is announced and judged", async () => {
+  test('at a fixed rate is announced and judged', async () => {
     const run = await runCommand(CheckPerf, 'check perf', at);
     expect(run.stderr).toContain('writing 150 values of 1 KiB per second for 100ms; Ctrl-C');
     expect(run.stdout).toMatch(/^CHECK +MEASURED +LIMIT +RESULT\ncluster +well +- +ok\nthroughput +\d+\/s +>= 135\/s /);
     expect(stored).toEqual(new Set());
   });
 
-  test("leaves its keys with --keep, and names their prefix", async () => {
+  test('leaves its keys with --keep, and names their prefix', async () => {
     const run = await runCommand(CheckPerf, 'check perf', [...at, '--keep', '--json']);
     const { leftBehind } = documentOf(run).data as { leftBehind: string };
     expect([...stored].every((key) => key.startsWith(leftBehind))).toBe(true);
     expect(stored.size).toBe(50);
   });
 
-  test("that fails reports the error codes and a hint", async () => {
+  test('that fails reports the error codes and a hint', async () => {
     nodes[0].on('put', ({ key }: { key: string }) => {
       if (stored.size === 50) return new RaftctlError('E_NO_SPACE', 'the disk is full');
       stored.add(key);
@@ -94,7 +94,7 @@ describe('load on a cluster', () => {
     expect(run.stdout + run.stderr).toContain('requests failed with E_NO_SPACE: raftctl doctor');
   });
 
-  test("is refused on an unhealthy cluster", async () => {
+  test('is refused on an unhealthy cluster', async () => {
     nodes[2].stop();
     const run = await runCommand(CheckPerf, 'check perf', at);
     expect([run.exitCode, run.stdout]).toEqual([9, '']);
@@ -102,7 +102,7 @@ describe('load on a cluster', () => {
     expect(nodes[0].requests('put')).toEqual([]);
   });
 
-  test("stops when the cluster becomes unhealthy", async () => {
+  test('stops when the cluster becomes unhealthy', async () => {
     let puts = 0;
     nodes[0].on('put', ({ key }: { key: string }) => {
       puts += 1;
@@ -133,7 +133,7 @@ describe('two runs', () => {
     return runCommand(BenchCompare, 'bench compare', [...files, ...more]);
   }
 
-  test("are compared, and a regression exits with 5", async () => {
+  test('are compared, and a regression exits with 5', async () => {
     expect((await compare(fast, fast)).exitCode).toBe(0);
     const slower = { ...fast, throughput: 850, latency: { ...latency, p99Ms: 10.5, maxMs: 900 } };
     const run = await compare(fast, slower);
@@ -145,7 +145,7 @@ describe('two runs', () => {
     expect((await compare(fast, slower, '--fail-over', '20%')).exitCode).toBe(0);
   });
 
-  test("count new errors as a regression", async () => {
+  test('count new errors as a regression', async () => {
     const failing = { ...fast, errors: { E_OVERLOADED: 10 } };
     expect((await compare(fast, failing)).stderr).toContain('errors: 0.00% -> 0.99%');
     expect((await compare(failing, fast)).exitCode).toBe(0);
@@ -156,7 +156,7 @@ describe('two runs', () => {
     expect(run.stderr).toContain('warning: the runs measured different things: 16 clients');
   });
 
-  test("are refused if a file is not a result", async () => {
+  test('are refused if a file is not a result', async () => {
     for (const data of [{}, { ...fast, latency: {} }, { ...fast, errors: null }]) {
       const run = await compare(fast, data);
       expect([run.exitCode, run.stderr]).toEqual([2, expect.stringContaining('after.json is not a result of')]);
@@ -167,7 +167,7 @@ describe('two runs', () => {
   });
 });
 
-test("parses a share as a fraction or a percentage", () => {
+test('parses a share as a fraction or a percentage', () => {
   expect(['0', '1', '0.25', '10%', '100%', '12.5%'].map(parseShare)).toEqual([0, 1, 0.25, 0.1, 1, 0.125]);
   for (const text of ['', '%', '90', '101%', '-1%', '1e-1', ' 1', '.5'])
     expect(() => parseShare(text)).toThrow('share');

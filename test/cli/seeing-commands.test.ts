@@ -51,8 +51,8 @@ function alone(): void {
   withoutLeader(nodes);
 }
 
-describe("commands that answer with an exit code", () => {
-  test("node ok-to-stop exits with 0 or 5, and is silent with -q", async () => {
+describe('commands that answer with an exit code', () => {
+  test('node ok-to-stop exits with 0 or 5, and is silent with -q', async () => {
     const yes = await runCommand(NodeOkToStop, 'node:ok-to-stop', ['2', ...at, '-q']);
     expect(yes).toEqual({ exitCode: 0, stdout: '', stderr: '' });
     const no = await runCommand(NodeOkToStop, 'node:ok-to-stop', ['2', '3', ...at]);
@@ -61,7 +61,7 @@ describe("commands that answer with an exit code", () => {
     expect((await runCommand(NodeOkToStop, 'node:ok-to-stop', ['7', ...at])).exitCode).toBe(1);
   });
 
-  test("what-if exits with 0 or 5, and has the verdict in JSON", async () => {
+  test('what-if exits with 0 or 5, and has the verdict in JSON', async () => {
     const run = await runCommand(WhatIf, 'what-if', ['--down', '3', ...at, '--json']);
     expect(documentOf(run)).toMatchObject({ kind: 'WhatIf', ok: true, data: { verdict: 'no-margin', tolerates: 0 } });
     const strict = await runCommand(WhatIf, 'what-if', ['--down', '3', '--require-tolerance', '1', ...at]);
@@ -72,7 +72,7 @@ describe("commands that answer with an exit code", () => {
     expect((await runCommand(WhatIf, 'what-if', ['--during', '/nowhere', ...at])).exitCode).toBe(2);
   });
 
-  test("node ready says why a node is not ready", async () => {
+  test('node ready says why a node is not ready', async () => {
     expect(await runCommand(NodeReady, 'node:ready', ['2', ...at])).toMatchObject({
       exitCode: 0,
       stdout: 'node 2 is ready\n',
@@ -91,7 +91,7 @@ describe("commands that answer with an exit code", () => {
     expect((await runCommand(NodeReady, 'node:ready', ['3', ...e, '--timeout', '300ms'])).exitCode).toBe(3);
   });
 
-  test("doctor exits with 0 without findings, and with 5 for a critical one", async () => {
+  test('doctor exits with 0 without findings, and with 5 for a critical one', async () => {
     const well = await runCommand(Doctor, 'doctor', at);
     expect(well.exitCode).toBe(0);
     expect(well.stdout).toContain('nothing found');
@@ -106,7 +106,7 @@ describe("commands that answer with an exit code", () => {
 });
 
 describe('taking nodes out of service', () => {
-  test("drains the named node, and names the new leader", async () => {
+  test('drains the named node, and names the new leader', async () => {
     nodes[0].on('drain', () => ({ leader: 2, elapsedMs: 120, unchanged: false }));
     const run = await runCommand(NodeDrain, 'node:drain', ['1', ...at]);
     expect(run).toMatchObject({ exitCode: 0, stdout: 'node 1 is drained after 120ms, leader n2\n' });
@@ -122,7 +122,7 @@ describe('taking nodes out of service', () => {
     });
   });
 
-  test("repeating a command changes nothing and succeeds", async () => {
+  test('repeating a command changes nothing and succeeds', async () => {
     nodes[1].on('undrain', () => ({ unchanged: true }));
     const run = await runCommand(NodeUndrain, 'node:undrain', ['2', ...at]);
     expect(run).toMatchObject({ exitCode: 0, stdout: 'node 2 was not drained\n' });
@@ -150,7 +150,7 @@ describe('taking nodes out of service', () => {
     expect((await runCommand(LeaderTransfer, 'leader:transfer', ['2', '--auto', ...at])).exitCode).toBe(2);
   });
 
-  test("lists the nodes with the leader last", async () => {
+  test('lists the nodes with the leader last', async () => {
     nodes[0].on('listMembers', () => {
       const { clusterId, confState, members, configIndex } = nodes[0].status;
       return { clusterId, confState, members, configIndex, announced: [], removed: [] };
@@ -164,7 +164,7 @@ describe('taking nodes out of service', () => {
   });
 });
 
-describe("history", () => {
+describe('history', () => {
   const happened = [
     {
       seq: 3,
@@ -191,7 +191,7 @@ describe("history", () => {
     for (const node of nodes) node.on('listEvents', () => ({ events: happened, oldest: 3 }));
   });
 
-  test("is listed oldest first, filtered by type and limit", async () => {
+  test('is listed oldest first, filtered by type and limit', async () => {
     const run = await runCommand(ClusterHistory, 'cluster:history', [
       '--type',
       'election,config',
@@ -213,7 +213,7 @@ describe("history", () => {
     expect(odd.exitCode).toBe(2);
   });
 
-  test("a leadership lasts until the next one starts", async () => {
+  test('a leadership lasts until the next one starts', async () => {
     const { data } = documentOf(await runCommand(ClusterHistory, 'cluster:history', [...at, '--json']));
     expect(data).toMatchObject({
       events: [
@@ -223,7 +223,7 @@ describe("history", () => {
     });
   });
 
-  test("-o wide shows the recorded votes of each leader", async () => {
+  test('-o wide shows the recorded votes of each leader', async () => {
     const { stdout } = await runCommand(ClusterHistory, 'cluster:history', [...at, '-o', 'wide']);
     expect(stdout).toMatch(/ HELD +VOTES\n.* elected .* 2h00m +2,3\n.* transferred .* -\n$/);
     expect((await runCommand(ClusterHistory, 'cluster:history', at)).stdout).not.toContain('VOTES');
@@ -267,21 +267,21 @@ describe('wait', () => {
     expect((await waitFor('change=ab12')).exitCode).toBe(exitCode);
   });
 
-  test("for an unknown change fails immediately", async () => {
+  test('for an unknown change fails immediately', async () => {
     nodes[0].on('getChange', () => new RaftctlError('E_NOT_FOUND', 'there is no change ab12'));
     const run = await waitFor('change=ab12', 'leader');
     expect(run.exitCode).toBe(5);
     expect(run.stderr).toContain('can no longer be met: change=ab12');
   });
 
-  test("for a running change times out", async () => {
+  test('for a running change times out', async () => {
     nodes[0].status.runningChange = 'ab12';
     nodes[0].status.change = ChangeRecord.fromPartial({ id: 'ab12', phase: 3 });
     const run = await runCommand(Wait, 'wait', ['change=ab12', ...e, '--timeout', '0']);
     expect(run).toMatchObject({ exitCode: 8, stdout: 'not met: change=ab12: catching-up\n' });
   });
 
-  test("for several conditions at once", async () => {
+  test('for several conditions at once', async () => {
     for (const node of nodes) node.status.version = '1.2.0';
     expect((await waitFor('version=1.2.0', 'node=2:reachable', 'leader')).exitCode).toBe(0);
     nodes[2].stop();
@@ -300,7 +300,7 @@ describe('without a quorum', () => {
     ['health', ClusterHealth, 'cluster:health', []],
     ['a write', KvPut, 'kv:put', ['key', '1']],
     ['a transfer', LeaderTransfer, 'leader:transfer', []],
-  ] as const)("%s gives the recovery hint, in text and in JSON", async (_, command, id, argv) => {
+  ] as const)('%s gives the recovery hint, in text and in JSON', async (_, command, id, argv) => {
     const hint = /quorum lost\? raftctl recover --help$/;
     const text = await runCommand(command, id, [...argv, ...at]);
     expect(text.exitCode).toBe(6);
@@ -310,7 +310,7 @@ describe('without a quorum', () => {
   });
 });
 
-test("commands that ask all nodes refuse --node", async () => {
+test('commands that ask all nodes refuse --node', async () => {
   for (const [command, id] of [
     [ClusterHealth, 'cluster:health'],
     [NodeList, 'node:list'],

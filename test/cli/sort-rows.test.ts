@@ -8,7 +8,7 @@ describe('a list of nodes', () => {
   const rows = toStatusData(view, new Date()).nodes;
   const order = (key?: string) => sortRows(rows, key, view).map(({ id }) => id);
 
-  test("keeps its order without a key", () => expect(order()).toEqual([1, 2, 3, 4]));
+  test('keeps its order without a key', () => expect(order()).toEqual([1, 2, 3, 4]));
 
   test.each([
     ['leader-last', [2, 3, 4, 1]],
@@ -16,9 +16,9 @@ describe('a list of nodes', () => {
     ['zone', [1, 2, 4, 3]],
     ['role', [2, 1, 4, 3]],
     ['version', [1, 2, 4, 3]],
-  ])("is sorted by %s, with unknown values last", (key, ids) => expect(order(key)).toEqual(ids));
+  ])('is sorted by %s, with unknown values last', (key, ids) => expect(order(key)).toEqual(ids));
 
-  test("refuses an unknown key", () => {
+  test('refuses an unknown key', () => {
     expect(() => order('roel')).toThrow('there is no field "roel"');
   });
 });

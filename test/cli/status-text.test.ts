@@ -17,7 +17,7 @@ function rendered(view: ReturnType<typeof steady>, width?: number, wide = false)
 const screen = (...args: Parameters<typeof rendered>) => rendered(...args).text();
 
 describe('status on a screen', () => {
-  test("shows a healthy cluster", async () => {
+  test('shows a healthy cluster', async () => {
     expect(await screen(steady())).toBe(
       [
         'CLUSTER  prod  7c1f04be9d2a55e1   HEALTH  healthy   LEADER  n1, term 7, for 30.0s',
@@ -34,7 +34,7 @@ describe('status on a screen', () => {
     );
   });
 
-  test("fits 80 columns by dropping columns and wrapping lines", async () => {
+  test('fits 80 columns by dropping columns and wrapping lines', async () => {
     expect(await screen(oneDown(), 80)).toBe(
       [
         'CLUSTER  prod  7c1f04be9d2a55e1   HEALTH  degraded',
@@ -57,7 +57,7 @@ describe('status on a screen', () => {
     );
   });
 
-  test("drops more columns for long addresses, but never name, address or lag", async () => {
+  test('drops more columns for long addresses, but never name, address or lag', async () => {
     const view = oneDown();
     const far = 'raft-node.eu-west-1.internal.example.com:7400';
     const members = view.leader?.members.map((member) => ({ ...member, address: far })) ?? [];
@@ -75,7 +75,7 @@ describe('status on a screen', () => {
     expect(first).toMatch(/0\.9\.0 +- +- +7 +2000 +2000 +- +a +0\.0ms$/);
   });
 
-  test("drops and wraps nothing without a width", async () => {
+  test('drops and wraps nothing without a width', async () => {
     const text = await screen(oneDown());
     expect(text).toContain('3   n3    unknown   probe      10.0.0.3:7400  1500   500  12m04s     -      ?        ?');
     expect(text).toContain('! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection).');
@@ -104,7 +104,7 @@ describe('status on a screen', () => {
     expect(text).toContain('! the configuration stays joint until it is left: raftctl member change leave');
   });
 
-  test("escapes control characters in node names", async () => {
+  test('escapes control characters in node names', async () => {
     const view = steady();
     const [first] = view.nodes;
     const evil = { ...view, nodes: [{ ...first, name: 'n1\u001b[2J\nroot' } as typeof first & object] };
@@ -125,7 +125,7 @@ describe('what status warns of', () => {
     return { ...view, nodes, leader };
   };
 
-  test("nothing in a healthy cluster", () => expect(messages(steady())).toEqual([]));
+  test('nothing in a healthy cluster', () => expect(messages(steady())).toEqual([]));
 
   test.each([
     ['a drained node', withStatus(2, { drained: true }), 'W_DRAINED', 'n2 is drained: it does not lead.'],
@@ -182,7 +182,7 @@ describe('what status warns of', () => {
     expect(warning?.message).toContain(text);
   });
 
-  test("not the clock of the machine that runs the command", () => {
+  test('not the clock of the machine that runs the command', () => {
     const view = steady();
     expect(messages({ ...view, nodes: view.nodes.map((node) => ({ ...node, clockAheadMs: 90_000 })) })).toEqual([]);
   });
@@ -208,7 +208,7 @@ describe('what status warns of', () => {
 });
 
 describe('status as data', () => {
-  test("counts connected peers as live just after the tracker was reset", () => {
+  test('counts connected peers as live just after the tracker was reset', () => {
     const view = steady();
     if (view.leader === undefined) throw new Error('a steady cluster has a leader');
     view.leader.electionTimeoutMs = 1000;
@@ -232,7 +232,7 @@ describe('status as data', () => {
     });
   });
 
-  test("uses null for unknown values, never -1 or an empty string", () => {
+  test('uses null for unknown values, never -1 or an empty string', () => {
     const down = toStatusData(oneDown(), now).nodes.find(({ id }) => id === 3);
     expect(down).toMatchObject({
       role: 'unknown',

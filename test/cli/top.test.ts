@@ -27,7 +27,7 @@ describe('a frame of top', () => {
     event(2, 'node 3 is out of reach'),
   );
 
-  test("fills the screen with header, nodes, events and keys", () => {
+  test('fills the screen with header, nodes, events and keys', () => {
     const sampled = sample(sample(state, 1000), 2000);
     expect(topScreen(sampled, now, size)).toEqual([
       'prod 7c1f04be  degraded  term 7  leader n1 30.0s  stable @118  10:22:31',
@@ -47,7 +47,7 @@ describe('a frame of top', () => {
     ]);
   });
 
-  test("drops columns on a narrow terminal, but never name, lag or flags", () => {
+  test('drops columns on a narrow terminal, but never name, lag or flags', () => {
     const heads = (width: number) =>
       topScreen(state, now, { ...size, width })[2]
         ?.trim()
@@ -71,20 +71,20 @@ describe('a frame of top', () => {
     }
   });
 
-  test("uses only ASCII on a terminal without Unicode", () => {
+  test('uses only ASCII on a terminal without Unicode', () => {
     const text = topScreen(sample(state, 1000), now, { ...size, unicode: false }).join('\n');
     expect(text).toMatch(/^[\n\x20-\x7e]*$/);
     expect(text).toContain('#');
   });
 
-  test("reports a cluster that is not found yet, or was lost", () => {
+  test('reports a cluster that is not found yet, or was lost', () => {
     expect(topScreen(emptyState, now, size)[0]).toContain('looking for the cluster');
     const lost = seeCluster(state, new RaftctlError('E_CONN_REFUSED', 'nobody answers'), now);
     expect(topScreen(lost, now, size).join('\n')).toContain('! nobody answers');
     expect(topScreen(seeCluster(lost, steady(), now), now, size).join('\n')).not.toContain('nobody answers');
   });
 
-  test("escapes control characters in events", () => {
+  test('escapes control characters in events', () => {
     const evil = seeEvent(state, event(3, '\u001b[2Jgone'));
     expect(topScreen(evil, now, size).join('\n')).not.toContain('\u001b');
   });
@@ -95,7 +95,7 @@ describe('keys', () => {
   const shown = (keys: string) =>
     topScreen(pressed(state, keys), now, size).flatMap((line) => /^[ >] *(\d+) {2}n\d/.exec(line)?.[1] ?? []);
 
-  test("s cycles through the sort orders, f through the filters", () => {
+  test('s cycles through the sort orders, f through the filters', () => {
     expect(shown('')).toEqual(['1', '2', '3', '4']);
     expect(shown('s')).toEqual(['3', '1', '2', '4']);
     expect(shown('sss')).toEqual(shown(''));
@@ -103,13 +103,13 @@ describe('keys', () => {
     expect(shown('ff')).toEqual(['3']);
   });
 
-  test("p freezes the screen until it is pressed again", () => {
+  test('p freezes the screen until it is pressed again', () => {
     const paused = pressed(state, 'p');
     expect(seeCluster(paused, steady(), now)).toBe(paused);
     expect(seeCluster(pressed(paused, 'p'), steady(), now).cluster?.health).toBe('healthy');
   });
 
-  test("e shows only events, c the configuration", () => {
+  test('e shows only events, c the configuration', () => {
     expect(topScreen(pressed(state, 'e'), now, size).join('\n')).not.toContain('FLAGS');
     expect(topScreen(pressed(state, 'c'), now, size).join('\n')).toContain('voters 1,2,3   learners 4');
   });
@@ -120,7 +120,7 @@ describe('keys', () => {
     return { mark: lines.find((line) => line.startsWith('>')), text: lines.join('\n') };
   };
 
-  test("up and down select a node, and sorting keeps the selection", () => {
+  test('up and down select a node, and sorting keeps the selection', () => {
     expect(below([]).mark).toMatch(/^> 1 /);
     expect(below(['down', 'j']).mark).toMatch(/^> 3 /);
     expect(below(['down', 'down', 'down', 'down', 'down', 'up']).mark).toMatch(/^> 3 /);
@@ -130,7 +130,7 @@ describe('keys', () => {
     expect(below(['down', 'f', 'f']).mark).toMatch(/^> 3 /);
   });
 
-  test("enter toggles the details of the selected node", () => {
+  test('enter toggles the details of the selected node', () => {
     const { text } = below(['down', 'enter']);
     expect(text).toContain('node     2  n2  10.0.0.2:7400');
     expect(text).toContain('load     fsync p99 11ms   apply p99 0.3ms   cpu 18%');
@@ -146,7 +146,7 @@ describe('keys', () => {
     }
   });
 
-  test("w simulates the failure of the selected node", () => {
+  test('w simulates the failure of the selected node', () => {
     expect(below(['down', 'w']).text).toContain(
       'what if n2 were down: WRITES STOP\n  now   quorum 2/3 live 1   writes NO',
     );
@@ -166,7 +166,7 @@ describe('keys', () => {
   });
 });
 
-test("the commit rate covers the last seconds", () => {
+test('the commit rate covers the last seconds', () => {
   const at = (commit: number, ms: number, before: TopState) => {
     const view = steady();
     if (view.leader?.log !== undefined) view.leader.log = { ...view.leader.log, commit };
@@ -206,7 +206,7 @@ describe('the terminal', () => {
     return { terminal, seen, screen };
   }
 
-  test("is restored once, even if it is closed twice", () => {
+  test('is restored once, even if it is closed twice', () => {
     const { terminal, screen } = opened();
     expect(terminal.raw).toBe(true);
     screen.draw(['one', 'two']);
@@ -220,7 +220,7 @@ describe('the terminal', () => {
     expect(terminal.listenerCount('data') + terminal.listenerCount('resize')).toBe(0);
   });
 
-  test("reports keys and resizes", () => {
+  test('reports keys and resizes', () => {
     const { terminal, seen, screen } = opened();
     terminal.emit('data', 'sq');
     terminal.emit('resize');
@@ -229,7 +229,7 @@ describe('the terminal', () => {
     screen.close();
   });
 
-  test("reports special keys by name, in both encodings", () => {
+  test('reports special keys by name, in both encodings', () => {
     const { terminal, seen, screen } = opened();
     terminal.emit('data', '\u001b[Aj\u001bOB\r\u001b[Cw');
     terminal.emit('data', '\u001b');
@@ -237,7 +237,7 @@ describe('the terminal', () => {
     screen.close();
   });
 
-  test("is restored when the process exits", () => {
+  test('is restored when the process exits', () => {
     const before = process.listenerCount('exit');
     const { screen } = opened();
     expect(process.listenerCount('exit')).toBe(before + 1);

@@ -11,7 +11,7 @@ const compare = (leader: number, ...answers: (GetStateHashResponse | RaftctlErro
   toVerifyData(50, leader, new Map(answers.map((answer, at) => [at + 1, answer])));
 
 describe('comparing the states of nodes', () => {
-  test("succeeds if all hashes are equal", async () => {
+  test('succeeds if all hashes are equal', async () => {
     const data = compare(1, done(1, 'aa'), done(2, 'aa'), done(3, 'aa'));
     expect(verifyError(data)).toBeUndefined();
     expect(await verifyText(data, { headers: true, width: undefined })).toMatch(
@@ -29,11 +29,11 @@ describe('comparing the states of nodes', () => {
     });
   });
 
-  test("lets the leader break a tie", () => {
+  test('lets the leader break a tie', () => {
     expect(compare(2, done(1, 'aa'), done(2, 'bb')).nodes.map(({ ok }) => ok)).toEqual([false, true]);
   });
 
-  test("says which node was not compared, and why", () => {
+  test('says which node was not compared, and why', () => {
     for (const [answer, reason] of [
       [waiting, 'has applied up to 40, not to 50 yet'],
       [away, '10.0.0.3:7400 refused the connection'],

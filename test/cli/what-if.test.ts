@@ -7,7 +7,7 @@ import { joint, leaderless, oneDown, steady } from './views.js';
 const suppose = (assumption: Assumption, view = steady(), options = {}) => toWhatIfData(view, assumption, options);
 
 describe('what-if', () => {
-  test("shows the margin after the loss of a voter, and which further loss stops writes", async () => {
+  test('shows the margin after the loss of a voter, and which further loss stops writes', async () => {
     const data = suppose({ down: [3] });
     const seenAt = new Date(2026, 8, 15, 10, 22, 31);
     const text = await whatIfText(data, { style: plainStyle, exitCode: 0, seenAt, headers: true, width: 80 });
@@ -21,7 +21,7 @@ describe('what-if', () => {
     );
   });
 
-  test("fails if writes would stop, or the tolerance is less than required", () => {
+  test('fails if writes would stop, or the tolerance is less than required', () => {
     expect(whatIfError(suppose({ down: [2, 3] }), 0)?.exitCode).toBe(5);
     expect(suppose({ down: [2, 3] })).toMatchObject({ verdict: 'writes-stop', tolerates: null });
     const strict = suppose({ down: [3] }, steady(), { matrix: false, requireTolerance: 1 });
@@ -30,17 +30,17 @@ describe('what-if', () => {
     expect(whatIfError(suppose({}), 0)).toBeUndefined();
   });
 
-  test("counts a voter that is already down", () => {
+  test('counts a voter that is already down', () => {
     expect(suppose({ down: [2] }, oneDown()).verdict).toBe('writes-stop');
   });
 
-  test("names the possible winners after the loss of the leader", () => {
+  test('names the possible winners after the loss of the leader', () => {
     const { phases, verdict } = suppose({ leaderLost: true });
     expect(verdict).toBe('no-margin');
     expect(phases).toMatchObject([{ writes: true, keepsLeader: false, election: true, mayWin: [2, 3] }]);
   });
 
-  test("the majority side of a partition continues, with or without the leader", () => {
+  test('the majority side of a partition continues, with or without the leader', () => {
     const { phases, verdict } = suppose({ partition: [[1], [2, 3]] });
     expect(phases.map(({ name, writes, mayWin }) => [name, writes, mayWin])).toEqual([
       ['now {1}', false, []],
@@ -51,13 +51,13 @@ describe('what-if', () => {
     expect(suppose({ partition: [[1], [2], [3]] }).verdict).toBe('writes-stop');
   });
 
-  test("a zone fails with all its nodes", () => {
+  test('a zone fails with all its nodes', () => {
     expect(suppose({ zones: ['b'] }).verdict).toBe('no-margin');
     expect(suppose({ zones: ['a'] }).verdict).toBe('writes-stop');
     expect(() => suppose({ zones: ['c'] })).toThrow('no member is in zone "c"; there are a, b');
   });
 
-  test("adding a dead voter lowers the tolerance", () => {
+  test('adding a dead voter lowers the tolerance', () => {
     expect(suppose({ addDead: 1 }).phases.map(({ name, tolerates }) => [name, tolerates])).toEqual([
       ['now', 1],
       ['after', 0],
@@ -70,7 +70,7 @@ describe('what-if', () => {
     expect(() => suppose({ addDead: 1 }, joint())).toThrow('no voter can be added');
   });
 
-  test("the worst phase of a plan counts, and new voters count as caught up", () => {
+  test('the worst phase of a plan counts, and new voters count as caught up', () => {
     const during = [
       { name: 'now', sets: [[1, 2, 3]] },
       {
@@ -92,7 +92,7 @@ describe('what-if', () => {
     expect(suppose({ during, down: [2] }).verdict).toBe('no-margin');
   });
 
-  test("the matrix groups all losses of one and two voters by result", () => {
+  test('the matrix groups all losses of one and two voters by result', () => {
     const { matrix } = suppose({}, steady(), { matrix: true, requireTolerance: 0 });
     expect(matrix).toEqual([
       { failures: 1, writes: true, tolerates: 0, losses: [[1], [2], [3]] },
@@ -109,19 +109,19 @@ describe('what-if', () => {
     ]);
   });
 
-  test("refuses an unknown node", () => {
+  test('refuses an unknown node', () => {
     expect(() => suppose({ down: [9] })).toThrow('there is no node 9; there are 1, 2, 3, 4');
   });
 });
 
 describe('node ok-to-stop', () => {
-  test("says yes if a majority remains, and gives the margin", () => {
+  test('says yes if a majority remains, and gives the margin', () => {
     expect(toOkToStopData(steady(), [2])).toMatchObject({ ok: true, toleratesNow: 1, toleratesThen: 0 });
     expect(toOkToStopData(steady(), [4])).toMatchObject({ ok: true, toleratesThen: 1 });
     expect(toOkToStopData(steady(), [1])).toMatchObject({ ok: true, movesLeader: true });
   });
 
-  test("says no if writes would stop or have stopped", () => {
+  test('says no if writes would stop or have stopped', () => {
     expect(toOkToStopData(steady(), [1, 2])).toMatchObject({
       ok: false,
       reasons: ['without 1,2 there is no majority'],
@@ -130,7 +130,7 @@ describe('node ok-to-stop', () => {
     expect(toOkToStopData(leaderless(), [4])).toMatchObject({ ok: false, reasons: ['writes have stopped already'] });
   });
 
-  test("says no if all possible successors are drained", () => {
+  test('says no if all possible successors are drained', () => {
     const view = steady();
     const nodes = view.nodes.map((node) =>
       node.status && node.id !== 1 ? { ...node, status: { ...node.status, drained: true } } : node,

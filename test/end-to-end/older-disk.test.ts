@@ -52,7 +52,10 @@ describe('a incoming voter back with an older copy of its disk', () => {
       { id: 'lost-entries', what: expect.stringMatching(lossOf3), next: [command] },
     ]);
     const verify = await cluster.run(['cluster', 'verify']);
-    expect([verify.exitCode, verify.json.errors[0]?.facts.join()]).toEqual([12, expect.stringContaining('n3 has lost')]);
+    expect([verify.exitCode, verify.json.errors[0]?.facts.join()]).toEqual([
+      12,
+      expect.stringContaining('n3 has lost'),
+    ]);
     const ready = await cluster.run(['node', 'ready', '3']);
     expect([ready.exitCode, ready.json.errors[0]?.facts.join()]).toEqual([5, expect.stringContaining(command)]);
     for (const args of [['status'], ['node', 'list'], ['node', 'show', '3']]) {

@@ -35,6 +35,8 @@ test('after three of five nodes are lost, recovery keeps every acknowledged writ
       ({ data }) => data,
     );
   }
+  const sameFile = await offline('recover', 'collect', '--data-dir', cluster.dataDir(2), '--out', 'n1.json');
+  expect(sameFile.stderr).toContain('n1.json already exists');
   const plan = ['recover', 'plan', 'n1.json', 'n2.json', '--out', 'rec.json'];
   expect((await offline(...plan, '--lost', '3,4')).exitCode).toBe(9);
   expect((await offline(...plan, '--lost', lost.join(','))).exitCode).toBe(11);

@@ -20,7 +20,7 @@ test('every percentile is within 1 % of what sorting would give', () => {
   );
 });
 
-test("merging and a JSON round trip lose nothing", () => {
+test('merging and a JSON round trip lose nothing', () => {
   fc.assert(
     fc.property(latencies, latencies, (first, second) => {
       const merged = histogramOf(first);
@@ -33,6 +33,6 @@ test("merging and a JSON round trip lose nothing", () => {
   );
 });
 
-test("an empty histogram reports zeros", () => {
+test('an empty histogram reports zeros', () => {
   expect(new LatencyHistogram().summary()).toEqual({ count: 0, mean: 0, p50: 0, p90: 0, p99: 0, p999: 0, max: 0 });
 });

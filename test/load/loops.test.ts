@@ -17,7 +17,7 @@ async function reportOf(run: Promise<LoadReport>): Promise<LoadReport> {
   return run;
 }
 
-test("a closed loop keeps one request in flight per caller", async () => {
+test('a closed loop keeps one request in flight per caller', async () => {
   let [inFlight, most] = [0, 0];
   const call = async () => {
     most = Math.max(most, ++inFlight);
@@ -30,7 +30,7 @@ test("a closed loop keeps one request in flight per caller", async () => {
   expect(report.latencies.summary()).toMatchObject({ count: 400, max: 10 });
 });
 
-test("an open loop counts the time that requests waited for a stalled server", async () => {
+test('an open loop counts the time that requests waited for a stalled server', async () => {
   // One request per millisecond. The server stalls from 1.0 to 1.5 s, and otherwise answers immediately.
   const startedMs = performance.now();
   const call = () => {
@@ -46,7 +46,7 @@ test("an open loop counts the time that requests waited for a stalled server", a
   expect(open.latencies.summary().max).toBeCloseTo(500, -1);
 });
 
-test("requests that never started are counted with their waiting time", async () => {
+test('requests that never started are counted with their waiting time', async () => {
   const times = { warmUpMs: 0, measureMs: 1000 };
   const report = await reportOf(openLoop(after(100), { ...times, perSecond: 100, inFlightMax: 1 }));
   // The tenth is answered when the time is over.
@@ -55,14 +55,14 @@ test("requests that never started are counted with their waiting time", async ()
   expect(report.late).toBe(99);
 });
 
-test("the rate of a slow server counts its answers, even if they were due long before", async () => {
+test('the rate of a slow server counts its answers, even if they were due long before', async () => {
   const times = { warmUpMs: 1000, measureMs: 1000 };
   const report = await reportOf(openLoop(after(100), { ...times, perSecond: 100, inFlightMax: 1 }));
   expect(report.perSecond).toBe(10);
   expect(report.latencies.summary().count).toBe(100);
 });
 
-test("a server that dies during a run is reported, although its last requests fail after the end", async () => {
+test('a server that dies during a run is reported, although its last requests fail after the end', async () => {
   let calls = 0;
   const call = async () => {
     if (++calls <= 5) return after(100)();
@@ -73,7 +73,7 @@ test("a server that dies during a run is reported, although its last requests fa
   expect(report).toMatchObject({ answered: 5, measuredMs: 1000, errors: { E_CONN_TIMEOUT: 1 } });
 });
 
-test("errors are counted by kind, and a failed caller backs off", async () => {
+test('errors are counted by kind, and a failed caller backs off', async () => {
   const kinds = [new RaftctlError('E_OVERLOADED', 'full'), new TypeError('no'), 'odd'];
   let calls = 0;
   const call = () => Promise.reject(kinds[calls++ % kinds.length]);
@@ -82,7 +82,7 @@ test("errors are counted by kind, and a failed caller backs off", async () => {
   expect(report).toMatchObject({ answered: 0, perSecond: 0 });
 });
 
-test("an aborted run reports the time so far", async () => {
+test('an aborted run reports the time so far', async () => {
   const ending = new AbortController();
   setTimeout(() => ending.abort(), 505);
   const times = { warmUpMs: 0, measureMs: 60_000, signal: ending.signal };
@@ -90,7 +90,7 @@ test("an aborted run reports the time so far", async () => {
   expect(report).toMatchObject({ measuredMs: 505, answered: 50 });
 });
 
-test("reports of concurrent generators add up, also after a JSON round trip", async () => {
+test('reports of concurrent generators add up, also after a JSON round trip', async () => {
   const one = await reportOf(closedLoop(after(10), { inFlight: 1, warmUpMs: 0, measureMs: 1000 }));
   const two = await reportOf(closedLoop(after(20), { inFlight: 2, warmUpMs: 0, measureMs: 1000 }));
   const merged = mergeReports([one, reportFromJson(JSON.parse(JSON.stringify(two)))]);
