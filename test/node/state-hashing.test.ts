@@ -105,7 +105,7 @@ it('is missed by a node that was restarted since, which says so', async () => {
   await cluster.start(1);
   expect(await hashOf(1, index)).toMatchObject({
     phase: StateHashPhase.MISSED,
-    reason: expect.stringContaining('restarted since'),
+    reason: expect.stringContaining('it was restarted'),
   });
 });
 
@@ -134,7 +134,7 @@ it('is cancelled and releases its view when the caller stops polling', async () 
   await cluster.until(() => release.mock.calls.length || undefined);
   expect(node.stateHashes.result(index)).toMatchObject({
     phase: StateHashPhase.MISSED,
-    reason: expect.stringContaining('its caller'),
+    reason: expect.stringContaining('the caller stopped polling'),
   });
   expect(await node.stateHashes.begin(now)).toMatchObject({ index: expect.any(Number) });
 });

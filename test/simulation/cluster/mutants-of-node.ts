@@ -61,7 +61,7 @@ export const nodeMutants: readonly Mutant[] = [
       {
         file: 'node/loop/proposals',
         from: 'const id = this.idOf(context);',
-        to: 'const id = this.idOf(context) ?? this.waiting.keys().next().value;',
+        to: 'const id = this.idOf(context) ?? [...this.waiting][0]?.[0];',
       },
       {
         file: 'node/calls/proposing',
