@@ -1,12 +1,16 @@
 import { RaftctlError } from '../../base/errors.js';
 import { jsonProblem, keyPartProblem, keyProblem } from '../../base/kv-limits.js';
 import {
+  GetRequest,
+  GetResponse,
   KvAnswer,
   KvCommand,
   type KvExpectation,
   KvQuery,
   KvResult,
-  type KvServiceService,
+  KvServiceService,
+  PutRequest,
+  PutResponse,
 } from '../../gen/raftctl/v1/kv.js';
 import { CommandKind, type Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
 import {
@@ -16,10 +20,24 @@ import {
   RegisterValue,
 } from '../../gen/raftctl/v1/register.js';
 import type { NodeApi } from '../../node/api.js';
-import { decode, encode } from '../../wire/index.js';
+import { decode, encode, type MessageCodec } from '../../wire/index.js';
 import { badField, checkSession, readConsistency } from '../request-checks.js';
 import type { Call } from '../server/call.js';
 import { type Handlers, unary } from '../server/handler.js';
+
+/** Get and Put use the codecs of src/wire. The generated ones allocate a new buffer for each message. */
+export const kvDefinition: KvServiceService = {
+  ...KvServiceService,
+  get: { ...KvServiceService.get, ...pooledCodecs(GetRequest, GetResponse) },
+  put: { ...KvServiceService.put, ...pooledCodecs(PutRequest, PutResponse) },
+};
+
+function pooledCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
+  return {
+    requestDeserialize: (bytes: Buffer) => decode(request, bytes),
+    responseSerialize: (message: Out) => Buffer.from(encode(response, message)),
+  };
+}
 
 /** The service of the key-value state machine. */
 export function kvService(node: NodeApi): Handlers<KvServiceService> {
