@@ -1,9 +1,9 @@
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { defaultCallLimits } from '../../src/control/server/dispatcher.js';
-import { ClusterServiceClient } from '../../src/gen/raftctl/v1/cluster.js';
+import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { Changed } from '../../src/gen/raftctl/v1/errors.js';
 import {
   CommandKind,
@@ -203,4 +203,10 @@ describe('a node that stops', () => {
     await control.tryShutdown();
     await waitUntil(() => node.listeners === 0);
   });
+});
+
+test('an admin gets the status while memory is full', async () => {
+  await start();
+  vi.spyOn(control.admission, 'refusalOfRead').mockReturnValue(new RaftctlError('E_OVERLOADED', 'memory is full'));
+  expect(await unary(control.client(ClusterServiceClient), ClusterServiceService.getStatus, {})).toHaveProperty('status');
 });

@@ -78,7 +78,7 @@ describe('the certificate of a node', () => {
           members,
           MemberServiceService.announce,
           AnnounceRequest.fromPartial({
-            member: { id: 4, address: '10.0.0.4:7400' },
+            member: { instance: 'a'.repeat(32), id: 4, address: '10.0.0.4:7400' },
             abilities: { features: [...features], certificateNames },
           }),
         );

@@ -209,6 +209,8 @@ export class Admission {
     let arrivals = 0;
     for (const call of this.#calls) {
       this.#expire(call, limits.requestMs, isFull ? limits.shortUnreadMs : limits.unreadMs);
+      // The small request of an admin may merely be a moment later than its headers.
+      if (call.rank === 'admin' && performance.now() - call.phaseSinceMs < limits.strangerRequestMs) continue;
       if (isFull && call.phase === 'receiving' && ++arrivals > limits.arrivalsWhenFullMax) {
         call.fail(this.#counted(this.#errors.memoryFull));
       }

@@ -24,20 +24,20 @@ export class ReadTurns {
     private readonly clock = () => performance.now(),
   ) {}
 
-  /** The view of one caller. */
-  permitsOf(caller: string): ReadPermits {
-    return { ask: () => this.ask(caller), found: (bytes) => this.found(bytes) };
+  /** The view of one caller. Admins wait for their turn too, but are never refused. */
+  permitsOf(caller: string, isAdmin: boolean): ReadPermits {
+    return { ask: () => this.ask(caller, isAdmin), found: (bytes) => this.found(bytes) };
   }
 
   /** Returns undefined if the caller may read at once, or else a promise of its turn. */
-  ask(caller: string): Promise<void> | undefined {
+  ask(caller: string, isAdmin = false): Promise<void> | undefined {
     if (this.#waiting.size === 0 && this.#hasTime()) {
-      const refusal = this.refusal();
+      const refusal = isAdmin ? undefined : this.refusal();
       return refusal && Promise.reject(refusal);
     }
     return new Promise((resolve, reject) => {
       const read = () => {
-        const refusal = this.refusal();
+        const refusal = isAdmin ? undefined : this.refusal();
         if (refusal === undefined) resolve();
         else reject(refusal);
       };
