@@ -31,12 +31,11 @@ test('after three of five nodes are lost, recovery keeps every acknowledged writ
   expect([running.exitCode, running.json.errors[0]?.code]).toEqual([10, 'E_DATA_DIR_LOCKED']);
   await cluster.kill(...survivors);
   for (const id of survivors) {
-    await offline('recover', 'collect', '--data-dir', cluster.dataDir(id), '--out', `n${id}.json`).then(
-      ({ data }) => data,
-    );
+    const collected = await offline('recover', 'collect', '--data-dir', cluster.dataDir(id), '--out', `n${id}.json`);
+    expect(collected.exitCode).toBe(0);
   }
   const sameFile = await offline('recover', 'collect', '--data-dir', cluster.dataDir(2), '--out', 'n1.json');
-  expect(sameFile.stderr).toContain('n1.json already exists');
+  expect([sameFile.exitCode, sameFile.json.errors[0]?.code]).toEqual([10, 'E_CONFLICT']);
   const plan = ['recover', 'plan', 'n1.json', 'n2.json', '--out', 'rec.json'];
   expect((await offline(...plan, '--lost', '3,4')).exitCode).toBe(9);
   expect((await offline(...plan, '--lost', lost.join(','))).exitCode).toBe(11);

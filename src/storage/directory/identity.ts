@@ -105,7 +105,7 @@ export function writeSettings(dataDir: string, { drained, electionsPaused, addre
 }
 
 /** Progress of the last recovery or restore of a directory. */
-interface RecoveryNote {
+export interface RecoveryNote {
   readonly kind: 'recovery' | 'restore';
   readonly planId: string;
   /** A node refuses to start while this is `begun`. */
