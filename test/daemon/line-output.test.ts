@@ -98,11 +98,13 @@ test('a full disk blocks neither the process nor its exit', async () => {
   output.flushSync();
 });
 
-test('buffered lines are written at exit', () => {
+test('buffered lines are written at exit', async () => {
   const reader = openPipe(O_RDONLY);
   const output = new LineOutput(openPipe(O_WRONLY), 1024);
   output.write('first\n');
   output.write('last words\n');
   output.flushSync();
   expect(readPipe(reader)).toContain('last words\n');
+  // Otherwise a retry would write to the next socket that gets this descriptor, in another test.
+  await output.close();
 });

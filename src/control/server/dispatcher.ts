@@ -34,7 +34,7 @@ export const defaultCallLimits = {
 /** Further streams for admins, so that watchers cannot block a membership change or a backup. */
 const adminStreams = 64;
 
-const notOneMessage = { code: status.UNIMPLEMENTED, details: 'the call must carry one whole message' };
+const notOneMessage = { code: status.UNIMPLEMENTED, details: 'the call must carry one whole request message' };
 
 interface DispatcherOptions {
   readonly logger: Logger;
