@@ -16,13 +16,19 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'X41',
-    profile: 'disk',
+    profile: 'snapshots',
     what: 'the log is compacted before the database has the state that follows from it',
     changes: [
       {
         file: 'storage/lmdb-store',
         from: 'if (index > this.#settledApplied)\n',
         to: 'if (false)\n',
+      },
+      // A snapshot is read from the database, so its index is a second guard against this bug.
+      {
+        file: 'node/snapshots',
+        from: 'Math.min(snapshot.index - keepEntries, ...peerMatches)',
+        to: 'Math.min(store.applied.index, ...peerMatches)',
       },
     ],
   },
