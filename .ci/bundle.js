@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 // Bundles the program with its packages, because a few files load much faster than hundreds.
 // Each command is an entry in dist/bundle. The library in dist/src is not bundled.
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { rolldown } from 'rolldown';
+import { build } from 'rolldown';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
@@ -12,19 +12,31 @@ const commands = readdirSync('commands', { recursive: true })
   .map((file) => `commands/${file}`);
 const loadedByName = ['program', 'help'].map((name) => `src/cli/${name}.ts`);
 
-const bundle = await rolldown({
-  input: Object.fromEntries([...commands, ...loadedByName].map((file) => [file.replace(/\.ts$/, ''), file])),
-  platform: 'node',
-  // These packages need files next to their code, or are optional imports of oclif.
-  external: [/^lmdb$/, /^@grpc\/(proto-loader|reflection)$/, /^(typescript|ts-node)$/],
-});
-await bundle.write({
-  dir: 'dist/bundle',
-  // CommonJS loads synchronously, and faster than ES modules.
-  format: 'cjs',
-  exports: 'named',
-  entryFileNames: '[name].cjs',
+// A node gets its own copy of the code that it uses. Calls into a shared file go through a getter, which is slow.
+const nodeStart = 'commands/node/start.ts';
+
+rmSync('dist/bundle', { recursive: true, force: true });
+// Minified commands start a tenth faster. A node is not minified, so that its stack traces and profiles are readable.
+await bundle([...commands.filter((file) => file !== nodeStart), ...loadedByName], {
   chunkFileNames: 'shared/[name].cjs',
-  sourcemap: true,
-  cleanDir: true,
+  minify: { compress: true, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
 });
+await bundle([nodeStart], { chunkFileNames: 'node/[name].cjs' });
+
+function bundle(entries, output) {
+  return build({
+    input: Object.fromEntries(entries.map((file) => [file.replace(/\.ts$/, ''), file])),
+    platform: 'node',
+    // These packages need files next to their code, or are optional imports of oclif.
+    external: [/^lmdb$/, /^@grpc\/(proto-loader|reflection)$/, /^(typescript|ts-node)$/],
+    output: {
+      dir: 'dist/bundle',
+      // CommonJS loads synchronously, and faster than ES modules.
+      format: 'cjs',
+      exports: 'named',
+      entryFileNames: '[name].cjs',
+      sourcemap: true,
+      ...output,
+    },
+  });
+}
