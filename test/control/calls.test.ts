@@ -208,5 +208,7 @@ describe('a node that stops', () => {
 test('an admin gets the status while memory is full', async () => {
   await start();
   vi.spyOn(control.admission, 'refusalOfRead').mockReturnValue(new RaftctlError('E_OVERLOADED', 'memory is full'));
-  expect(await unary(control.client(ClusterServiceClient), ClusterServiceService.getStatus, {})).toHaveProperty('status');
+  expect(await unary(control.client(ClusterServiceClient), ClusterServiceService.getStatus, {})).toHaveProperty(
+    'status',
+  );
 });

@@ -111,7 +111,10 @@ export class Dispatcher {
     const wrapper = (stream: CallStream, respond?: Respond) => {
       const { caller, denial } = authorize(method.path, stream, callers);
       const rank = rankOf(method.path, caller, callers);
-      const permits = this.#readTurns.permitsOf(caller.via === 'nothing' ? caller.from : caller.identity, rank === 'admin');
+      const permits = this.#readTurns.permitsOf(
+        caller.via === 'nothing' ? caller.from : caller.identity,
+        rank === 'admin',
+      );
       const call = new Call(stream, respond, caller, rank, permits);
       if (!admission.admit(call)) return;
       if (denial === undefined) serve(call, respond);
