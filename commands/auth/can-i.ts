@@ -11,7 +11,7 @@ export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
   static override examples = [
     'raftctl auth can-i member change',
     'raftctl auth can-i --list',
-    'raftctl auth can-i kv put -q && raftctl kv put colour \'"green"\'',
+    'raftctl auth can-i kv put -q && raftctl kv put colour green',
   ];
   static override args = { verb: Args.string({ description: 'a command, such as member change', multiple: true }) };
   static override flags = { list: Flags.boolean({ description: 'check all commands' }) };

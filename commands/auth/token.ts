@@ -23,6 +23,6 @@ export default class AuthToken extends BaseCommand<typeof AuthToken> {
 
   async execute() {
     const data = makeToken(this.args.name, this.flags.role, this.flags.out);
-    return { data, text: data.line, names: [`token/${data.name}`] };
+    return { data, text: data.line, value: data.line, names: [`token/${data.name}`] };
   }
 }

@@ -1,24 +1,27 @@
 import { Args, Flags } from '@oclif/core';
+import { checkKey } from '../../src/base/kv-limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
-import { kvWriteOutput, notSwapped, readKeyAndValue, toExpectation } from '../../src/cli/kv/kv.js';
+import { kvWriteOutput, notSwapped, toExpectation } from '../../src/cli/kv/kv.js';
+import { readValue, stringFlag, valueArg } from '../../src/cli/kv/values.js';
 
 export default class KvCas extends ClusterCommand<typeof KvCas> {
   static override summary = 'write a key if it matches an expectation';
   static override description = 'Exits with 10 if it does not match. The output then shows the current version.';
   static override examples = [
-    `raftctl kv cas lock '"me"' --expect-absent`,
+    'raftctl kv cas lock me --expect-absent',
     'raftctl kv cas counter 8 --expect-version 7',
     'raftctl kv cas counter 8 --expect-value 7',
   ];
   static override args = {
     key: Args.string({ description: 'the key', required: true }),
-    value: Args.string({ description: 'JSON, @FILE, or - for standard input', required: true }),
+    value: valueArg,
   };
   static override flags = {
     'expect-absent': Flags.boolean({ description: 'only if the key does not exist' }),
     'expect-version': numberFlag({ description: 'only if it has this version; 0: it does not exist' }),
-    'expect-value': Flags.string({ description: 'only if it has this value', helpValue: 'JSON' }),
+    'expect-value': Flags.string({ description: 'only if it has this value', helpValue: 'VALUE' }),
+    string: stringFlag,
     'request-id': proposalIdFlag,
   };
   static override kind = 'KvWrite';
@@ -26,7 +29,9 @@ export default class KvCas extends ClusterCommand<typeof KvCas> {
 
   async execute() {
     const expect = toExpectation(this.flags);
-    const { key, value } = await readKeyAndValue(this.args.key, this.args.value);
+    const { key } = this.args;
+    checkKey(key);
+    const value = await readValue(this.args.value, this.flags.string);
     const client = await this.session();
     const response = await client.kv.compareAndSet(key, expect, value);
     if (!response.swapped) this.fail(notSwapped(`key "${key}"`, response.version));

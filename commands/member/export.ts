@@ -28,7 +28,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
     const { voters, learners } = data;
     const names = [...voters, ...learners].map(({ id }) => `member/${id}`);
     const yaml = await specText(data);
-    if (file === undefined) return { data, text: yaml.trimEnd(), names };
+    if (file === undefined) return { data, text: '', content: yaml, names };
     await writeWholeFile(file, 0o644, (handle) => handle.writeFile(yaml));
     const text = `${counted(voters.length, 'voter')} and ${counted(learners.length, 'learner')} written to ${file}`;
     return { data, text, names };

@@ -20,6 +20,10 @@ export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
     const { state } = data;
     const line =
       state && `index ${state.index}   ${state.records} keys, ${formatBytes(state.bytes)}   sha256 ${state.hash}`;
-    return { data, text: `${offlineHeader(data)}\n${line ?? 'there is no state: the node belongs to no cluster'}` };
+    return {
+      data,
+      value: state?.hash,
+      text: `${offlineHeader(data)}\n${line ?? 'there is no state: the node belongs to no cluster'}`,
+    };
   }
 }

@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag } from '../../src/cli/command/flags.js';
 import { encodeBytes } from '../../src/cli/kv/payload.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
+import { printable, rawFlag } from '../../src/cli/kv/values.js';
 
 export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
   static override summary = 'read the register';
@@ -10,14 +10,14 @@ export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
     'raftctl register read --consistency local --node 2',
     "raftctl register read --json | jq -r '.data.version'",
   ];
-  static override flags = { consistency: consistencyFlag };
+  static override flags = { raw: rawFlag, consistency: consistencyFlag };
   static override kind = 'RegisterValue';
 
   async execute() {
     const response = await (await this.connect()).register.read(this.flags.consistency);
     const { value: bytes = new Uint8Array(), version = 0, modifiedIndex = 0 } = response.value ?? {};
     const { data: value, dataEncoding: valueEncoding } = encodeBytes(bytes);
-    const text = process.stdout.isTTY ? escapeControl(value) : value;
-    return { data: { value, valueEncoding, bytes: bytes.length, version, modifiedIndex }, text };
+    const content = this.flags.raw ? bytes : value && printable(value);
+    return { data: { value, valueEncoding, bytes: bytes.length, version, modifiedIndex }, text: '', content };
   }
 }

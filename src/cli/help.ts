@@ -204,7 +204,7 @@ const output = `The result goes to stdout; progress, questions, warnings and err
   -o yaml     the same document as YAML
   -o ndjson   the same in one line; member changes write one for each step, watch one for each event
   -o name     only names, such as member/3
-  -q          only ids, and no hints
+  -q          only the value or the ids; checks answer with their exit code
 
 A document has apiVersion, kind, ok, exitCode, observedAt, source, cluster, data, warnings and errors. Within raftctl/v1 fields are only
 added. Unknown values are null, times are UTC, durations are milliseconds. Stored JSON values keep every digit.`;
@@ -257,7 +257,7 @@ The same command with the same --request-id is not applied twice. A different
 command counts as a new change. So you can retry a write whose result is
 unknown (exit 7):
 
-  put() { raftctl kv put greeting '"hello"' --request-id "$job"; }
+  put() { raftctl kv put greeting hello --request-id "$job"; }
   put || { code=$?; [ "$code" -eq 7 ] && put; } || exit "$code"
 
 Parse JSON or YAML (raftctl help output), never the tables.`;

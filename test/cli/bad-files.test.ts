@@ -70,9 +70,9 @@ describe('bad input 48: values to store', () => {
 
   test.each([
     ['no UTF-8', Buffer.from('"\xff\xfe"', 'latin1'), /is not valid UTF-8/],
-    ['a NUL in it', '"a\0b"', /the value is not JSON/],
-    ['half a value', '{"a":', /the value is not JSON/],
-    ['nested a million deep', '['.repeat(1_000_000), /nested|JSON/],
+    ['a NUL in it', '["a\0b"]', /is not JSON/],
+    ['half a value', '{"a":', /is not JSON/],
+    ['nested a million deep', '['.repeat(1_000_000) + ']'.repeat(1_000_000), /nested/],
   ])('%s', async (name, content, sentence) => {
     expectRefusal(await put(`@${file(name, content)}`), sentence);
   });

@@ -64,7 +64,7 @@ describe('every command that fails ends the same in text and in JSON', () => {
       'E_USAGE',
     ],
     ['ids that are missing', MemberPromote, 'member:promote', nobody, 2, 'E_USAGE'],
-    ['a value that is not JSON', KvPut, 'kv:put', ['key', 'hello', ...nobody], 2, 'E_USAGE'],
+    ['a value that is not JSON', KvPut, 'kv:put', ['key', '{"a":', ...nobody], 2, 'E_USAGE'],
     ['a duration without a unit', Wait, 'wait', ['leader', '--timeout', '5'], 2, 'E_USAGE'],
     ['a condition that there is not', Wait, 'wait', ['world-peace', '-e', '127.0.0.1:1'], 2, 'E_USAGE'],
     ['nobody there', KvGet, 'kv:get', ['key', ...nobody], 3, 'E_CONN_REFUSED'],
@@ -110,7 +110,7 @@ describe('every command that fails ends the same in text and in JSON', () => {
   test('arguments after -- are data, not flags', async () => {
     const run = await runCommand(KvPut, 'kv:put', [...nobody, '--', 'key', '--json']);
     expect(run.stdout).toBe('');
-    expect(run.exitCode).toBe(2);
+    expect(run.exitCode).toBe(3);
   });
 });
 

@@ -1,10 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import KvCas from '../../commands/kv/cas.js';
 import KvDelete from '../../commands/kv/delete.js';
 import KvGet from '../../commands/kv/get.js';
 import KvList from '../../commands/kv/list.js';
 import KvPut from '../../commands/kv/put.js';
 import { documentText, RawJson } from '../../src/cli/command/documents.js';
+import { printable } from '../../src/cli/kv/values.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
@@ -24,7 +26,7 @@ afterEach(() => {
 });
 
 describe('a value is returned exactly as stored', () => {
-  const values = ['12345678901234567890', '1e999', '1.0', '0.10000000000000000000001', '{"a" : 1e400}', '"raw-0"'];
+  const values = ['12345678901234567890', '1e999', '1.0', '0.10000000000000000000001', '{"a" : 1e400}', '["raw-0"]'];
 
   test.each(values)('%s, in text and in JSON', async (value) => {
     nodes[0].on('get', () => ({ pair: { key: 'n', value, version: 1, modifiedIndex: 5 }, index: 5 }));
@@ -77,15 +79,15 @@ test('a duplicate write is marked, in text and in JSON', async () => {
   expect(data).toMatchObject({ requestId: 'job-1', duplicate: true });
 });
 
-test('a value is escaped for the terminal, and parses to the same JSON', async () => {
+test('a value is escaped in documents, and parses to the same JSON', async () => {
   const [key, text] = ['k\u009b1m', '\u009b31mred\u202e'];
   const pair = { key, value: JSON.stringify(text), version: 1, modifiedIndex: 5 };
   nodes[0].on('get', () => ({ pair, index: 5 }));
-  for (const form of ['table', 'json', 'ndjson', 'yaml'] as const) {
+  for (const form of ['json', 'ndjson', 'yaml'] as const) {
     const { stdout } = await runCommand(KvGet, 'kv:get', [key, ...at, '-o', form]);
     expect(stdout).toContain('"\\u009b31mred\\u202e"');
     expect(stdout).not.toMatch(/[\u007f-\u009f\u202a-\u202e]/);
-    if (form !== 'table') expect(parse(stdout).data).toMatchObject({ key, value: text });
+    expect(parse(stdout).data).toMatchObject({ key, value: text });
   }
 });
 
@@ -103,4 +105,39 @@ describe('control characters in a key are escaped', () => {
     nodes[0].on('delete', () => ({ index: 7, term: 1, deleted: true }));
     expect((await runCommand(KvDelete, 'kv:delete', [key, ...at])).stdout).toBe(`${safe} deleted index 7\n`);
   });
+});
+
+test.each([
+  ['green', '"green"'],
+  ['', '""'],
+  ['007', '"007"'],
+  ['1e3', '1e3'],
+  ['-5', '-5'],
+  ['null', 'null'],
+  ['12345678901234567890', '12345678901234567890'],
+  [' a\\b\n"c" ', '" a\\\\b\\n\\"c\\" "'],
+  ['[INFO] raftctl status', '"[INFO] raftctl status"'],
+  ['42', '"42"', '--string'],
+  ['"a"', '"\\"a\\""', '--string'],
+  ['{"a":', '"{\\"a\\":"', '--string'],
+])('%j is stored as %s, and comes back unchanged', async (typed, value, ...flags) => {
+  nodes[0].on('put', () => ({ index: 6, term: 1, version: 1 }));
+  await runCommand(KvPut, 'kv:put', ['k', typed, ...flags, ...at]);
+  expect(nodes[0].requests('put')).toMatchObject([{ value }]);
+  nodes[0].on('get', () => ({ pair: { key: 'k', value, version: 1, modifiedIndex: 6 }, index: 6 }));
+  const get = async (...more: string[]) => (await runCommand(KvGet, 'kv:get', ['k', ...more, ...at])).stdout;
+  expect([await get(), await get('-q'), await get('--raw')]).toEqual([`${typed}\n`, `${typed}\n`, typed]);
+});
+
+test('kv cas takes text as the new and as the expected value', async () => {
+  nodes[0].on('compareAndSet', () => ({ index: 6, term: 1, version: 2, swapped: true }));
+  await runCommand(KvCas, 'kv:cas', ['k', 'red', '--expect-value', 'green', ...at]);
+  const sent = { value: '"red"', expect: { condition: { value: '"green"' } } };
+  expect(nodes[0].requests('compareAndSet')).toMatchObject([sent]);
+});
+
+test('a stored text cannot control a terminal, and passes through a pipe unchanged', () => {
+  const text = '\u001b[2J\ta\r\nb\u202e\n';
+  expect(printable(text, true)).toBe('\\u{1b}[2J\ta\\u{d}\nb\\u{202e}\n');
+  expect(printable(text, false)).toBe(text);
 });

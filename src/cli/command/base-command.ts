@@ -29,6 +29,10 @@ export interface Output {
   readonly names?: readonly string[];
   /** Instead of `names`: files, which `-o name` and `-q` both print in full. */
   readonly paths?: readonly string[];
+  /** Instead of `names` for `-q`: the one result of the command, such as a hash. */
+  readonly value?: string | undefined;
+  /** Instead of `text`, also for `-q`: stored data, which is written unchanged. */
+  readonly content?: string | Uint8Array;
 }
 
 /**
@@ -162,6 +166,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     if (failure !== undefined) process.exitCode = failure.exitCode;
     if (isDocument(this.format)) {
       await this.#writeDocument(output.data, failure);
+    } else if (output.content !== undefined && this.format !== 'name') {
+      this.resultStream.write(output.content);
     } else {
       const text = await this.#textOf(output);
       if (text !== '') this.resultStream.write(`${text}\n`);
@@ -170,8 +176,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     if (failure !== undefined && !this.#isFailureInOutput) this.#explain(failure);
   }
 
-  async #textOf({ text, names = [], paths }: Output): Promise<string> {
-    const ids = names.map((name) => name.slice(name.indexOf('/') + 1));
+  async #textOf({ text, names = [], paths, value }: Output): Promise<string> {
+    const ids = value !== undefined ? [value] : names.map((name) => name.slice(name.indexOf('/') + 1));
     if (this.format === 'name') return (paths ?? names).map(escapeControl).join('\n');
     if (this.format === 'quiet') return (paths ?? ids).map(escapeControl).join('\n');
     return typeof text === 'string' ? text : text();

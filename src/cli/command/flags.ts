@@ -94,7 +94,7 @@ export const outputFlags = inGroup('OUTPUT', {
     env: outputVariable,
   }),
   json: Flags.boolean({ description: 'the same as -o json' }),
-  quiet: Flags.boolean({ char: 'q', description: 'print only ids, and no hints' }),
+  quiet: Flags.boolean({ char: 'q', description: 'print only the value or the ids' }),
   verbose: Flags.boolean({ char: 'v', description: 'log endpoints and retries on stderr' }),
   'no-headers': Flags.boolean({ description: 'omit the column headers' }),
   color: Flags.option({ options: colorChoices })({ description: 'when to use colour', default: 'auto' }),

@@ -1,10 +1,10 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { checkJson, checkKey } from '../../base/kv-limits.js';
 import type { Client, KvExpectation, KvPair, ProposeResponse, RegisterExpectation } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 import { RawJson } from '../command/documents.js';
 import { escapeControl } from '../terminal/style.js';
-import { encodeBytes, type Proposals, readPayload, readText } from './payload.js';
+import { encodeBytes, type Proposals, readPayload } from './payload.js';
+import { toJson } from './values.js';
 
 /** Marks a write that was recognised by its request id. */
 const APPLIED_BEFORE = ' (applied before)';
@@ -40,23 +40,8 @@ export function kvWriteOutput(
   return applied ? { data, text, names: [`key/${key}`] } : { data, text: '' };
 }
 
-/** Validates a key, and reads a JSON value. @throws RaftctlError E_USAGE */
-export async function readKeyAndValue(key: string, value: string): Promise<{ key: string; value: string }> {
-  checkKey(key);
-  const text = (await readText(value)).replace(/\r?\n$/, '');
-  try {
-    checkJson(text);
-  } catch (thrown) {
-    if (!(thrown instanceof RaftctlError)) throw thrown;
-    const quoted = JSON.stringify(text.slice(0, hintCharsMax));
-    throw new RaftctlError('E_USAGE', thrown.message, { hint: `a JSON string needs quotes: '${quoted}'` });
-  }
-  return { key, value: text };
-}
-
-const hintCharsMax = 30;
-
 interface ExpectFlags {
+  readonly string: boolean;
   readonly 'expect-absent': boolean;
   readonly 'expect-version': number | undefined;
   readonly 'expect-value': string | undefined;
@@ -66,12 +51,11 @@ interface ExpectFlags {
 export function toExpectation(flags: ExpectFlags): KvExpectation {
   const { 'expect-absent': absent, 'expect-version': version, 'expect-value': value } = flags;
   if ([absent, version !== undefined, value !== undefined].filter(Boolean).length !== 1) {
-    throw usageError('give one of: --expect-absent, --expect-version N, --expect-value JSON');
+    throw usageError('give one of: --expect-absent, --expect-version N, --expect-value VALUE');
   }
   if (version !== undefined) return { condition: { $case: 'version', value: version } };
   if (value === undefined) return { condition: { $case: 'absent', value: true } };
-  checkJson(value);
-  return { condition: { $case: 'value', value } };
+  return { condition: { $case: 'value', value: toJson(value, flags.string) } };
 }
 
 /** The error of a failed compare-and-set. */
@@ -89,7 +73,11 @@ export function noSuchKey(key: string): RaftctlError {
 export function registerWriteOutput(response: WriteResponse, requestId: string, applied: boolean): Output {
   const { index, term, version, duplicate } = response;
   const text = applied ? `version ${version} index ${index}${duplicate ? APPLIED_BEFORE : ''}` : '';
-  return { data: { index, term, requestId, version, applied, duplicate }, text };
+  return {
+    data: { index, term, requestId, version, applied, duplicate },
+    text,
+    value: applied ? String(version) : undefined,
+  };
 }
 
 /** The condition of `register cas`. @throws RaftctlError E_USAGE unless exactly one is given */

@@ -14,14 +14,8 @@ export async function readPayload(argument: string): Promise<Uint8Array> {
   return readInputFile(argument.slice(1), { bytesMax: payloadBytesMax });
 }
 
-const standardInput = 'standard input';
-
-/** Like `readPayload`, as text. @throws RaftctlError E_USAGE for invalid UTF-8 */
-export async function readText(argument: string): Promise<string> {
-  const name = argument === '-' ? standardInput : argument.slice(1);
-  const bytes = await readPayload(argument);
-  return argument === '-' || argument.startsWith('@') ? decodeText(bytes, name) : argument;
-}
+/** The name of stdin in messages. */
+export const standardInput = 'standard input';
 
 /**
  * Reads JSON Lines from a file or stdin, and skips empty lines.
@@ -63,7 +57,8 @@ async function* linesOf(input: AsyncIterable<unknown>, name: string): AsyncGener
   if (bytes > 0) yield Buffer.concat(rest);
 }
 
-function isJson(text: string): boolean {
+/** Whether a text is one JSON value. */
+export function isJson(text: string): boolean {
   try {
     JSON.parse(text);
     return true;
