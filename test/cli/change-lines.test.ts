@@ -30,9 +30,10 @@ describe('a change on a terminal', () => {
         '                   n4  ████████░░░░░░░░  50%  lag 1204, 86/s, eta 14.0s',
         '                   n5  █████░░░░░░░░░░░  35%  292 MiB of 812 MiB  not required',
         '  · enter joint    promote learner 4; remove voter 2: one joint change',
-        '  · joint          joint: commits and elections need 2 of {1,2,3} AND 2 of {1,3,',
+        '  · joint          joint: commits and elections need 2 of {1,2,3} AND 2 of',
+        '                   {1,3,4}',
         '  · leave joint    leave joint (automatic): committed by both',
-        'Ctrl-C detaches. Re-attach: raftctl member change watch 01J8Z3P2QK4T',
+        'Ctrl-C stops waiting. The change continues.',
       ].join('\n'),
     );
   });
@@ -48,7 +49,7 @@ describe('a change on a terminal', () => {
       '                   in   {1,3,4}  needs 2  acknowledged 1  missing 3,4',
       '                   out  {1,2,3}  needs 2  acknowledged 1,2  missing 3',
       '  ! stuck          n3 and n4 are not in reach',
-      'Ctrl-C detaches. Re-attach: raftctl member change watch 01J8Z3P2QK4T',
+      'Ctrl-C stops waiting. The change continues.',
     ]);
   });
 

@@ -2,7 +2,7 @@ import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import type { RaftctlError } from '../../base/errors.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
-import type { TableOptions } from '../terminal/table.js';
+import { fitMessage, type TableOptions } from '../terminal/table.js';
 import {
   type ClusterIdentity,
   colorChoiceOf,
@@ -108,7 +108,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   /** Adds a warning to the document, and prints it on stderr. */
   protected caution(warning: Warning): void {
     this.note(warning);
-    this.progress(`${this.#errorStyle.yellow('warning:')} ${escapeControl(warning.message)}`);
+    this.progress(fitMessage(`${this.#errorStyle.yellow('warning:')} ${escapeControl(warning.message)}`, 9));
   }
 
   /** Prints a line on stderr, unless `-q` is given. */
@@ -194,7 +194,9 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   #explain(error: RaftctlError): void {
     const whole = errorText(error, this.#errorStyle, this.mutating);
     this.hasShownCommands ||= commandPattern.test(whole) && !isDocument(this.format);
-    process.stderr.write(`${isDocument(this.format) ? (whole.split('\n')[0] ?? '') : whole}\n`);
+    process.stderr.write(
+      `${isDocument(this.format) ? `${this.#errorStyle.red('error:')} ${escapeControl(error.message)}` : whole}\n`,
+    );
   }
 }
 

@@ -2,6 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import type { Command, Config } from '@oclif/core';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
+import { fitMessage } from '../terminal/table.js';
 import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf, toEnvelope } from './documents.js';
 import { renamedCommandError } from './renamed-commands.js';
 
@@ -95,10 +96,10 @@ const selfExplanatory = new Set<string>(['E_USAGE', 'E_NOT_FOUND', 'E_UNHEALTHY'
 
 /** An error as text: message, facts, what a mutating command changed, hint and code. */
 export function errorText(error: RaftctlError, style: Style, mutating: boolean): string {
-  const lines = [`${style.red('error:')} ${escapeControl(error.message)}`];
-  for (const fact of error.facts) lines.push(`  ${escapeControl(fact)}`);
+  const lines = [fitMessage(`${style.red('error:')} ${escapeControl(error.message)}`, 7)];
+  for (const fact of error.facts) lines.push(fitMessage(`  ${escapeControl(fact)}`, 4));
   if (mutating && !selfExplanatory.has(error.code)) lines.push(`  ${changedText[error.changed]}`);
-  if (error.hint !== undefined && error.hint !== '') lines.push(`hint: ${escapeControl(error.hint)}`);
+  if (error.hint !== undefined && error.hint !== '') lines.push(fitMessage(`hint: ${escapeControl(error.hint)}`, 6));
   lines.push(`code: ${error.code} (exit ${error.exitCode})`);
   return lines.join('\n');
 }

@@ -36,6 +36,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends ClusterCom
   static override mutating = true;
 
   #members: ListMembersResponse | undefined;
+  #hasShownPlan = false;
 
   /** Fills in the id and the name of a new node. */
   protected async joiner(given: Joiner): Promise<Member> {
@@ -79,7 +80,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends ClusterCom
   /** The output for a change. For a dry run, this also sets the exit code. */
   protected output(data: ChangeData): Output {
     const names = [`change/${data.id}`];
-    if (!data.dryRun) return { data, text: changeLine(data), names };
+    if (!data.dryRun) return { data, text: changeLine(data, this.tableOptions.width), names };
     this.fail(planRefusal(data) ?? toleranceError(data, this.#changeFlags['require-tolerance']));
     return { data, text: async () => `${await this.#planText(data)}\nDry run: nothing was changed.`, names };
   }
@@ -108,7 +109,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends ClusterCom
     } else if (phase === 'joint' || phase === 'ready') {
       const newVoters = to.voters.filter((voter) => !from.voters.includes(voter)).join(' ');
       const next = phase === 'joint' ? `raftctl member change leave ${id}` : `raftctl member promote ${newVoters}`;
-      this.progress(`to continue: ${next}   to roll back: raftctl member change abort ${id}`);
+      this.progress(`to continue: ${next}\nto roll back: raftctl member change abort ${id}`);
     } else if (hasEnded(phase) && phase !== 'done') {
       return this.#fromRecord(id, false);
     }
@@ -142,7 +143,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends ClusterCom
     for (const { id, status, message } of checks) {
       if (checkNames[status] !== 'warn') continue;
       const warning = { code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` };
-      if (dryRun) this.note(warning);
+      if (dryRun || this.#hasShownPlan) this.note(warning);
       else this.caution(warning);
     }
   }
@@ -158,6 +159,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends ClusterCom
       const data = toChangeData(event.plan, event, true);
       if (!data.checks.some(({ status }) => status === 'warn')) return false;
       process.stderr.write(`${await this.#planText(data)}\n`);
+      this.#hasShownPlan = true;
       await confirm(`Apply to ${this.context?.name ?? 'this cluster'}?`);
       return true;
     }

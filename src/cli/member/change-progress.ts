@@ -1,6 +1,7 @@
 import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../client/index.js';
 import { checkNames, phaseNames } from '../command/wire-names.js';
 import { escapeControl } from '../terminal/style.js';
+import { fitMessage, fitSentence } from '../terminal/table.js';
 import { formatBytes, formatDuration, formatIds } from '../terminal/units.js';
 import { type ChangeStatusData, hasEnded, outlineOf, type SetsData } from './change-data.js';
 
@@ -62,6 +63,7 @@ function eventText({ plan, text }: ChangeMembersResponse): string {
 const quietMs = 10_000;
 const phaseWidth = 15;
 const labelWidth = 14;
+const textIndent = ' '.repeat(labelWidth + 5);
 const barWidth = 16;
 
 const signs = {
@@ -82,7 +84,7 @@ const labels: Readonly<Record<string, string>> = {
   aborting: 'roll back',
 };
 
-/** The past, current and coming phases as lines for a terminal, cut to its width. */
+/** The past, current and coming phases as lines for a terminal, wrapped to its width. */
 export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: { width: number; unicode: boolean }) {
   const { width, unicode } = terminal;
   const { plan, seen, obstacle } = progress;
@@ -101,19 +103,20 @@ export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: {
   }
   if (!hasEnded(seen.at(-1)?.phase ?? '')) {
     const bars = progress.catchUp.map((node) => catchUpText(node, progress, unicode));
-    for (const line of [...bars, ...progress.quorums.map(quorumText)]) lines.push(' '.repeat(labelWidth + 5) + line);
+    for (const line of [...bars, ...progress.quorums.map(quorumText)])
+      lines.push(alignRight(textIndent + line, '', width));
     if (obstacle !== undefined) lines.push(row(sign.waits, 'stuck', obstacle));
     const steps = plan?.steps ?? [];
     const reached = steps.findLastIndex(({ phase }) => seen.some((past) => past.phase === phase));
     for (const { phase, text } of steps.slice(reached + 1)) lines.push(row(sign.ahead, phase, text));
-    lines.push(`Ctrl-C detaches. Re-attach: raftctl member change watch ${id}`);
+    lines.push('Ctrl-C stops waiting. The change continues.');
   }
-  return lines.map((line) => line.trimEnd().slice(0, width));
+  return lines.flatMap((line) => line.split('\n')).map((line) => line.trimEnd().slice(0, width));
 }
 
 /** The line for a new phase. */
 export function phaseLine(phase: string, text: string): string {
-  return `  ${phase.padEnd(phaseWidth)}  ${escapeControl(text)}`.trimEnd();
+  return fitMessage(`  ${phase.padEnd(phaseWidth)}  ${escapeControl(text)}`.trimEnd(), phaseWidth + 4);
 }
 
 /** A periodic line for logs: lag, missing acknowledgements, and time without progress. */
@@ -139,11 +142,12 @@ export function quorumText({ set, voters, needed, acked, missing }: QuorumAcks):
   return `${(names[set] ?? '').padEnd(3)}  {${voters.join(',')}}  needs ${needed}  acknowledged ${formatIds(acked)}${gone}`.trim();
 }
 
-/** If both do not fit, the left part is cut. */
+/** Wraps the left part, and puts the right part at the end of its first line. */
 function alignRight(left: string, right: string, width: number): string {
-  if (right === '') return left;
+  if (right === '') return fitSentence(left, width, textIndent);
   const leftWidth = width - right.length - 2;
-  return `${left.slice(0, leftWidth).padEnd(leftWidth)}  ${right}`;
+  const [first = '', ...rest] = fitSentence(left, leftWidth, textIndent).split('\n');
+  return [`${first.padEnd(leftWidth)}  ${right}`, ...rest].join('\n');
 }
 
 function catchUpText(node: CatchUpView, progress: ChangeProgress, unicode: boolean): string {

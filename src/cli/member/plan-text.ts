@@ -1,6 +1,6 @@
 import { describeCuts } from '../../membership/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
+import { fitParts, fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { counted, formatIds } from '../terminal/units.js';
 import type { ChangeData, SetsData } from './change-data.js';
 import { setsText } from './change-progress.js';
@@ -11,7 +11,7 @@ const safetyColumns = ['SAFETY', 'QUORUM', 'LIVE', 'TOLERATES', 'STOPS WRITES IF
 /** A plan as text: members, steps, the safety of each phase, and the checks that warn or fail. */
 export async function planText(data: ChangeData, options: TableOptions & { readonly style: Style }): Promise<string> {
   const table = { ...options, indent: '  ', width: undefined };
-  const { style, width } = options;
+  const { style, width = usualWidth } = options;
   const steps = data.steps.map(({ text }, index) => fitted(`  ${index + 1}  ${escapeControl(text)}`, 5, width));
   const blocks = [
     `PLAN   ${escapeControl(data.id)}   against config @${data.configIndexBefore}`,
@@ -19,20 +19,21 @@ export async function planText(data: ChangeData, options: TableOptions & { reado
     ['  STEPS', ...steps].join('\n'),
     ...(data.checks.length === 0
       ? ['  This change has begun already: the command would follow it.']
-      : [await renderTable(safetyColumns, data.safety.map(safetyRow), table), checksText(data, style, width)]),
+      : [await safetyText(data, table, width), checksText(data, style, width)]),
   ];
   if (data.instead !== null) blocks.push(`  instead:  raftctl member change ${data.instead}`);
   return blocks.join('\n\n');
 }
 
-function fitted(line: string, indent: number, width: number | undefined): string {
+function fitted(line: string, indent: number, width: number): string {
   return fitSentence(line, width, ' '.repeat(indent));
 }
 
 /** The change in one line: `{1,2,3} -> {1,3}   learners {} -> {4,5}`. */
-export function changeLine({ id, from, to, phase, unchanged, configIndexAfter }: ChangeData): string {
+export function changeLine({ id, from, to, phase, unchanged, configIndexAfter }: ChangeData, width?: number): string {
   if (unchanged) return `nothing to change: voters ${formatIds(to.voters)}, learners ${formatIds(to.learners)}`;
-  return `change ${escapeControl(id)}   ${setsText(from, to)}   ${phase} @${configIndexAfter}`;
+  const parts = [`change ${escapeControl(id)}`, ...setsText(from, to).split('   '), `${phase} @${configIndexAfter}`];
+  return fitParts(parts, width, '   ', '  ');
 }
 
 function memberRows({ from, to, members }: ChangeData): string[][] {
@@ -56,6 +57,13 @@ function changeName(now: string, after: string): string {
   return after === 'voter' ? 'promote' : 'demote';
 }
 
+/** The last column wraps. */
+async function safetyText({ safety }: ChangeData, options: TableOptions, width: number): Promise<string> {
+  const rows = safety.map(safetyRow);
+  const lines = (await renderTable(safetyColumns, rows, options)).split('\n');
+  return lines.map((line) => fitted(line, line.lastIndexOf('  ') + 2, width)).join('\n');
+}
+
 function safetyRow({ phase, sets, tolerates, minimalCuts }: ChangeData['safety'][number]): string[] {
   return [
     phase,
@@ -66,7 +74,7 @@ function safetyRow({ phase, sets, tolerates, minimalCuts }: ChangeData['safety']
   ];
 }
 
-function checksText({ checks }: ChangeData, style: Style, terminalWidth: number | undefined): string {
+function checksText({ checks }: ChangeData, style: Style, terminalWidth: number): string {
   const count = (status: string) => checks.filter((check) => check.status === status).length;
   const [warned, failed] = [count('warn'), count('fail')];
   const summary = [`${count('ok')} ok`];

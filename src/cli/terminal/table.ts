@@ -101,7 +101,24 @@ export function fitParts(parts: readonly string[], width: number | undefined, ga
   return lines.join('\n');
 }
 
-/** Wraps a sentence, and indents all lines but the first. */
+/** A command in a sentence. It ends at punctuation, at a shell operator, or at two spaces. */
+export const commandPattern = /\braftctl [a-z].*?(?=[,;:.](?: |$)| [ &|>(]|\)|$)/gm;
+
+const unbreakable = new RegExp(`(?<=^| )(?:${commandPattern.source})?[^ ]*`, 'g');
+
+/** Wraps a sentence, and indents all lines but the first. A command stays on one line, so that it can be copied. */
 export function fitSentence(text: string, width: number | undefined, indent: string): string {
-  return width === undefined ? text : fitParts(text.split(' '), width, ' ', indent);
+  if (width === undefined) return text;
+  const parts = text.match(unbreakable) ?? [];
+  // A label such as `hint:` does not get a line of its own.
+  const [label = '', first, ...rest] = parts;
+  return fitParts(first === undefined ? parts : [`${label} ${first}`, ...rest], width, ' ', indent).replace(
+    / +$/gm,
+    '',
+  );
+}
+
+/** Wraps a line for stderr if that is a terminal. In a log, a message stays on one line. */
+export function fitMessage(text: string, indent: number): string {
+  return fitSentence(text, (process.stderr.isTTY && process.stderr.columns) || undefined, ' '.repeat(indent));
 }
