@@ -10,7 +10,7 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const commands = readdirSync('commands', { recursive: true })
   .filter((file) => file.endsWith('.ts'))
   .map((file) => `commands/${file}`);
-const loadedByName = ['program', 'help'].map((name) => `src/cli/${name}.ts`);
+const loadedByName = ['program', 'help/help'].map((name) => `src/cli/${name}.ts`);
 
 // A node gets its own copy of the code that it uses. Calls into a shared file go through a getter, which is slow.
 const nodeStart = 'commands/node/start.ts';

@@ -24,8 +24,13 @@ if (process.env.HOME === undefined || process.env.SHELL === undefined) {
     process.env.SHELL ??= '/bin/sh';
   }
 }
+const root = join(__dirname, '..');
+if (!existsSync(join(root, 'dist/bundle/src/cli/program.cjs'))) {
+  process.stderr.write(`error: raftctl is not built yet\nhint: run "npm run build" in ${root}\n`);
+  process.exit(1);
+}
 if (enableCompileCache !== undefined) keepCompiledCode();
-void require('../dist/bundle/src/cli/program.cjs').runProgram(join(__dirname, '..'));
+void require('../dist/bundle/src/cli/program.cjs').runProgram(root);
 
 /**
  * Node 22.1 and later can cache compiled code between runs. The cache is in the home from the passwd entry, because

@@ -17,7 +17,7 @@ export default class Wait extends ClusterCommand<typeof Wait> {
     conditions: Args.string({ description: 'conditions to wait for', required: true, multiple: true }),
   };
   static override flags = {
-    timeout: durationFlag({ description: 'time to wait; 0 checks once', default: 60_000, helpGroup: 'CONNECTION' }),
+    timeout: durationFlag({ description: 'time to wait; 0 checks once', default: 60_000 }),
   };
   static override kind = 'Wait';
 

@@ -39,7 +39,7 @@ function programPage() {
     section('SYNOPSIS', ['.B raftctl', '\\fIcommand\\fR [\\fIarguments\\fR] [\\fIoptions\\fR]']),
     section('DESCRIPTION', [
       text(
-        'raftctl runs, inspects and changes a Raft cluster. Each command has its own page; "raftctl help COMMAND" shows the same text. With --json, a command prints exactly one document, also on failure, and its exit status stays the same.',
+        'raftctl runs, inspects and changes a Raft cluster. Each command has its own page; "raftctl help COMMAND --all" shows the same text. With --json, a command prints exactly one document, also on failure, and its exit status stays the same.',
       ),
     ]),
     section(

@@ -4,7 +4,8 @@ import { demotion } from '../../src/cli/member/target.js';
 
 export default class MemberDemote extends ChangeCommand<typeof MemberDemote> {
   static override summary = 'turn voters into learners';
-  static override description = 'They keep their data, and still receive entries. A leader transfers its role first.';
+  static override description =
+    'The nodes keep their data, and still receive entries. A leader transfers its role first.';
   static override examples = [
     'raftctl member demote 3',
     'raftctl member demote 3 4 --dry-run',

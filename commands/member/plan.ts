@@ -19,11 +19,11 @@ export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
     'raftctl member plan --remove 2 --detailed-exitcode',
   ];
   static override flags = {
+    out: fileFlag({ description: 'file for the plan' }),
     ...targetFlags,
     ...planFlags,
     ...promotionFlags,
     ...spareFlag,
-    out: fileFlag({ description: 'file for the plan' }),
     overwrite: overwriteFlag,
     'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if the plan would change something' }),
   };

@@ -3,6 +3,7 @@ import { localUser } from '../../src/cli/access/audit.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { PlanCommand, planFileFlags, readDocumentFile } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
+import { shellWord } from '../../src/cli/terminal/shell.js';
 import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
 
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
@@ -19,13 +20,13 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   };
   static override flags = {
     lost: idSetFlag({ description: 'permanently lost nodes; they must never start again', required: true }),
+    ...planFileFlags,
     base: idFlag({ description: 'node whose log is kept [default: the newest log with all known commits]' }),
     voters: idSetFlag({ description: 'new voters; other nodes become learners [default: the surviving voters]' }),
     'from-joint': Flags.option({ options: ['incoming', 'outgoing', 'survivors'] as const })({
       description: 'which voters of a joint configuration to keep (unsafe)',
     }),
     'accept-risk': riskFlag({ description: 'accept this risk: not-latest-base' }),
-    ...planFileFlags,
   };
   static override kind = 'RecoveryPlan';
 
@@ -38,7 +39,8 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
     const plan = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
     const text = recoveryPlanText(plan, out, this.style, this.tableOptions);
-    const output = { data: { ...plan, file: out }, text, names: plan.survivors.map(({ id }) => `node/${id}`) };
+    const next = `next: copy the plan to node ${plan.base}, the base, and there:\n  raftctl recover apply ${shellWord(out ?? '')} --data-dir DIR`;
+    const output = { data: { ...plan, file: out }, text, next, names: plan.survivors.map(({ id }) => `node/${id}`) };
     return this.save(output, plan.clusterName || plan.clusterId, async () => sealDocument('RecoveryPlan', plan));
   }
 }

@@ -40,7 +40,7 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
   const name = [3, 2, 1]
     .map((count) => argv.slice(0, count))
     .find((words) => words.every((word) => /^[a-z-]+$/.test(word)) && existsSync(fileOf(words)));
-  if (name === undefined || argv.includes('--help') || needManifest.includes(name.join(' '))) {
+  if (name === undefined || argv.includes('--help') || argv.includes('-h') || needManifest.includes(name.join(' '))) {
     const { execute } = await import('@oclif/core/execute');
     return execute({ loadOptions: options });
   }
@@ -61,11 +61,12 @@ export function endOnFailure(stdout: NodeJS.EventEmitter, exit: (sentence: strin
 
 /** oclif hook: reports an unknown command as a usage error. */
 export const commandNotFound: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
-  const { unknownCommand, writeRefusal } = await import('./command/errors.js');
+  const { writeRefusal } = await import('./command/errors.js');
+  const { unknownCommand } = await import('./help/unknown-command.js');
   const words = id.replaceAll(':', ' ');
   const error = words.startsWith('-')
     ? usageError(`options go after the command: ${words}`, 'raftctl COMMAND --help')
-    : unknownCommand(words, config, [], argv);
+    : unknownCommand([...id.split(':'), ...argv], config.commands);
   await writeRefusal(error, [words, ...argv]);
   this.exit(error.exitCode);
 };

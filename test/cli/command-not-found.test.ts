@@ -17,7 +17,7 @@ async function ask(id: string, argv: readonly string[]): Promise<{ stdout: strin
       exitCode = code;
     },
   };
-  const commands = ['status', 'member:list', 'member:change'].map((name) => ({ id: name, hidden: false }));
+  const commands = ['status', 'member:list', 'member:change'].map((name) => ({ id: name, args: {}, flags: {} }));
   await hook.call(context as never, { id, argv, config: { commands } } as never);
   return { ...written, exitCode };
 }

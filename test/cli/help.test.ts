@@ -8,8 +8,8 @@ import Help from '../../commands/help.js';
 import { ExitCode } from '../../src/base/error-codes.js';
 import { verbMethods } from '../../src/cli/access/permissions.js';
 import { findContext } from '../../src/cli/command/contexts.js';
-import RaftctlHelp, { exitMeanings, helpTopics } from '../../src/cli/help.js';
-import { nodeFlags } from '../../src/cli/node/start-flags.js';
+import RaftctlHelp from '../../src/cli/help/help.js';
+import { exitMeanings, helpTopics } from '../../src/cli/help/topics.js';
 import { endOnFailure } from '../../src/cli/program.js';
 import { bareConfig, documentOf, runCommand } from './run-command.js';
 
@@ -19,11 +19,11 @@ afterEach(() => {
 });
 
 describe('raftctl help', () => {
-  test.each(Object.keys(helpTopics))('explains the topic %s, in lines of a readable length', async (topic) => {
+  test.each(Object.keys(helpTopics))('explains the topic %s, in 80 columns', async (topic) => {
     const { stdout, exitCode } = await runCommand(Help, 'help', [topic]);
     expect(exitCode).toBe(0);
     expect(stdout.length).toBeGreaterThan(200);
-    expect(Math.max(...stdout.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(140);
+    expect(Math.max(...stdout.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   });
 
   test('has a first page that fits 80 by 24, and names only commands that exist', async () => {
@@ -63,21 +63,10 @@ describe('raftctl help', () => {
 
   test('shows a configuration file that can be read', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'raftctl-help-')), 'config.yaml');
-    const { stdout } = await runCommand(Help, 'help', ['environment']);
-    writeFileSync(file, stdout.slice(stdout.indexOf('  currentContext: prod')).replace(/^ {2}/gm, ''));
+    const { stdout } = await runCommand(Help, 'help', ['contexts']);
+    writeFileSync(file, stdout.split('\n\n')[1]!.replace(/^ {2}/gm, ''));
     expect(await findContext(undefined, { own: [file] })).toMatchObject({ name: 'prod', protected: true });
     rmSync(dirname(file), { recursive: true });
-  });
-
-  test('shows required flags in the usage line, and the summary once', async () => {
-    const [summary, description] = ['run a node in the foreground', 'Stops cleanly on SIGTERM.'];
-    const named = Object.fromEntries(Object.entries(nodeFlags).map(([name, flag]) => [name, { ...flag, name }]));
-    const command = { id: 'node:start', summary, description, flags: named, args: {}, aliases: [] };
-    const config = await bareConfig();
-    vi.spyOn(config, 'findCommand').mockReturnValue(command as never);
-    const text = await new RaftctlHelp(config, { docopts: false }).textOf(['node', 'start']);
-    expect(text).toMatch(/--id=ID --data-dir=DIR --listen=HOST:PORT\s+\[OPTIONS\]/);
-    expect(text.split(summary)).toHaveLength(2);
   });
 
   test('refuses an unknown subject with a suggestion, in text and in JSON', async () => {

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from '
 import { createServer, type Server } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { helpTopics } from '../../src/cli/help.js';
+import { helpTopics } from '../../src/cli/help/topics.js';
 import { checkout } from '../tidy/source-tree.js';
 import { binary } from './binary.js';
 import { InProcessCluster } from './in-process-cluster.js';

@@ -3,7 +3,12 @@ import { localUser } from '../../../src/cli/access/audit.js';
 import { memberAddressFlag, nameFlag, numberFlag, riskFlag } from '../../../src/cli/command/flags.js';
 import { checkOldMembers, newCluster, probeAddresses, probeFlags } from '../../../src/cli/recovery/old-members.js';
 import { PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
-import { certificatesCommand, restoreConfirmedBy, restorePlanText } from '../../../src/cli/recovery/restore.js';
+import {
+  applySteps,
+  certificatesCommand,
+  restoreConfirmedBy,
+  restorePlanText,
+} from '../../../src/cli/recovery/restore.js';
 import { planRestore, sealDocument } from '../../../src/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
@@ -19,8 +24,9 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   static override args = { snapshot: Args.string({ description: 'snapshot file', required: true }) };
   static override flags = {
     node: memberAddressFlag({ description: 'a new voter and its address; replaces the snapshot’s members' }),
-    learner: memberAddressFlag({ description: 'a new learner and its address' }),
     'same-cluster': Flags.boolean({ description: 'replace the lost cluster, and keep its id' }),
+    ...planFileFlags,
+    learner: memberAddressFlag({ description: 'a new learner and its address' }),
     name: nameFlag({ description: 'name of the new cluster [default: the old name]', exclusive: ['same-cluster'] }),
     'latest-incarnation': numberFlag({
       description: 'latest incarnation of the lost cluster, if it is later than the snapshot’s',
@@ -28,7 +34,6 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       dependsOn: ['same-cluster'],
     }),
     'accept-risk': riskFlag({ description: 'accept this risk', options: ['unidentified-node'] }),
-    ...planFileFlags,
   };
   static override kind = 'RestorePlan';
 
@@ -53,6 +58,14 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     const text = await restorePlanText(data, this.style, this.tableOptions);
     const seal = async () =>
       sealDocument('RestorePlan', { ...plan, resultSha256: await restoredSha256(snapshot, plan) });
-    return this.save({ data, text, names: plan.members.map(({ id }) => `node/${id}`) }, restoreConfirmedBy(plan), seal);
+    const next = applySteps(
+      plan.members.map(({ id }) => id),
+      { plan: out ?? '', snapshot },
+    ).join('\n');
+    return this.save(
+      { data, text, next, names: plan.members.map(({ id }) => `node/${id}`) },
+      restoreConfirmedBy(plan),
+      seal,
+    );
   }
 }

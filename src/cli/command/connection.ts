@@ -60,7 +60,7 @@ export async function chooseCluster(
   const endpoints = named.endpoints ?? context?.endpoints ?? [];
   if (endpoints.length === 0) {
     throw new RaftctlError('E_USAGE', 'no endpoints are given', {
-      hint: 'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or name a context in the configuration file',
+      hint: 'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or see raftctl help contexts',
     });
   }
   if (context !== undefined) refuseOtherEndpoints(context, endpoints, isTyped);

@@ -67,6 +67,7 @@ export async function findContext(
   const names = known.map((context) => context.name).join(', ');
   throw new RaftctlError('E_USAGE', `${namedBy === undefined ? '' : `${namedBy}: `}there is no context "${wanted}"`, {
     facts: known.length === 0 ? own.map((file) => `looked in ${file}`) : [`known: ${names}`],
+    hint: 'raftctl help contexts',
   });
 }
 

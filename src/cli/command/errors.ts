@@ -1,10 +1,10 @@
 import { stripVTControlCharacters } from 'node:util';
-import type { Command, Config } from '@oclif/core';
+import type { Command } from '@oclif/core';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import { shellWord } from '../terminal/shell.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
 import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormatOf, toEnvelope } from './documents.js';
-import { renamedCommandError } from './renamed-commands.js';
 
 /** oclif wraps the error of a flag's parser in this text. */
 const parsingPattern = /^Parsing (--\S+) \n\t([\s\S]*)\nSee more help with --help$/;
@@ -32,9 +32,36 @@ export function toRaftctlError(thrown: unknown, command: CommandInfo, argv: read
   const near = nonexistent === undefined ? undefined : closest(nonexistent, flags);
   const help = `raftctl ${(command.id ?? '').replaceAll(':', ' ')} --help`;
   return new RaftctlError('E_USAGE', named(sentence(message)), {
-    hint: near === undefined ? help : `did you mean ${near}? See: ${help}`,
+    hint:
+      near === undefined ? (strayArgumentHint(message, command, argv) ?? help) : `did you mean ${near}? See: ${help}`,
     cause: thrown,
   });
+}
+
+/** The flag that people forget before a value, by command or group. */
+const forgottenFlags: Readonly<Record<string, string>> = {
+  'check:disk': '--dir',
+  'kv:list': '--prefix',
+  'member:change': '--voters',
+  'member:diff': '--file',
+  'member:plan': '--voters',
+  offline: '--data-dir',
+  status: '--node',
+  'what-if': '--down',
+};
+
+/** For `kv list ship`, suggests `kv list --prefix ship`. A membership change is suggested as a dry run. */
+function strayArgumentHint(message: string, { id = '' }: CommandInfo, argv: readonly string[]): string | undefined {
+  const stray = /^Unexpected arguments?: (.+)/.exec(message)?.[1]?.split(', ') ?? [];
+  const flag = forgottenFlags[id] ?? forgottenFlags[id.split(':')[0] ?? ''];
+  if (flag === undefined || argv.some((word) => word.startsWith(flag))) return undefined;
+  const value = stray.join(',');
+  const fits = ['--voters', '--node', '--down'].includes(flag) ? /^n?\d+(,n?\d+)*$/.test(value) : stray.length === 1;
+  const start = argv.findIndex((_, at) => stray.every((word, offset) => argv[at + offset] === word));
+  if (!fits || start < 0) return undefined;
+  const words = argv.toSpliced(start, stray.length, flag, value);
+  if (id === 'member:change' && !words.includes('--dry-run')) words.push('--dry-run');
+  return ['did you mean: raftctl', ...id.split(':'), ...words.map(shellWord)].join(' ');
 }
 
 const diskReasons: Readonly<Record<string, string>> = {
@@ -121,7 +148,7 @@ export function withRecoveryHint(error: RaftctlError): RaftctlError {
 /** The most similar name, if the word could be a typo of it. */
 export function closest(word: string, names: readonly string[]): string | undefined {
   let best: string | undefined;
-  let bestDistance = Math.max(2, Math.floor(word.length / 3)) + 1;
+  let bestDistance = (word.length <= 4 ? 1 : Math.max(2, Math.floor(word.length / 3))) + 1;
   for (const name of names) {
     const distance = editDistance(word, name);
     if (distance < bestDistance) [best, bestDistance] = [name, distance];
@@ -129,35 +156,21 @@ export function closest(word: string, names: readonly string[]): string | undefi
   return best;
 }
 
-/** Levenshtein distance. */
+/** Levenshtein distance, in which a swap of two adjacent letters counts as one edit. */
 function editDistance(from: string, to: string): number {
+  let previous: number[] = [];
   let row = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let i = 1; i <= from.length; i++) {
     const next = [i];
     for (let j = 1; j <= to.length; j++) {
       const exchanged = (row[j - 1] ?? 0) + (from[i - 1] === to[j - 1] ? 0 : 1);
-      next.push(Math.min(exchanged, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
+      const isSwap = from[i - 1] === to[j - 2] && from[i - 2] === to[j - 1];
+      const swapped = isSwap ? (previous[j - 2] ?? 0) + 1 : exchanged;
+      next.push(Math.min(exchanged, swapped, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
     }
-    row = next;
+    [previous, row] = [row, next];
   }
   return row[to.length] ?? 0;
-}
-
-/** The error for a command that does not exist, with the one that was meant. @param others further names that would have been right */
-export function unknownCommand(
-  words: string,
-  config: Pick<Config, 'commands'>,
-  others: readonly string[] = [],
-  argv: readonly string[] = ['--help'],
-): RaftctlError {
-  const renamed = renamedCommandError([...words.split(' '), ...argv]);
-  if (renamed !== undefined) return renamed;
-  const names = config.commands.filter(({ hidden }) => !hidden).map(({ id }) => id.replaceAll(':', ' '));
-  const near = closest(words, [...names, ...others]);
-  const command = others.length > 0 ? 'raftctl help' : 'raftctl';
-  return new RaftctlError('E_USAGE', `there is no command "${words}"`, {
-    hint: near === undefined ? 'raftctl help' : `did you mean: ${command} ${near}`,
-  });
 }
 
 /** Prints an error that occurred before a command was found, in the requested format. */

@@ -90,14 +90,19 @@ export const outputVariable = 'RAFTCTL_OUTPUT';
 export const outputFlags = inGroup('OUTPUT', {
   output: Flags.option({ options: outputFormats })({
     char: 'o',
-    description: 'output format; json, yaml and ndjson are stable',
+    description: 'table, wide, json, yaml, ndjson, name or quiet',
+    helpValue: 'FORMAT',
     env: outputVariable,
   }),
   json: Flags.boolean({ description: 'the same as -o json' }),
   quiet: Flags.boolean({ char: 'q', description: 'print only the value or the ids' }),
   verbose: Flags.boolean({ char: 'v', description: 'log endpoints and retries on stderr' }),
   'no-headers': Flags.boolean({ description: 'omit the column headers' }),
-  color: Flags.option({ options: colorChoices })({ description: 'when to use colour', default: 'auto' }),
+  color: Flags.option({ options: colorChoices })({
+    description: 'use colour: auto, always or never',
+    helpValue: 'WHEN',
+    default: 'auto',
+  }),
   'no-color': Flags.boolean({ description: 'the same as --color never' }),
 });
 

@@ -33,12 +33,12 @@ export const planFlags = inGroup('CHANGE', {
 
 /** Flags of every command that changes the members. */
 export const changeFlags = inGroup('CHANGE', {
-  'dry-run': Flags.boolean({ description: 'only plan and check; exit with 9 if the change would be refused' }),
+  'dry-run': Flags.boolean({ description: 'only plan and check; exit with 9 if refused' }),
+  yes: Flags.boolean({ char: 'y', description: 'do not ask if a check warns' }),
   'require-tolerance': numberFlag({
     description: 'with --dry-run: exit with 5 unless N voters may fail during and after the change',
     dependsOn: ['dry-run'],
   }),
-  yes: Flags.boolean({ char: 'y', description: 'do not ask if a check warns' }),
   ...planFlags,
   ...waitFlags,
 });

@@ -13,8 +13,11 @@ import { resolveJoiner } from './joiner.js';
 export const setFlags = {
   voters: idSetFlag({ description: 'complete list of voters' }),
   learners: idSetFlag({ description: 'complete list of learners' }),
-  peer: memberAddressFlag({ description: 'address of a node that the cluster does not know' }),
-  'explicit-leave': Flags.boolean({ description: 'stay in the joint configuration until raftctl member change leave' }),
+  peer: memberAddressFlag({ description: 'address of a new node' }),
+  'explicit-leave': Flags.boolean({
+    description: 'stay in the joint configuration until raftctl member change leave',
+    helpGroup: 'CHANGE',
+  }),
 };
 
 /** The target of `member change`. @throws RaftctlError E_USAGE */

@@ -16,6 +16,8 @@ import { isMapping, readYaml } from '../files/yaml-file.js';
 
 const identity = {
   id: idFlag({ description: 'permanent id of the node', required: true }),
+  join: addressListFlag({ description: 'announce this node to an existing cluster' }),
+  config: fileFlag({ description: 'YAML file with these flags; typed flags override it' }),
   name: nameFlag({ description: 'name of the node', defaultHelp: async () => 'n and the id' }),
   'data-dir': dirFlag({ description: 'data directory; created if it is missing', required: true }),
   'state-machine': Flags.string({
@@ -23,7 +25,6 @@ const identity = {
     helpValue: 'kv|register|MODULE',
     default: 'kv',
   }),
-  config: fileFlag({ description: 'YAML file with these flags by their long names; the command line overrides it' }),
 };
 
 const network = inGroup('NETWORK', {
@@ -34,7 +35,6 @@ const network = inGroup('NETWORK', {
     required: true,
   }),
   advertise: addressFlag({ description: 'address that others connect to [default: --listen]' }),
-  join: addressListFlag({ description: 'announce this node to a cluster, so that a change needs only its id' }),
   metrics: Flags.string({ description: 'serve Prometheus metrics here, at /metrics', helpValue: 'HOST:PORT' }),
   reflection: Flags.boolean({ description: 'enable gRPC reflection' }),
   'tls-cert': fileFlag({ description: 'certificate of this node', dependsOn: ['tls-key', 'tls-ca'] }),

@@ -9,12 +9,17 @@ import { canAsk, confirmName } from '../terminal/confirm.js';
 /** Flags of every `PlanCommand`. */
 export const planFileFlags = {
   out: fileFlag({ description: 'file to write; not needed with --dry-run' }),
-  reason: reasonFlag,
-  confirm: confirmFlag,
   'dry-run': Flags.boolean({ description: 'plan and check, but write nothing' }),
+  confirm: confirmFlag,
+  reason: reasonFlag,
 };
 
-type PlanOutput = Output & { readonly data: { readonly file: string | null }; readonly text: string };
+type PlanOutput = Output & {
+  readonly data: { readonly file: string | null };
+  readonly text: string;
+  /** The next step, once the plan is written. */
+  readonly next: string;
+};
 
 /** Base class of `recover plan` and `snapshot restore plan`. */
 export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<C> {
@@ -27,7 +32,7 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
 
   /** Shows the plan, has the user type `name`, and writes the sealed document. A dry run only shows the plan. */
   protected async save(output: PlanOutput, name: string, seal: () => Promise<object>): Promise<Output> {
-    const { data, text } = output;
+    const { data, text, next } = output;
     if (data.file === null) return { ...output, text: `${text}\nNothing was written.` };
     // An existing plan may already be applied on some node, so it is never replaced.
     await refuseExisting(data.file, 'apply that plan everywhere; or, if it was applied nowhere, remove it first');
@@ -37,7 +42,11 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     await confirmName(name, 'write this plan', given);
     const document = await seal();
     await writeDocumentFile(data.file, document);
-    return { ...output, data: { ...document, ...data }, text: isPrompted ? `written: ${data.file}` : text };
+    return {
+      ...output,
+      data: { ...document, ...data },
+      text: `${isPrompted ? `written: ${data.file}` : text}\n${next}`,
+    };
   }
 }
 

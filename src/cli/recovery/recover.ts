@@ -2,18 +2,22 @@ import { RaftctlError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import type { RecoveredNode } from '../../daemon/offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
+import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions } from '../terminal/table.js';
 import { counted, formatIds } from '../terminal/units.js';
 
-/** The summary of `recover collect`. */
+/** The summary of `recover collect`, and the next step. */
 export function collectedText({ nodeId, log, hardState, incarnation, configurations }: CollectedNode, file: string) {
   const { term, commit } = hardState;
   const newest = configurations.at(-1);
   const voters = formatIds(newest?.confState.voters ?? []);
-  return escapeControl(
+  const summary = escapeControl(
     `${file}: node ${nodeId}, last ${log.last} of term ${log.lastTerm}, term ${term}, commit ${commit}, incarnation ${incarnation}, voters ${voters} @${newest?.index ?? 0}`,
   );
+  return `${summary}
+next: collect every other survivor, copy the files to one machine, and there:
+  raftctl recover plan FILES --lost IDS --out rec.json`;
 }
 
 /** The column at which the values of a plan start. */
@@ -134,14 +138,14 @@ export function recoveredText(data: RecoveredData, planFile: string): string {
   const facts: [string, string][] = [['copy', `${backup}   keep it until the cluster is healthy`]];
   for (const setting of lifted) facts.push(['lifted', liftedText[setting]]);
   if (isBase) facts.push(['snapshot', snapshot]);
-  const apply = `raftctl recover apply ${planFile} --snapshot FILE --data-dir DIR`;
+  const apply = `raftctl recover apply ${shellWord(planFile)} --snapshot FILE --data-dir DIR`;
   return [
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation}, from index ${index}, term ${term}`,
     factsText(facts),
     ...(isBase && others.length > 0
       ? [`next: copy the snapshot to node ${others.join(', ')}, and there: ${apply}`]
       : []),
-    `next: when all are done: start them as before, and raftctl recover verify ${planFile}`,
+    `next: when all are done: start them as before, and raftctl recover verify ${shellWord(planFile)}`,
   ].join('\n');
 }
 

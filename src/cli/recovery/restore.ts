@@ -95,18 +95,27 @@ function certificatesText({ certificates, ...plan }: RestorePlanData): string {
   return `${why}: ${certificates}`;
 }
 
+interface RestoreFiles {
+  readonly plan: string;
+  readonly snapshot: string;
+}
+
+/** The command to run on each of these nodes. */
+export function applySteps(ids: readonly number[], files: RestoreFiles): string[] {
+  const command = `raftctl snapshot restore apply ${shellWord(files.plan)} --snapshot ${shellWord(files.snapshot)}`;
+  // With --id, the command accepts an empty directory and refuses that of another node.
+  return ids.map((id) => `next: on node ${id}: ${command} --id ${id} --data-dir DIR`);
+}
+
 /** The result of `snapshot restore apply`, and the next steps. */
-export function restoredText(data: RestoredData, files: { readonly plan: string; readonly snapshot: string }): string {
+export function restoredText(data: RestoredData, files: RestoreFiles): string {
   const { id, role, address, already, incarnation, index, term, backup, others } = data;
   const what = already ? 'already restored' : 'restored';
   const copy = backup === null ? 'there was nothing to copy' : `${backup}   keep it until the cluster is healthy`;
-  const command = `raftctl snapshot restore apply ${shellWord(files.plan)} --snapshot ${shellWord(files.snapshot)}`;
-  // With --id, the command accepts an empty directory and refuses that of another node.
-  const next = others.map((other) => `next: on node ${other}: ${command} --id ${other} --data-dir DIR`);
   return [
     `node ${id}: ${what}; a ${role} of incarnation ${incarnation}, from index ${index}, term ${term}`,
     factsText([['copy', copy]]),
-    ...next,
-    `next: when all are done, start them, this one at ${address}, and raftctl status`,
+    ...applySteps(others, files),
+    `next: when all are done, start them, this one at ${address}, and raftctl status -e ${shellWord(address)}`,
   ].join('\n');
 }

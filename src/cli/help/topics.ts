@@ -1,0 +1,187 @@
+import { ExitCode } from '../../base/error-codes.js';
+import { connectionFlags, outputFlags } from '../command/flags.js';
+import { aligned, flagName, type Row } from './layout.js';
+
+/** The pages of `raftctl help TOPIC`. */
+export const helpTopics: Readonly<Record<string, { readonly summary: string; text(): string }>> = {
+  'exit-codes': { summary: 'what each exit code means', text: exitCodesText },
+  options: { summary: 'options of every command', text: optionsText },
+  contexts: { summary: 'named clusters in the configuration file', text: () => contexts },
+  environment: { summary: 'environment variables, and which setting wins', text: environmentText },
+  output: { summary: 'output formats, and which of them are stable', text: () => output },
+  errors: { summary: 'how to read an error', text: () => errors },
+  scripting: { summary: 'recipes for scripts', text: () => scripting },
+};
+
+/** A test compares these with `docs/errors.md`. */
+export const exitMeanings: Readonly<Record<keyof typeof ExitCode, string>> = {
+  ok: 'done, healthy, condition met, or already so',
+  error: 'failed, the reason is known, nothing is pending',
+  usage: 'bad flags, arguments or files; nothing was sent',
+  unreachable: 'no endpoint can be used; nothing was sent',
+  auth: 'not allowed',
+  notOk: 'the question was answered: no',
+  noQuorum: 'no leader, or too few voters',
+  unknownOutcome: 'sent, and the result is not known',
+  pending: 'accepted, not finished',
+  refused: 'a check failed; nothing was changed',
+  conflict: 'a concurrent change came first, or it is in use',
+  notConfirmed: 'a confirmation is needed and was not given',
+  partial: 'some targets are done, others not',
+  differs: 'what is there differs from what is wanted',
+  integrity: 'a checksum or an identity does not match',
+};
+
+function exitCodesText(): string {
+  const rows = Object.entries(exitMeanings).map(
+    ([name, meaning]): Row => [String(ExitCode[name as keyof typeof ExitCode]), meaning],
+  );
+  const signals: Row = ['130, 143', 'ended by Ctrl-C or by SIGTERM'];
+  return `The exit code is the same in every output format.\n\n${aligned([...rows, signals])}
+
+In a script: after 3 or 6, wait and retry. After 7, retry with the same
+--request-id. Other failures need a person.`;
+}
+
+function optionsText(): string {
+  const rows = (flags: typeof outputFlags | typeof connectionFlags) =>
+    Object.entries(flags).map(([name, flag]): Row => {
+      const timeout = typeof flag.default === 'number' ? ` [default: ${flag.default / 1000}s]` : '';
+      return [flagName({ ...flag, name }), `${flag.description}${timeout}`];
+    });
+  return `Commands that talk to a cluster:\n${aligned(rows(connectionFlags))}
+Every command:\n${aligned(rows(outputFlags))}
+
+Durations: 500ms, 2s, 5m, 1h, 7d. Addresses: HOST:PORT, [IPV6]:PORT, unix:PATH.`;
+}
+
+function environmentText(): string {
+  const ofFlags = Object.entries({ ...outputFlags, ...connectionFlags }).flatMap(([name, flag]): Row[] =>
+    'env' in flag && flag.env !== undefined ? [[flag.env, `sets --${name}`]] : [],
+  );
+  const others: Row[] = [
+    ['RAFTCTL_CONFIG', 'the only configuration file that is read'],
+    ['NO_COLOR', 'no colour, whatever its value is'],
+    ['RAFTCTL_NO_COLOR', 'sets --no-color, unless it is 0, false or no'],
+    ['CI', 'never prompt, as in a script'],
+    ['FORCE_COLOR', 'use colour even without a terminal; 0 for none'],
+    ['http_proxy, no_proxy', 'not used: commands and nodes connect directly'],
+  ];
+  return `${aligned([...ofFlags, ...others])}\n\n${precedence}`;
+}
+
+const precedence = `An empty variable counts as unset. raftctl wait has its own --timeout.
+
+Flags override variables, and variables override the configuration file.
+The first of these that is set chooses the cluster:
+
+  1. --context, --endpoints
+  2. RAFTCTL_CONTEXT, RAFTCTL_ENDPOINTS
+  3. currentContext in the configuration file
+
+If you give only endpoints, no context is used. If you give both, the endpoints
+must belong to the context: its credentials go to no other address.
+
+Credentials are --cacert, --tls-server-name, and either --cert with --key or
+--token-file. They are looked up in this order:
+
+  1. flags
+  2. the context, if --context names it
+  3. variables, unless they also name another cluster, or .raftctl.yaml chose it
+  4. the context, if a variable or the configuration file names it
+
+With -v, a command prints the endpoints it uses and the variables it ignores.
+The configuration file: raftctl help contexts`;
+
+const contexts = `A context is a name for a cluster and your credentials. Define contexts in
+~/.config/raftctl/config.yaml, or for all users in /etc/raftctl/config.yaml:
+
+  currentContext: prod
+  contexts:
+    prod:
+      endpoints: [10.0.0.1:7400, 10.0.0.2:7400]
+      clusterId: 4a5ca9bb8a5fd9bb8f8a6bf9b8d25a02   # refuse any other cluster
+      tls: { mode: required, ca: ca.pem, cert: ops.pem, key: ops-key.pem }
+      auth: { tokenFile: ops.token }                # instead of cert and key
+      protected: true              # a membership change needs a --reason
+    lab:
+      endpoints: [127.0.0.1:7401]
+
+Only endpoints is required. Paths are relative to the file. tls.mode is auto,
+required or off; tls.serverName sets the name to expect in node certificates.
+Commands use currentContext, unless you choose another context:
+
+  raftctl status --context lab
+  RAFTCTL_CONTEXT=lab raftctl status
+
+A .raftctl.yaml in the working directory may set currentContext, and no more.
+Which setting wins: raftctl help environment`;
+
+const output = `The result goes to stdout. Progress, prompts, warnings and errors go to stderr.
+
+  -o table    for people; may change between versions
+  -o wide     the same with more columns
+  -o json     one document, on success and on failure; --json for short
+  -o yaml     the same document as YAML
+  -o ndjson   the same in one line; one line for each step of a change, or event
+  -o name     only names, such as member/3
+  -q          only the value or the ids; checks answer with their exit code
+
+A document has apiVersion, kind, ok, exitCode, observedAt, source, cluster,
+data, warnings and errors. Within raftctl/v1 fields are only added. Unknown
+values are null, times are UTC, durations are milliseconds. Stored JSON values
+keep every digit.`;
+
+const errors = `An error has a message, facts, what was changed, an optional hint, and a code:
+
+  error: no leader — 1 of 2 voters is reachable, 2 are needed
+    n1  127.0.0.1:7401  connection refused
+    n3  127.0.0.1:7403  up, this node
+    nothing was changed
+  hint: start the voters that are missing
+  code: E_NO_QUORUM (exit 6)
+
+Documents have the same in errors[]: code, message, facts, changed (no, yes or
+unknown), retryable, leaderHint and hint.
+Codes are stable, messages are not. -v adds the stack trace.`;
+
+const scripting = `The exit code says why a command failed (raftctl help exit-codes). Stop the
+script with "|| exit": "set -e" ignores failures in pipes and conditions.
+
+  raftctl wait leader --timeout 30s || exit
+  leader=$(raftctl leader show -q) || exit
+  members=$(raftctl member list --json) || exit
+  printf '%s\\n' "$members" | jq -r '.data.members[].id'
+  raftctl cluster health --require-tolerance 1 -q || exit
+  raftctl watch --types leader,config --exec ./on-event.sh
+
+Commands never prompt if stdin or stdout is not a terminal. They change nothing,
+exit with 11 and name the flag to add. A membership change needs confirmation
+if a check warns:
+
+  raftctl member change --voters 1,3 --learners 4,5 --yes || exit
+
+A rolling restart, the leader last. It stops at the first failure, and also if
+a restarted node goes down again:
+
+  ids=$(raftctl member list --sort-by leader-last -q) || exit
+  for id in $ids; do
+    raftctl cluster health -q &&
+      raftctl node ok-to-stop "$id" &&
+      raftctl node drain "$id" &&
+      ssh "n$id" systemctl restart raftnode &&
+      raftctl wait "node=$id:caught-up" healthy --timeout 5m &&
+      raftctl node undrain "$id" || exit
+  done
+
+With five or more voters, add --require-tolerance 1 to ok-to-stop. The cluster
+then survives one more failure during the restart.
+
+The same command with the same --request-id is not applied twice. A different
+command counts as a new change. So you can retry a write whose result is
+unknown (exit 7):
+
+  put() { raftctl kv put greeting hello --request-id "$job"; }
+  put || { code=$?; [ "$code" -eq 7 ] && put; } || exit "$code"
+
+Parse JSON or YAML (raftctl help output), never the tables.`;
