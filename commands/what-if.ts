@@ -1,7 +1,6 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { parsePartition } from '../src/cli/command/flag-values.js';
-import { fileFlag, idSetFlag, numberFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { fileFlag, idSetFlag, numberFlag, partitionFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { readPlannedPhases } from '../src/cli/health/assumption.js';
 import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if.js';
 
@@ -18,7 +17,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   static override flags = {
     down: idSetFlag({ description: 'nodes that fail' }),
     zone: Flags.string({ description: 'zone that fails', helpValue: 'ZONE', multiple: true, multipleNonGreedy: true }),
-    partition: Flags.string({ description: 'groups that cannot reach each other: 1,2/3', helpValue: 'IDS/IDS' }),
+    partition: partitionFlag({ description: 'groups that cannot reach each other: 1,2/3' }),
     'leader-lost': Flags.boolean({ description: 'the leader fails' }),
     'add-dead': numberFlag({ description: 'add N voters that never start', max: 100, default: 0 }),
     during: fileFlag({ description: 'check each phase of this plan from member plan --out' }),
@@ -29,8 +28,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
 
   async execute() {
     const { down = [], zone: zones = [], 'leader-lost': leaderLost, 'add-dead': addDead } = this.flags;
-    const { matrix, 'require-tolerance': requireTolerance } = this.flags;
-    const partition = this.flags.partition === undefined ? [] : parsePartition(this.flags.partition);
+    const { partition = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
     const during = this.flags.during === undefined ? undefined : await readPlannedPhases(this.flags.during);
     const assumption = { down, zones, leaderLost, addDead, partition, during };
     const data = toWhatIfData(await this.view(), assumption, { matrix, requireTolerance });

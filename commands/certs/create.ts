@@ -19,7 +19,12 @@ export default class CertsCreate extends BaseCommand<typeof CertsCreate> {
   ];
   static override flags = {
     dir: dirFlag({ description: 'folder for the files; created if it is missing', required: true }),
-    node: Flags.string({ description: 'a node, and its host names or IPs', helpValue: 'ID=HOST,…', multiple: true }),
+    node: Flags.string({
+      aliases: ['peer'],
+      description: 'a node, and its host names or IPs',
+      helpValue: 'ID=HOST,…',
+      multiple: true,
+    }),
     client: Flags.string({
       description: 'a client and its role: viewer, operator, admin or breakglass',
       helpValue: 'ROLE:NAME',

@@ -9,13 +9,13 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
   static override description =
     'Checks every node first, and writes nothing unless all can join. Running it again is safe, and finishes an interrupted bootstrap.';
   static override examples = [
-    'raftctl cluster bootstrap --node 1=127.0.0.1:7401 --node 2=127.0.0.1:7402 --node 3=127.0.0.1:7403',
-    'raftctl cluster bootstrap --node 1=10.0.0.1:7400 --name prod --cacert ca.pem',
-    "raftctl cluster bootstrap --node 1=127.0.0.1:7401 --json | jq -r '.data.clusterId'",
+    'raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --peer 2=127.0.0.1:7402 --peer 3=127.0.0.1:7403',
+    'raftctl cluster bootstrap --peer 1=10.0.0.1:7400 --name prod --cacert ca.pem',
+    "raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --json | jq -r '.data.clusterId'",
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    node: memberAddressFlag({ description: 'a voter and its address', required: true }),
+    peer: memberAddressFlag({ aliases: ['node'], description: 'a voter and its address', required: true }),
     learner: memberAddressFlag({ description: 'a learner and its address' }),
     name: nameFlag({ description: 'name of the cluster', default: '' }),
     'cluster-id': Flags.string({ description: '32 hex digits [default: random]', helpValue: 'ID' }),
@@ -23,15 +23,19 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
   static override kind = 'Bootstrap';
   static override mutating = true;
 
+  /** There is no cluster to ask yet. */
+  protected override async knownNodes() {
+    return { members: [] };
+  }
+
   async execute() {
-    const { node: voters, learner: learners = [], name, 'cluster-id': clusterId } = this.flags;
+    const { peer: voters, learner: learners = [], name, 'cluster-id': clusterId } = this.flags;
     const nodes = [...voters, ...learners];
     const endpoints = nodes.map(({ address }) => address);
     const [sameId, sameAddress] = [findDuplicate(nodes.map(({ id }) => id)), findDuplicate(endpoints)];
     if (sameId !== undefined) throw usageError(`node ${sameId} is named twice`);
     if (sameAddress !== undefined) throw usageError(`two nodes have the address ${sameAddress}`);
-    // Here --node gives the endpoints, and not the one node to ask.
-    this.values = { ...this.values, endpoints, isOneCluster: true, node: undefined };
+    this.values = { ...this.values, endpoints, isOneCluster: true };
     const client = await this.connect();
     const data = await client.bootstrap({ name, voters, learners, ...(clusterId === undefined ? {} : { clusterId }) });
     this.cluster = { id: data.clusterId, name, incarnation: 1 };

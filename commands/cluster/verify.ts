@@ -25,6 +25,12 @@ export default class ClusterVerify extends ClusterCommand<typeof ClusterVerify> 
     const { index } = await client.beginStateHash(at, rate);
     const data = toVerifyData(index, view.ledBy?.id, await collectHashes(client, view, index, waitMs));
     this.fail(verifyError(data));
-    return { data, text: () => verifyText(data, this.tableOptions), names: data.nodes.map(({ id }) => `node/${id}`) };
+    const value = data.nodes.every(({ ok }) => ok) ? (data.nodes[0]?.hash ?? '') : '';
+    return {
+      data,
+      value,
+      text: () => verifyText(data, this.tableOptions),
+      names: data.nodes.map(({ id }) => `node/${id}`),
+    };
   }
 }

@@ -12,7 +12,7 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     'raftctl leader transfer --auto',
     'raftctl leader transfer 3 --max-lag 0',
   ];
-  static override args = { id: idArg({ description: 'id of the new leader' }) };
+  static override args = { id: idArg({ description: 'id or name of the new leader' }) };
   static override flags = {
     auto: Flags.boolean({ description: 'let the leader choose; this is the default' }),
     'max-lag': numberFlag({ description: 'most entries that the new leader may lag' }),

@@ -11,7 +11,7 @@ export default class MemberDemote extends ChangeCommand<typeof MemberDemote> {
     'raftctl member demote 3 4 --dry-run',
     'raftctl member demote 1 --leader-after 2',
   ];
-  static override args = { ids: idArg({ description: 'ids of the voters', required: true, multiple: true }) };
+  static override args = { ids: idArg({ description: 'ids or names of the voters', required: true, multiple: true }) };
 
   async execute() {
     return this.changeFrom((members) => demotion(members, this.args.ids));

@@ -14,7 +14,9 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
     'raftctl member promote 4 5 --dry-run',
     'raftctl member promote 4 --promote-when ready --max-rounds 10',
   ];
-  static override args = { ids: idArg({ description: 'ids of the learners', required: true, multiple: true }) };
+  static override args = {
+    ids: idArg({ description: 'ids or names of the learners', required: true, multiple: true }),
+  };
   static override flags = promotionFlags;
 
   async execute() {

@@ -12,7 +12,7 @@ export default class MemberRemove extends ChangeCommand<typeof MemberRemove> {
     'raftctl member remove 2 4 --dry-run --require-tolerance 1',
     'raftctl member remove 2 --ignore-missing --reason "disk is failing"',
   ];
-  static override args = { ids: idArg({ description: 'ids of the members', required: true, multiple: true }) };
+  static override args = { ids: idArg({ description: 'ids or names of the members', required: true, multiple: true }) };
   static override flags = { 'ignore-missing': Flags.boolean({ description: 'skip ids that are not members' }) };
 
   async execute() {

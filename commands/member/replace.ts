@@ -13,9 +13,9 @@ export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {
     'raftctl member replace 3 --with 6=10.0.0.6:7400 --dry-run',
     "raftctl member replace 3 --with 10.0.0.6:7400 --promote-when 'voter-down>30s'",
   ];
-  static override args = { id: idArg({ description: 'id of the old member', required: true }) };
+  static override args = { id: idArg({ description: 'id or name of the old member', required: true }) };
   static override flags = {
-    with: joinerFlag({ description: 'address of the new node', required: true }),
+    with: joinerFlag({ aliases: ['peer'], description: 'address of the new node', required: true }),
     ...joinerFlags,
     'keep-old-as-learner': Flags.boolean({ description: 'keep the old one as a learner' }),
     ...promotionFlags,

@@ -10,7 +10,7 @@ export default class MemberShow extends ClusterCommand<typeof MemberShow> {
     "raftctl member show 3 --json | jq -r '.data.zone'",
     'raftctl member show 3 -o yaml',
   ];
-  static override args = { id: idArg({ description: 'id of the member', required: true }) };
+  static override args = { id: idArg({ description: 'id or name of the member', required: true }) };
   static override kind = 'Member';
 
   async execute() {

@@ -14,7 +14,7 @@ export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {
     'raftctl member update 3 --zone eu-west-1c --name n3',
     'raftctl member update 3 --priority 10',
   ];
-  static override args = { id: idArg({ description: 'id of the member', required: true }) };
+  static override args = { id: idArg({ description: 'id or name of the member', required: true }) };
   static override flags = {
     address: addressFlag({ description: 'new address' }),
     name: nameFlag({ description: 'new name' }),

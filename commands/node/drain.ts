@@ -14,7 +14,7 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = { timeout: durationFlag({ description: 'timeout for running calls', default: 60_000 }) };
-  static override args = { id: idArg({ description: 'id of the node', required: true }) };
+  static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Drain';
   static override mutating = true;
 
@@ -24,7 +24,7 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
     const wasLeader = roleNames[(await client.nodeStatus(id)).role] === 'leader';
     const { unchanged, leader, elapsedMs: ms } = await client.drain(id);
     const state = unchanged ? 'is already drained' : `is drained after ${formatDuration(ms)}`;
-    const successor = leader === 0 ? ', no leader yet' : `, leader n${leader}`;
+    const successor = leader === 0 ? ', no leader yet' : `, node ${leader} leads`;
     const data = { id, drained: true, unchanged, wasLeader, leader: leader || null, ms };
     return { data, text: `node ${id} ${state}${wasLeader ? successor : ''}`, names: [`node/${id}`] };
   }

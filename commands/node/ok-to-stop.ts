@@ -13,7 +13,7 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
     "raftctl node ok-to-stop 2 --json | jq '.data.toleratesThen'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { ids: idArg({ description: 'ids of the nodes', required: true, multiple: true }) };
+  static override args = { ids: idArg({ description: 'ids or names of the nodes', required: true, multiple: true }) };
   static override flags = {
     'require-tolerance': numberFlag({ description: 'failures that must still be tolerated', default: 0 }),
   };

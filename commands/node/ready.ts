@@ -13,7 +13,7 @@ export default class NodeReady extends ClusterCommand<typeof NodeReady> {
     "raftctl node ready 3 --json | jq '.data.reasons'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id of the node' }) };
+  static override args = { id: idArg({ description: 'id or name of the node' }) };
   static override kind = 'Ready';
 
   async execute() {

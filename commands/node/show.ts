@@ -11,7 +11,7 @@ export default class NodeShow extends ClusterCommand<typeof NodeShow> {
     "raftctl node show 3 --json | jq '.data.hardState'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id of the node' }) };
+  static override args = { id: idArg({ description: 'id or name of the node' }) };
   static override kind = 'Node';
 
   async execute() {

@@ -10,7 +10,7 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
     "raftctl node undrain 2 --json | jq '.data.unchanged'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id of the node', required: true }) };
+  static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Drain';
   static override mutating = true;
 

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../src/cli/access/audit.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { PlanCommand, planFileFlags, readDocumentFile } from '../../src/cli/recovery/plan-command.js';
+import { once, PlanCommand, planFileFlags, readDocumentFile } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { shellWord } from '../../src/cli/terminal/shell.js';
 import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
@@ -30,12 +30,18 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   };
   static override kind = 'RecoveryPlan';
 
+  readonly #survivors = once(() =>
+    Promise.all(this.args.files.map(async (file) => openDocument('RecoveryFacts', await readDocumentFile(file), file))),
+  );
+
+  protected override async knownNodes() {
+    return { members: (await this.#survivors()).flatMap(({ members }) => members) };
+  }
+
   async execute() {
     const out = this.outFile(this.flags);
     const { lost, base, voters, reason, 'from-joint': fromJoint, 'accept-risk': acceptedRisks = [] } = this.flags;
-    const nodes = await Promise.all(
-      this.args.files.map(async (file) => openDocument('RecoveryFacts', await readDocumentFile(file), file)),
-    );
+    const nodes = await this.#survivors();
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
     const plan = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
     const text = recoveryPlanText(plan, out, this.style, this.tableOptions);

@@ -10,7 +10,7 @@ export default class SnapshotList extends SnapshotsCommand<typeof SnapshotList> 
     'raftctl snapshot list 2',
     "raftctl snapshot list --json | jq '.data.snapshots[].index'",
   ];
-  static override args = { ids: idArg({ description: 'ids of the nodes [default: all]', multiple: true }) };
+  static override args = { ids: idArg({ description: 'ids or names of the nodes [default: all]', multiple: true }) };
 
   async execute() {
     const client = await this.connect();

@@ -11,7 +11,7 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
     'raftctl snapshot trigger 2 3',
     'raftctl snapshot trigger --all --keep-entries 1000',
   ];
-  static override args = { ids: idArg({ description: 'ids of the nodes', multiple: true }) };
+  static override args = { ids: idArg({ description: 'ids or names of the nodes', multiple: true }) };
   static override flags = {
     all: Flags.boolean({ description: 'on every member' }),
     'keep-entries': numberFlag({ description: 'entries to keep for members that are down', default: 0 }),

@@ -12,7 +12,10 @@ export async function runProgram(root: string): Promise<never> {
     process.stderr.write(`${sentence}\n`);
     process.exit(1);
   });
-  await dispatch(root, process.argv.slice(2));
+  const argv = process.argv.slice(2);
+  // The name of a command has up to three words, so a later flag never needs to move.
+  const hasEarlyFlag = argv.slice(0, -1).some((word, place) => place < 3 && word.startsWith('-'));
+  await dispatch(root, hasEarlyFlag ? (await import('./command/leading-flags.js')).commandFirst(argv) : argv);
   // Flush and exit explicitly: a pending connection to a dead machine would keep the process alive for minutes.
   for (const stream of [process.stdout, process.stderr]) {
     if (stream.writable && stream.writableLength > 0) await new Promise((written) => stream.write('', written));
@@ -42,7 +45,7 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
     .find((words) => words.every((word) => /^[a-z-]+$/.test(word)) && existsSync(fileOf(words)));
   if (name === undefined || argv.includes('--help') || argv.includes('-h') || needManifest.includes(name.join(' '))) {
     const { execute } = await import('@oclif/core/execute');
-    return execute({ loadOptions: options });
+    return execute({ args: [...argv], loadOptions: options });
   }
   const { default: command } = createRequire(join(root, 'package.json'))(fileOf(name));
   command.id = name.join(':');
@@ -65,7 +68,7 @@ export const commandNotFound: Hook.CommandNotFound = async function ({ id, argv 
   const { unknownCommand } = await import('./help/unknown-command.js');
   const words = id.replaceAll(':', ' ');
   const error = words.startsWith('-')
-    ? usageError(`options go after the command: ${words}`, 'raftctl COMMAND --help')
+    ? usageError(`expected a command, not ${words}`, 'a command comes before its own options: raftctl help')
     : unknownCommand([...id.split(':'), ...argv], config.commands);
   await writeRefusal(error, [words, ...argv]);
   this.exit(error.exitCode);

@@ -149,7 +149,7 @@ export class NodeContext {
     const { id } = this.options;
     if (!this.isBootstrapped) {
       return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, {
-        hint: 'raftctl cluster bootstrap --node ID=HOST:PORT … , or add it to a cluster: raftctl member add',
+        hint: 'raftctl cluster bootstrap --peer ID=HOST:PORT … , or add it to a cluster: raftctl member add',
       });
     }
     const { leaderId, term } = this.core.raft;

@@ -82,7 +82,7 @@ function membersAfter(facts: SnapshotFacts, { voters, learners }: RestoreRequest
 function joint({ voters, votersOutgoing }: ConfState): RaftctlError {
   return new RaftctlError('E_JOINT', 'the snapshot has a joint configuration, so the new members must be named', {
     facts: [`incoming {${voters.join(',')}}, outgoing {${votersOutgoing.join(',')}}`],
-    hint: 'name them: --node ID=HOST:PORT for each voter, --learner ID=HOST:PORT',
+    hint: 'name them: --peer ID=HOST:PORT for each voter, --learner ID=HOST:PORT',
   });
 }
 
@@ -97,6 +97,6 @@ function checkMembers(members: readonly RestoredMember[]): void {
   const lost = members.find((member) => member.address === '');
   if (lost === undefined) return;
   throw new RaftctlError('E_REFUSED', `the snapshot has no address for node ${lost.id}`, {
-    hint: 'name all members: --node ID=HOST:PORT',
+    hint: 'name all members: --peer ID=HOST:PORT',
   });
 }

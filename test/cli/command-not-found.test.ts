@@ -53,6 +53,6 @@ describe('a command that does not exist', () => {
   });
 
   test('gets another message than an option before the command', async () => {
-    expect((await ask('--json', ['status'])).stderr).toContain('options go after the command');
+    expect((await ask('--voters', ['1'])).stderr).toContain('expected a command, not --voters');
   });
 });

@@ -50,7 +50,7 @@ describe('every command that fails ends the same in text and in JSON', () => {
     ['an unknown context', Status, 'status', ['--context', 'nowhere'], 2, 'E_USAGE'],
     ['an argument that is missing', NodeOkToStop, 'node:ok-to-stop', nobody, 2, 'E_USAGE'],
     ['an argument too many', Status, 'status', ['now', ...nobody], 2, 'E_USAGE'],
-    ['an argument that is no id', NodeShow, 'node:show', ['three', ...nobody], 2, 'E_USAGE'],
+    ['an argument that is no id', NodeShow, 'node:show', ['1.5', ...nobody], 2, 'E_USAGE'],
     ['a hole in a set', MemberChange, 'member:change', ['--voters', '1,,3', ...nobody], 2, 'E_USAGE'],
     ['an empty set', MemberChange, 'member:change', ['--voters', '', ...nobody], 2, 'E_USAGE'],
     ['no voters at all', MemberChange, 'member:change', ['--voters', 'none', ...nobody], 2, 'E_USAGE'],

@@ -213,7 +213,7 @@ describe('member update', () => {
     expect(await update(...given)).toMatchObject({ exitCode: 11, stderr: expect.stringContaining('hint: add --yes') });
     expect(nodes[0].requests('updateMember')).toEqual([]);
     const run = await update(...given, '--yes');
-    expect(run).toMatchObject({ exitCode: 0, stdout: 'member 4  four  127.0.0.1:2  zone b\n' });
+    expect(run).toMatchObject({ exitCode: 0, stdout: 'node 4  four  127.0.0.1:2  zone b\n' });
     expect(run.stderr).toContain('warning: no node answers at 127.0.0.1:2 yet');
     const [request] = nodes[0].requests<UpdateMemberRequest>('updateMember');
     expect(request).toMatchObject({ id: 4, name: 'four', zone: 'b', by: expect.stringContaining('@') });

@@ -77,7 +77,7 @@ describe('a restore that makes a copy', () => {
     expect(others).toEqual([]);
     expect(warning).toEqual({
       code: 'W_ADDRESS_TAKEN',
-      message: `addresses of this plan are in use, by node 1 of cluster ${oldId} at 10.0.0.1:7400, a program at 10.0.0.3:7400; a copy needs free ones: --node 1=HOST:PORT --node 2=HOST:PORT --learner 3=HOST:PORT`,
+      message: `addresses of this plan are in use, by node 1 of cluster ${oldId} at 10.0.0.1:7400, a program at 10.0.0.3:7400; a copy needs free ones: --peer 1=HOST:PORT --peer 2=HOST:PORT --learner 3=HOST:PORT`,
       nodes: [1, 3],
     });
   });

@@ -109,7 +109,7 @@ describe('taking nodes out of service', () => {
   test('drains the named node, and names the new leader', async () => {
     nodes[0].on('drain', () => ({ leader: 2, elapsedMs: 120, unchanged: false }));
     const run = await runCommand(NodeDrain, 'node:drain', ['1', ...at]);
-    expect(run).toMatchObject({ exitCode: 0, stdout: 'node 1 is drained after 120ms, leader n2\n' });
+    expect(run).toMatchObject({ exitCode: 0, stdout: 'node 1 is drained after 120ms, node 2 leads\n' });
     expect(nodes[0].requests('drain')).toEqual([{ nodeId: 1 }]);
     const json = await runCommand(NodeDrain, 'node:drain', ['1', ...at, '--json']);
     expect(documentOf(json).data).toEqual({

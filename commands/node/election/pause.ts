@@ -12,7 +12,7 @@ export default class NodeElectionPause extends ClusterCommand<typeof NodeElectio
     "raftctl node election pause 3 --json | jq '.data.leader'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id of the node', required: true }) };
+  static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Elections';
   static override mutating = true;
 

@@ -11,7 +11,7 @@ export default class NodeElectionResume extends ClusterCommand<typeof NodeElecti
     "raftctl node election resume 3 --json | jq '.data.leader'",
   ];
   static override baseFlags = wholeClusterFlags;
-  static override args = { id: idArg({ description: 'id of the node', required: true }) };
+  static override args = { id: idArg({ description: 'id or name of the node', required: true }) };
   static override kind = 'Elections';
   static override mutating = true;
 

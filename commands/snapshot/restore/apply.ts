@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../../src/cli/command/base-command.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, fileFlag, idFlag } from '../../../src/cli/command/flags.js';
-import { readDocumentFile } from '../../../src/cli/recovery/plan-command.js';
+import { once, readDocumentFile } from '../../../src/cli/recovery/plan-command.js';
 import { restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/recovery/restore.js';
 import { confirmName } from '../../../src/cli/terminal/confirm.js';
 import { openDocument } from '../../../src/recovery/index.js';
@@ -25,10 +25,18 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
   static override kind = 'RestoreApply';
   static override mutating = true;
 
+  readonly #plan = once(async () =>
+    openDocument('RestorePlan', await readDocumentFile(this.args.plan), this.args.plan),
+  );
+
+  protected override knownNodes() {
+    return this.#plan();
+  }
+
   async execute() {
     const { 'data-dir': dataDir, 'backup-dir': backupDir, snapshot: file, id: nodeId, confirm } = this.flags;
     const { plan: planFile } = this.args;
-    const plan = openDocument('RestorePlan', await readDocumentFile(planFile), planFile);
+    const plan = await this.#plan();
     await confirmName(restoreConfirmedBy(plan), `apply ${planFile} to ${dataDir}`, confirm);
     const { applyRestore } = await import('../../../src/daemon/offline/index.js');
     const node = await applyRestore(plan, {

@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../../src/cli/access/audit.js';
 import { memberAddressFlag, nameFlag, numberFlag, riskFlag } from '../../../src/cli/command/flags.js';
 import { checkOldMembers, newCluster, probeAddresses, probeFlags } from '../../../src/cli/recovery/old-members.js';
-import { PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
+import { once, PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
 import {
   applySteps,
   certificatesCommand,
@@ -14,16 +14,19 @@ import { planRestore, sealDocument } from '../../../src/recovery/index.js';
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
   static override summary = 'step 1: plan the restore of a cluster from a snapshot file';
   static override description =
-    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. If the lost cluster was recovered or restored after the snapshot, give --latest-incarnation; raftctl status or raftctl offline info shows it. The members are those of the snapshot, unless you give --node. Make one plan, and apply that same plan everywhere.';
+    'By default the result is a new cluster with its own id, and the original may keep running. Use --same-cluster to replace a lost cluster: it keeps the id, so certificates and contexts stay valid. --same-cluster exits with 9 if the nodes at the old addresses have a leader, or do not identify themselves. If the lost cluster was recovered or restored after the snapshot, give --latest-incarnation; raftctl status or raftctl offline info shows it. The members are those of the snapshot, unless you give --peer. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl snapshot restore plan prod.snap --dry-run',
-    'raftctl snapshot restore plan prod.snap --name drill --node 1=10.0.9.1:7400 --node 2=10.0.9.2:7400 --node 3=10.0.9.3:7400 --out restore.json --confirm drill',
+    'raftctl snapshot restore plan prod.snap --name drill --peer 1=10.0.9.1:7400 --peer 2=10.0.9.2:7400 --peer 3=10.0.9.3:7400 --out restore.json --confirm drill',
     'raftctl snapshot restore plan prod.snap --same-cluster --out restore.json --reason "the site burned down"',
   ];
   static override baseFlags = probeFlags;
   static override args = { snapshot: Args.string({ description: 'snapshot file', required: true }) };
   static override flags = {
-    node: memberAddressFlag({ description: 'a new voter and its address; replaces the snapshot’s members' }),
+    peer: memberAddressFlag({
+      aliases: ['node'],
+      description: 'a new voter and its address; replaces the snapshot’s members',
+    }),
     'same-cluster': Flags.boolean({ description: 'replace the lost cluster, and keep its id' }),
     ...planFileFlags,
     learner: memberAddressFlag({ description: 'a new learner and its address' }),
@@ -37,12 +40,21 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   };
   static override kind = 'RestorePlan';
 
+  readonly #facts = once(async () => {
+    const { readRestorable } = await import('../../../src/daemon/offline/snapshot-files.js');
+    return readRestorable(this.args.snapshot);
+  });
+
+  protected override knownNodes() {
+    return this.#facts();
+  }
+
   async execute() {
-    const { readRestorable, restoredSha256 } = await import('../../../src/daemon/offline/snapshot-files.js');
-    const { node: voters, learner: learners, name, reason, 'same-cluster': isSame } = this.flags;
+    const { restoredSha256 } = await import('../../../src/daemon/offline/snapshot-files.js');
+    const { peer: voters, learner: learners, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;
     const out = this.outFile(this.flags);
-    const facts = await readRestorable(snapshot);
+    const facts = await this.#facts();
     const plan = planRestore(facts, {
       voters,
       learners,

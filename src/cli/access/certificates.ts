@@ -30,7 +30,7 @@ export type CertsData = ReturnType<typeof createCerts>;
 
 /** Parses `1=db-1.example,10.0.0.1`. @throws RaftctlError E_USAGE */
 export function parseNodeCertificate(text: string) {
-  const [, id, hosts = ''] = /^([1-9][0-9]*)=(.+)$/.exec(text) ?? [];
+  const [, id, hosts = ''] = /^n?([1-9][0-9]*)=(.+)$/.exec(text) ?? [];
   const names = hosts.split(',');
   if (id === undefined || !Number.isSafeInteger(Number(id)) || !names.every(isHost)) {
     throw usageError(`"${text}" must be ID=HOST or ID=HOST,HOST, without a port`);

@@ -17,7 +17,9 @@ import {
   type Warning,
 } from './documents.js';
 import { errorText, toRaftctlError, withRecoveryHint } from './errors.js';
+import { type IdOf, parseId } from './flag-values.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
+import { isNodeName, type KnownNodes, resolveNode } from './node-names.js';
 
 /** The result of a command, in every output format. */
 export interface Output {
@@ -75,7 +77,21 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   override async init(): Promise<void> {
     await super.init();
     await this.#printAs(guessOutputFlags(this.argv));
-    const { flags, args, raw } = await this.parse(commandLineOf(this.ctor));
+    // The flags say which cluster knows the names. So names get placeholder ids first, and real ones in a second pass.
+    let names = 0;
+    await this.#parseWith((word) => (isNodeName(word) ? -++names : parseId(word)));
+    if (names === 0) return;
+    const known = await this.knownNodes();
+    await this.#parseWith((word) => resolveNode(word, known));
+  }
+
+  /** The nodes that names refer to. It is called only if a name was typed, and must not use ids from the flags. */
+  protected async knownNodes(): Promise<KnownNodes> {
+    return { members: [] };
+  }
+
+  async #parseWith(idOf: IdOf): Promise<void> {
+    const { flags, args, raw } = await this.parse(commandLineOf(this.ctor, idOf));
     this.raw = raw;
     this.flags = flags as typeof this.flags;
     this.values = flags;
@@ -210,13 +226,16 @@ type Values = Record<string, unknown>;
 const readLater: ReadonlySet<unknown> = new Set([outputVariable, ...Object.values(clusterVariables)]);
 
 /** Input for the parser. Without `ignoreStdin` it would read a missing argument from stdin. */
-function commandLineOf({ args, flags, baseFlags, strict }: typeof Command): Interfaces.Input<Values, Values, Values> {
+function commandLineOf(
+  { args, flags, baseFlags, strict }: typeof Command,
+  idOf: IdOf,
+): Interfaces.Input<Values, Values, Values> {
   const typedOnly = (all: Interfaces.FlagInput): Interfaces.FlagInput =>
     Object.fromEntries(
-      Object.entries(all).map(([name, flag]) => [name, readLater.has(flag.env) ? { ...flag, env: '' } : flag]),
+      Object.entries(all).map(([name, flag]) => [name, { ...flag, idOf, ...(readLater.has(flag.env) && { env: '' }) }]),
     );
   return {
-    args: Object.fromEntries(Object.entries(args).map(([name, arg]) => [name, { ...arg, ignoreStdin: true }])),
+    args: Object.fromEntries(Object.entries(args).map(([name, arg]) => [name, { ...arg, idOf, ignoreStdin: true }])),
     flags: typedOnly(flags),
     baseFlags: typedOnly(baseFlags),
     strict,

@@ -9,6 +9,7 @@ import { type ChosenCluster, type ConnectionFlags, chooseCluster, toClientOption
 import type { Context } from './contexts.js';
 import { identityOf, sourceOf } from './documents.js';
 import { clusterVariables, connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
+import type { KnownNodes } from './node-names.js';
 
 /** Base class of commands that talk to a cluster. It chooses the cluster, and opens and closes the clients. */
 export abstract class ClusterCommand<C extends typeof Command> extends BaseCommand<C> {
@@ -72,6 +73,20 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const clients = await Promise.all(Array.from({ length: count }, () => openClient(options)));
     for (const client of clients) this.#cleanUps.push(() => client.close());
     return clients;
+  }
+
+  /** Asks the leader, or any node if there is none. It needs its own client, because `--node` may be a name too. */
+  protected override async knownNodes(): Promise<KnownNodes> {
+    const { node: _, ...options } = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
+    const client = await openClient(options);
+    this.#cleanUps.push(() => client.close());
+    try {
+      const { members, announced, removed } = await client.listMembers();
+      return { members, others: [...announced, ...removed.flatMap(({ member }) => member ?? [])] };
+    } catch (thrown) {
+      if (thrown instanceof RaftctlError && thrown.code === 'E_NOT_BOOTSTRAPPED') return { members: [] };
+      throw thrown;
+    }
   }
 
   get #connectionFlags(): ConnectionFlags {

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
-import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import { messageOf, RaftctlError } from '../../base/errors.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
@@ -93,7 +93,8 @@ function withOwnerHint(error: RaftctlError): RaftctlError {
 function withFlagName(error: RaftctlError, named: (text: string) => string): RaftctlError {
   const [, flag, message] = parsingPattern.exec(error.message) ?? [];
   if (flag === undefined || message === undefined) return error;
-  return usageError(`${named(flag)}: ${message}`, error.hint);
+  const { code, facts, hint } = error;
+  return new RaftctlError(code, `${named(flag)}: ${message}`, { facts, hint });
 }
 
 /** Names the variable instead of the flag, if the value came from the variable. */

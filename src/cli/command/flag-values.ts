@@ -18,6 +18,9 @@ export function parseId(text: string): number {
   return id;
 }
 
+/** Turns the word for one node into its id. */
+export type IdOf = (word: string) => number;
+
 /** Inclusive bounds. */
 export interface NumberRange {
   readonly min: number;
@@ -50,23 +53,23 @@ export function parseWithin(text: string, parse: (text: string) => number, { lea
 }
 
 /** Parses `1,3` or `none` into ascending ids. It refuses duplicates. */
-export function parseIdSet(text: string): readonly number[] {
+export function parseIdSet(text: string, idOf: IdOf = parseId): readonly number[] {
   if (text === 'none') return [];
   const places = text.split(',');
   if (places.includes('')) throw usageError(`"${text}" has an empty item`, 'write a set as 1,3 or none');
-  const ids = places.map(parseId).sort((a, b) => a - b);
+  const ids = places.map(idOf).sort((a, b) => a - b);
   const twice = findDuplicate(ids);
-  if (twice !== undefined) throw usageError(`"${text}" names ${twice} twice`, 'write each id once');
+  if (twice !== undefined) throw usageError(`"${text}" names ${twice} twice`, 'give each node once');
   return ids;
 }
 
 /** Parses disjoint, non-empty groups of ids, such as `1,2/3`. */
-export function parsePartition(text: string): readonly (readonly number[])[] {
-  const groups = text.split('/').map(parseIdSet);
+export function parsePartition(text: string, idOf: IdOf = parseId): readonly (readonly number[])[] {
+  const groups = text.split('/').map((group) => parseIdSet(group, idOf));
   if (groups.some(({ length }) => length === 0))
     throw usageError(`"${text}" has an empty group`, 'write groups as 1,2/3');
   const twice = findDuplicate(groups.flat());
-  if (twice !== undefined) throw usageError(`"${text}" has ${twice} on two sides`, 'write each id once');
+  if (twice !== undefined) throw usageError(`"${text}" has ${twice} on two sides`, 'give each node once');
   return groups;
 }
 
@@ -126,15 +129,18 @@ export function parseAddressList(text: string): readonly string[] {
 }
 
 /** Parses `ID=HOST:PORT`. */
-export function parseMemberAddress(text: string): MemberAddress {
+export function parseMemberAddress(text: string, idOf: IdOf = parseId): MemberAddress {
   const equals = text.indexOf('=');
   if (equals === -1) throw usageError(`"${text}" is not ID=HOST:PORT`);
-  return { id: parseId(text.slice(0, equals)), address: normalizeAddress(text.slice(equals + 1)) };
+  return { id: idOf(text.slice(0, equals)), address: normalizeAddress(text.slice(equals + 1)) };
 }
 
 /** Parses `HOST:PORT` or `ID=HOST:PORT`. */
-export function parseJoinerAddress(text: string): { readonly id: number | undefined; readonly address: string } {
-  if (/^[0-9]+=/.test(text)) return parseMemberAddress(text);
+export function parseJoinerAddress(
+  text: string,
+  idOf: IdOf = parseId,
+): { readonly id: number | undefined; readonly address: string } {
+  if (/^[^:/]+=/.test(text)) return parseMemberAddress(text, idOf);
   return { id: undefined, address: normalizeAddress(text) };
 }
 

@@ -6,6 +6,7 @@ import { colorChoices } from '../terminal/style.js';
 import {
   type AmountRange,
   durationUnits,
+  type IdOf,
   type MemberAddress,
   type NumberRange,
   parseAddressList,
@@ -14,6 +15,7 @@ import {
   parseIdSet,
   parseJoinerAddress,
   parseMemberAddress,
+  parsePartition,
   parseRequestId,
   parseShare,
   parseSize,
@@ -45,12 +47,26 @@ export function inGroup<All extends Interfaces.FlagInput>(helpGroup: string, fla
   return Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, helpGroup }])) as All;
 }
 
-export const idArg = Args.custom<number>({ parse: async (text) => parseId(text) });
-export const idFlag = flagType('ID', parseId);
-export const idSetFlag = flagType('ID,…|none', parseIdSet);
+/** `BaseCommand` gives this option to every flag and argument, so that names work wherever an id does. */
+type NodeOptions = { idOf?: IdOf };
+
+/** A type of flag whose value refers to nodes. */
+function nodeType<Value>(helpValue: string, parse: (text: string, idOf: IdOf) => Value) {
+  return Flags.custom<Value, NodeOptions>({
+    helpValue,
+    parse: async (text, _context, { idOf = parseId }) => parse(text, idOf) as never,
+  });
+}
+
+export const idArg = Args.custom<number, NodeOptions>({
+  parse: async (text, _context, { idOf = parseId }) => idOf(text),
+});
+export const idFlag = nodeType('ID', (text, idOf) => idOf(text));
+export const idSetFlag = nodeType('ID,…|none', parseIdSet);
+export const partitionFlag = nodeType('IDS/IDS', parsePartition);
 export const addressFlag = flagType('HOST:PORT', normalizeAddress);
 export const addressListFlag = flagType('HOST:PORT,…', parseAddressList);
-export const joinerFlag = flagType('[ID=]HOST:PORT', parseJoinerAddress);
+export const joinerFlag = nodeType('[ID=]HOST:PORT', parseJoinerAddress);
 export const requestIdFlag = flagType('ID', parseRequestId);
 export const shareFlag = flagType('PERCENT', parseShare);
 export const fileFlag = flagType('FILE', String);
@@ -68,11 +84,11 @@ export const numberFlag = Flags.custom<number, Partial<NumberRange>>({
 });
 
 /** `ID=HOST:PORT`; may be repeated. */
-export const memberAddressFlag = Flags.custom<MemberAddress>({
+export const memberAddressFlag = Flags.custom<MemberAddress, NodeOptions>({
   helpValue: 'ID=HOST:PORT',
   multiple: true,
   multipleNonGreedy: true,
-  parse: async (text) => parseMemberAddress(text),
+  parse: async (text, _context, { idOf }) => parseMemberAddress(text, idOf),
 });
 
 /** Comma-separated ids of risks; may be repeated. */

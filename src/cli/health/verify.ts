@@ -50,7 +50,7 @@ function whySkipped(index: number, answer: HashAnswer): string {
 export function verifyError({ index, nodes }: VerifyData): RaftctlError | undefined {
   const idsWith = (ok: boolean | null) => nodes.filter((node) => node.ok === ok).map(({ id }) => id);
   const [same, different, skipped] = [idsWith(true), idsWith(false), idsWith(null)];
-  const facts = nodes.map(({ id, hash, skippedReason }) => `n${id}  ${hash ?? skippedReason}`);
+  const facts = nodes.map(({ id, hash, skippedReason }) => `node ${id}  ${hash ?? skippedReason}`);
   if (different.length > 0) {
     const message = `the state of node ${different} differs from that of node ${same} at index ${index}`;
     const hint =

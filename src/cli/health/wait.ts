@@ -2,6 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import type { Client } from '../../client/index.js';
 import type { NodeData } from '../cluster/cluster-data.js';
 import { parseId } from '../command/flag-values.js';
+import { isNodeName, resolveNode } from '../command/node-names.js';
 import { phaseNames, resultNames } from '../command/wire-names.js';
 import { type Assessment, assess, degrades } from '../findings/assess.js';
 import { escapeControl } from '../terminal/style.js';
@@ -87,9 +88,9 @@ const grammar: readonly [RegExp, (...parameters: string[]) => Check][] = [
   [/^healthy$/, () => isHealthy],
   [/^config=stable$/, () => isStable],
   [/^tolerance=(\d+)$/, (failures) => tolerates(Number(failures))],
-  [/^node=([^:]+):reachable$/, (id) => onMember(parseId(id), answersLeader)],
-  [/^node=([^:]+):ready$/, (id) => onMember(parseId(id), replicates)],
-  [/^node=([^:]+):caught-up$/, (id) => caughtUp(parseId(id))],
+  [/^node=([^:]+):reachable$/, (node) => onMember(node, answersLeader)],
+  [/^node=([^:]+):ready$/, (node) => onMember(node, replicates)],
+  [/^node=([^:]+):caught-up$/, caughtUp],
   [/^index>=(\d+)(@all|)$/, (index, all) => applied(Number(index), all !== '')],
   [/^change=(\S+)$/, changeDone],
   [/^version=(\S+)$/, runsVersion],
@@ -119,14 +120,22 @@ function tolerates(failures: number): Check {
 }
 
 /** A condition on a node is never met while the node is unreachable or has lost entries. */
-function onMember(id: number, check: (node: NodeData, cluster: Assessment) => State): Check {
+function onMember(word: string, check: (node: NodeData, cluster: Assessment) => State): Check {
+  const typedId = isNodeName(word) ? undefined : parseId(word);
   return (cluster) => {
+    const id = typedId ?? memberNamed(word, cluster);
+    if (id === undefined) return { met: false, detail: `there is no node named "${word}"` };
     const node = cluster.members.find((member) => member.id === id);
     if (node === undefined) return { met: false, detail: 'not a member' };
     const findings = cluster.findings.filter(({ nodes }) => nodes?.includes(id));
     const obstacle = findings.find(({ code }) => code === 'W_UNREACHABLE' || code === 'W_LOST_ENTRIES');
     return obstacle ? { met: false, detail: obstacle.what } : check(node, cluster);
   };
+}
+
+/** An unknown name is not an error, because the node may join during the wait. */
+function memberNamed(name: string, { members }: Assessment): number | undefined {
+  return members.some((member) => member.name === name) ? resolveNode(name, { members }) : undefined;
 }
 
 function answersLeader({ id }: NodeData, { findings }: Assessment): State {
@@ -141,9 +150,9 @@ function replicates({ role, progress }: NodeData, { data }: Assessment): State {
 }
 
 /** The target is the commit index at the start of the wait, because a busy log keeps growing. */
-function caughtUp(id: number): Check {
+function caughtUp(word: string): Check {
   let target: number | undefined;
-  const check = onMember(id, (node) => (target === undefined ? noLeader : hasApplied([node], target)));
+  const check = onMember(word, (node) => (target === undefined ? noLeader : hasApplied([node], target)));
   return (cluster, client) => {
     if (cluster.data.leader !== null) target ??= cluster.data.log.commit;
     return check(cluster, client);

@@ -149,7 +149,7 @@ export async function updateMember(
     priority: member.priority ?? null,
     changed,
   };
-  const parts = [`member ${id}`, data.name, data.address];
+  const parts = [`node ${id}`, data.name, data.address];
   if (data.zone) parts.push(`zone ${data.zone}`);
   if (data.priority !== null) parts.push(`priority ${data.priority}`);
   if (!changed) parts.push('(unchanged)');

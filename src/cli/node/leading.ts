@@ -9,8 +9,8 @@ export function transferOutput(response: Omit<TransferLeaderResponse, 'unchanged
   const { from, to, term, elapsedMs: ms, unchanged = false } = response;
   const result = unchanged ? 'unchanged' : to === 0 ? 'stepped-down' : 'transferred';
   const data = { from, to: to || null, term, ms, result };
-  if (to === 0) return { data, text: `n${from} stepped down in term ${term}` };
-  return { data, text: `leader n${to} term ${term}`, names: [`member/${to}`] };
+  if (to === 0) return { data, text: `node ${from} stepped down in term ${term}` };
+  return { data, text: `node ${to} leads in term ${term}`, names: [`member/${to}`] };
 }
 
 /** Pauses or resumes elections on a node. */

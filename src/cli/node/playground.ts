@@ -92,7 +92,7 @@ export function nextSteps(cluster: LocalCluster, nodes: readonly LocalNode[]): s
 
 /** The commands of the tour. They work on new nodes, and on those of an earlier run. */
 function tour(nodes: readonly LocalNode[]) {
-  const members = nodes.flatMap(({ id, address }) => ['--node', `${id}=${address}`]);
+  const members = nodes.flatMap(({ id, address }) => ['--peer', `${id}=${address}`]);
   return [
     {
       why: 'form a cluster (safe to repeat)',

@@ -113,7 +113,7 @@ function checkAddressesFree({ members }: RestorePlan, found: readonly Answering[
   const who = taken.map(({ address, node, clusterId }) =>
     clusterId === null ? `a program at ${address}` : `node ${node} of cluster ${clusterId} at ${address}`,
   );
-  const flags = members.map(({ id, role }) => `--${role === 'voter' ? 'node' : 'learner'} ${id}=HOST:PORT`).join(' ');
+  const flags = members.map(({ id, role }) => `--${role === 'voter' ? 'peer' : 'learner'} ${id}=HOST:PORT`).join(' ');
   const message = `addresses of this plan are in use, by ${who.join(', ')}; a copy needs free ones: ${flags}`;
   return [{ code: 'W_ADDRESS_TAKEN', message, nodes: taken.map(({ id }) => id) }];
 }

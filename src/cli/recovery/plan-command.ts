@@ -57,3 +57,9 @@ const bytesMax = 256 * 1024 * 1024;
 export function readDocumentFile(path: string): Promise<string> {
   return readInputText(path, { bytesMax });
 }
+
+/** Keeps the result of the first call. An input may be large, or a pipe, so it is read only once. */
+export function once<Input>(read: () => Promise<Input>): () => Promise<Input> {
+  let input: Promise<Input> | undefined;
+  return () => (input ??= read());
+}

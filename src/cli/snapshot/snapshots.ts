@@ -43,7 +43,7 @@ function summary(errors: readonly { node: number; error: RaftctlError }[], count
   const [first] = errors;
   if (first === undefined) return undefined;
   if (count === 1) return first.error;
-  const facts = errors.map(({ node, error }) => `n${node}  ${error.message}`);
+  const facts = errors.map(({ node, error }) => `node ${node}  ${error.message}`);
   if (errors.length === count) return new RaftctlError(first.error.code, 'all nodes failed', { facts });
   return new RaftctlError('E_PARTIAL', `${errors.length} of ${count} nodes failed`, { facts, changed: 'yes' });
 }

@@ -73,7 +73,7 @@ export function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: Nod
   checkSpec(spec);
   if (nodeId !== selfId) {
     throw new RaftctlError('E_WRONG_NODE', `node ${selfId} answers here, not node ${nodeId}`, {
-      hint: `check the addresses: --node ${nodeId}=HOST:PORT`,
+      hint: `check the addresses: --peer ${nodeId}=HOST:PORT`,
     });
   }
   const self = spec.members.find((member) => member.id === selfId);
