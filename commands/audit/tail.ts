@@ -1,8 +1,9 @@
 import { auditFilterFlags, matchesFilter, toAuditData } from '../../src/cli/access/audit.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
-import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { parseEventTypes, requireLines } from '../../src/cli/status/events.js';
+import { sinceFlag, withinPeriod } from '../../src/cli/status/period.js';
 import { LineWriter, readerGone } from '../../src/cli/terminal/interrupted.js';
 
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {
@@ -16,7 +17,7 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    since: numberFlag({ description: 'start after this sequence number', helpValue: 'SEQ' }),
+    since: sinceFlag,
     ...auditFilterFlags,
   };
   static override kind = 'AuditRecord';
@@ -26,11 +27,12 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
     const { since } = this.flags;
     const client = await this.connect();
     const onMove = (address: string, { message }: Error) => this.progress(`${message}; going on at ${address}`);
-    const options = { types: parseEventTypes('audit'), onMove, ...(since === undefined ? {} : { since }) };
+    const options = { types: parseEventTypes('audit'), onMove, ...(since && { since: since.seq ?? 0 }) };
+    const isWithin = withinPeriod(since);
     const lines = new LineWriter();
     for await (const event of client.watchEvents(options, readerGone())) {
       const record = toAuditData(event);
-      if (record !== undefined && matchesFilter(record, this.flags))
+      if (record !== undefined && isWithin(event) && matchesFilter(event, this.flags))
         await lines.write(safeJson(JSON.stringify(record)));
     }
   }

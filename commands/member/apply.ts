@@ -1,5 +1,5 @@
 import { Args } from '@oclif/core';
-import { localUser } from '../../src/cli/access/audit.js';
+import { localUser } from '../../src/cli/command/connection.js';
 import { readInputText } from '../../src/cli/files/read-file.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import {

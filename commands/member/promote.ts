@@ -1,4 +1,4 @@
-import { localUser } from '../../src/cli/access/audit.js';
+import { localUser } from '../../src/cli/command/connection.js';
 import { idArg } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import { recordedChange } from '../../src/cli/member/change-data.js';

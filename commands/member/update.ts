@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { localUser } from '../../src/cli/access/audit.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { localUser } from '../../src/cli/command/connection.js';
 import { addressFlag, idArg, nameFlag, numberFlag, reasonFlag } from '../../src/cli/command/flags.js';
 import { planFlags } from '../../src/cli/member/change-flags.js';
 import { updateMember } from '../../src/cli/member/members.js';

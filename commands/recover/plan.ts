@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { localUser } from '../../src/cli/access/audit.js';
+import { localUser } from '../../src/cli/command/connection.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { once, PlanCommand, planFileFlags, readDocumentFile } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';

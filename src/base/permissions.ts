@@ -81,3 +81,18 @@ export function isAllowed(role: CallerRole, permission: Permission | undefined):
   if (role === 'node' || permission === 'node') return role === permission;
   return clientRoles.indexOf(role) >= clientRoles.indexOf(permission);
 }
+
+/** Metadata keys under which a client names its user and its command for the audit trail, in UTF-8. */
+export const originKeys = { user: 'raftctl-user-bin', command: 'raftctl-command-bin' } as const;
+
+const unverifiedMark = ' (not verified)';
+const claimCharactersMax = 64;
+
+/**
+ * Marks a name that no certificate or token proves; an empty name becomes `anybody`. A verified name has no spaces, so
+ * the two cannot be confused. The claim loses its own spaces, so it cannot push the mark out of sight.
+ */
+export function unverifiedName(claim: string): string {
+  const name = claim.endsWith(unverifiedMark) ? claim.slice(0, -unverifiedMark.length) : claim;
+  return `${name.slice(0, claimCharactersMax).replaceAll(/[\p{C}\p{Z}]/gu, '_') || 'anybody'}${unverifiedMark}`;
+}

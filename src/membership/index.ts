@@ -24,5 +24,5 @@ export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep,
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
 export { sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
-export { sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
+export { describeTransition, sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
 export { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from './tolerance.js';

@@ -32,6 +32,15 @@ export function settledSets({ voters, learners, learnersNext }: ConfState): Targ
   return { voters: ascending(voters), learners: ascending([...learners, ...learnersNext]) };
 }
 
+/** `voters 1,2,3 -> 1,2,4`. It names only the sets that differ. */
+export function describeTransition(from: ConfState | undefined, to: ConfState | undefined): string {
+  const changed = (['voters', 'learners'] as const).flatMap((set) => {
+    const [before, after] = [from, to].map((state) => (state && settledSets(state)[set].join(',')) || 'none');
+    return before === after ? [] : `${set} ${before} -> ${after}`;
+  });
+  return changed.join(', ') || 'members unchanged';
+}
+
 /**
  * Resolves a request to sets and members. An address comes from the request, the members, or an announcement.
  * @throws RaftctlError E_USAGE if an id is named twice or has no address, or if no voter is left

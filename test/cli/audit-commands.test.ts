@@ -1,8 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import AuditList from '../../commands/audit/list.js';
 import AuditTail from '../../commands/audit/tail.js';
+import History from '../../commands/history.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { auditText } from '../../src/cli/access/audit.js';
+import { toEventData } from '../../src/cli/status/events.js';
+import { timelineText } from '../../src/cli/status/history.js';
 import {
   EventType,
   HistoryEvent,
@@ -45,7 +47,7 @@ beforeEach(async () => {
   node = await FakeNode.start(1);
   at = ['-e', node.address];
   node.on('listEvents', ({ since, types }: ListEventsRequest) => ({
-    events: types[0] === EventType.AUDIT ? records.filter(({ seq }) => seq > since) : [],
+    events: types.includes(EventType.AUDIT) ? records.filter(({ seq }) => seq > since) : [],
     oldest: 1,
   }));
 });
@@ -57,8 +59,13 @@ test('audit list prints one escaped line per record, and more columns with -o wi
     .trim()
     .split('\n')
     .map((line) => line.split(/ {2,}/));
-  expect(lines[0]).toEqual(['TIME', 'WHO', 'FROM', 'VERB', 'TARGET', 'RESULT']);
-  expect(lines[2]).toEqual(['2027-01-15 08:00:00Z', 'ci', '10.0.0.9:5000', 'node drain', 'node 2', 'E_REFUSED']);
+  expect(lines[1]?.at(-1)).toBe('reason: growth\\u{1b}[31m');
+  expect(lines[2]).toEqual([
+    '2027-01-15 08:00:00Z',
+    'audit',
+    'node drain: node 2: refused',
+    'by ci from 10.0.0.9:5000',
+  ]);
   const wide = await runCommand(AuditList, 'audit:list', [...at, '-o', 'wide']);
   expect(wide.stdout).toContain('growth\\u{1b}[31m');
   expect(wide.stdout).toContain('token of admin ops');
@@ -75,16 +82,17 @@ test('audit list filters by user, command, command group and time', async () => 
   expect(await seqs('--verb', 'member change abort')).toEqual([14]);
   expect(await seqs('--verb', 'mem')).toEqual([]);
   expect(await seqs('--since', '11')).toEqual([12, 14]);
-  expect(await seqs('--since', '1h', '--limit', '1')).toEqual([14]);
+  expect(await seqs('--since', '5200w', '--limit', '1')).toEqual([14]);
+  expect(await seqs('--until', '2027-01-15T08:00:00.012Z', '--limit', '1')).toEqual([12]);
 });
 
-test('audit tail resumes after --since, one document per line', async () => {
+test.each(['11', '2027-01-15T08:00:00.012Z'])('audit tail --since %s prints one document per line', async (start) => {
   node.onStream('watchEvents', async function* ({ since, types }: WatchEventsRequest) {
     expect(types).toEqual([EventType.AUDIT]);
     for (const event of records) if (event.seq > (since ?? 0)) yield { event };
     yield new RaftctlError('E_OVERLOADED', 'enough');
   });
-  const run = await runCommand(AuditTail, 'audit:tail', [...at, '--since', '11', '--who', 'ops']);
+  const run = await runCommand(AuditTail, 'audit:tail', [...at, '--since', start, '--who', 'ops']);
   expect(
     run.stdout
       .trim()
@@ -103,13 +111,29 @@ test('audit tail refuses single-document formats', async () => {
   expect(await runCommand(AuditTail, 'audit:tail', [...at, '--json'])).toMatchObject({ exitCode: 2 });
 });
 
-test('the table fits 80 columns, and drops FROM first', async () => {
-  const record = {
-    ...{ seq: 1, ts: '2026-12-17T16:05:18.000Z', who: 'anybody', role: null, identity: null, from: '127.0.0.1:32874' },
-    ...{ verb: 'cluster bootstrap', target: `node 3 of cluster ${'5'.repeat(32)}`, result: 'ok' },
-    ...{ reason: null, requestId: null, times: 1, node: 3 },
-  };
-  const text = await auditText([record], false, { headers: true, width: 80 });
-  expect(text).toMatch(/^TIME +WHO +VERB +TARGET +RESULT\n.*Z {2}anybody {2}cluster bootstrap {2}node 3 +ok$/);
-  expect(await auditText([record], true, { headers: true, width: undefined })).toContain('555');
+test('history has commands and elections in one list', async () => {
+  const elected = HistoryEvent.create({ seq: 15, type: EventType.LEADER, cause: 'elected' });
+  node.on('listEvents', ({ types }: ListEventsRequest) => ({
+    events: [...records, elected].filter(({ type }) => types.includes(type)),
+    oldest: 11,
+  }));
+  const { data } = documentOf(await runCommand(History, 'history', [...at, '--since', '12', '--json']));
+  expect(data).toMatchObject({
+    events: [
+      { who: 'ops', call: { result: 'ok' } },
+      { type: 'leader', call: null },
+    ],
+  });
+});
+
+test('the timeline fits 80 columns, and keeps a claimed name with its mark', () => {
+  const who = 'deploy@build-17.example.org (not verified)';
+  const event = record(1, who, 'member replace', 'voters 1,2,3 -> 1,2,4', 'E_CHANGE_FAILED', 'dead disk');
+  expect(timelineText([toEventData(event)], { headers: true, width: 80 }).split('\n')).toEqual([
+    'TIME                  TYPE   EVENT',
+    '2027-01-15 08:00:00Z  audit  member replace: voters 1,2,3 -> 1,2,4: failed',
+    '                             by deploy@build-17.example.org (not verified) from',
+    '                               10.0.0.9:5000',
+    '                             reason: dead disk',
+  ]);
 });

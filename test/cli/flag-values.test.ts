@@ -111,12 +111,15 @@ describe('a duration', () => {
     ['1.5s', 1500],
     ['5m', 300_000],
     ['1h', 3_600_000],
+    ['1m30s', 90_000],
+    ['7d', 604_800_000],
+    ['2w', 1_209_600_000],
     ['0', 0],
   ])('%s is %d ms', (text, ms) => {
     expect(parseDuration(text)).toBe(ms);
   });
 
-  test.each(['5', '', 's', '-1s', '1 s', '1S', '1d', '1m30s', '1e3ms', '.5s', '1.s', '9999h'])(
+  test.each(['5', '', 's', '-1s', '1 s', '1S', '1y', '1m30', '1e3ms', '.5s', '1.s', '9999h'])(
     'is refused: %j',
     (text) => {
       expect(thrownBy(() => parseDuration(text))).toEqual(usage);

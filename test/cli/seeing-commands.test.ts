@@ -201,13 +201,13 @@ describe('history', () => {
     ]);
     expect(run.stdout).toBe(
       [
-        'TIME                  TERM  TYPE    NODE  EVENT',
-        '2026-09-12 06:00:00Z  6     leader  2     node 2 was elected',
-        '2026-09-12 08:00:00Z  7     leader  1     node 1 took over',
+        'TIME                  TYPE    EVENT',
+        '2026-09-12 06:00:00Z  leader  node 2 was elected',
+        '2026-09-12 08:00:00Z  leader  node 1 took over',
         '',
       ].join('\n'),
     );
-    expect(nodes[0].requests<ListEventsRequest>('listEvents')).toEqual([{ since: 0, types: [1, 2], limit: 5 }]);
+    expect(nodes[0].requests<ListEventsRequest>('listEvents')).toEqual([{ since: 0, types: [1, 2], limit: 0 }]);
     const odd = await runCommand(ClusterHistory, 'cluster:history', ['--type', 'laeder', ...at]);
     expect(odd.stderr).toContain('did you mean leader?');
     expect(odd.exitCode).toBe(2);

@@ -1,5 +1,7 @@
+import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import { originKeys } from '../../src/base/permissions.js';
 import { AuditTrail, type AuditTrailOptions, pendingAuditMax } from '../../src/control/callers/audit-trail.js';
 import type { Caller } from '../../src/control/callers/callers.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
@@ -9,6 +11,7 @@ import {
   ChangeMembersRequest,
   ChangeMembersResponse,
   ChangePhase,
+  ChangeRecord,
   MemberServiceClient,
   MemberServiceService,
   UpdateMemberRequest,
@@ -185,21 +188,53 @@ describe('every change but those of the state machine leaves a record', () => {
     const spec = { clusterId: 'ab'.repeat(16), name: '', members: [member], voters: [1], learners: [] };
     await unary(control.client(ClusterServiceClient), ClusterServiceService.bootstrap, { spec, nodeId: 1 });
     await waitUntil(() => records.length === 12);
-    expect(records[0]).toMatchObject({ by: 'anybody', reason: 'why', audit: { requestId: 'r7', role: 'breakglass' } });
+    expect(records[0]).toMatchObject({
+      by: 'anybody (not verified)',
+      reason: 'why',
+      audit: { requestId: 'r7', role: 'breakglass' },
+    });
     expect(records.map(({ cause, audit }) => [cause, audit?.target, audit?.result])).toEqual([
-      ['member change', 'voters 1,2 learners none', 'ok'],
+      ['member change', 'voters 1,2,3 -> 1,2', 'ok'],
       ['member change abort', 'change c1', 'E_REFUSED'],
-      ['member change leave', 'the change that runs', 'ok'],
-      ['member update', 'node 2', 'E_REFUSED'],
-      ['leader transfer', 'to node 3', 'E_REFUSED'],
-      ['leader step-down', 'node 1', 'ok'],
-      ['node drain', 'node 1', 'ok'],
-      ['node undrain', 'node 1', 'ok'],
-      ['node election pause', 'node 1', 'ok'],
+      ['member change leave', 'the running change', 'ok'],
+      ['member update', 'node 2 name none -> x', 'E_REFUSED'],
+      ['leader transfer', 'leader 1 -> 3', 'E_REFUSED'],
+      ['leader step-down', 'leader 1 -> 2', 'ok'],
+      ['node drain', 'node 1 serving -> drained', 'ok'],
+      ['node undrain', 'node 1 already serving', 'ok'],
+      ['node election pause', 'node 1 electable -> paused', 'ok'],
       ['snapshot trigger', 'node 1', 'ok'],
       ['snapshot save', 'node 1', 'E_REFUSED'],
-      ['cluster bootstrap', `node 1 of cluster ${'ab'.repeat(16)}`, 'ok'],
+      ['cluster bootstrap', `node 1 with voters 1 of cluster ${'ab'.repeat(16)}`, 'ok'],
     ]);
+  });
+
+  test.each([
+    ['jörg@vm', 'member replace', 'jörg@vm (not verified)', 'member replace'],
+    ['ops \n', 'snapshot save', 'ops__ (not verified)', 'member change'],
+  ])('with the claims of the caller, within limits: %j, %s', async (user, command, by, cause) => {
+    const metadata = new Metadata();
+    metadata.set(originKeys.user, Buffer.from(user));
+    metadata.set(originKeys.command, Buffer.from(command));
+    const request = ChangeMembersRequest.fromPartial({ voters: { ids: [1, 2, 4] } });
+    await stream(control.client(MemberServiceClient).changeMembers(request, metadata));
+    await waitUntil(() => records.length === 1);
+    expect(records[0]).toMatchObject({ by, cause });
+  });
+
+  test('with the change that it began, also if the node stops', async () => {
+    node.listChanges = () => [ChangeRecord.fromPartial({ id: 'c1', from: { voters: [1] }, to: { voters: [1, 2] } })];
+    node.changeMembers = async function* () {
+      yield ChangeMembersResponse.fromPartial({ changeId: 'c1', phase: ChangePhase.PLANNED });
+      throw new RaftctlError('E_STOPPED', 'the node stops');
+    };
+    const request = ChangeMembersRequest.fromPartial({ voters: { ids: [1, 2] } });
+    await failure(stream(control.client(MemberServiceClient).changeMembers(request)));
+    await waitUntil(() => records.length === 1);
+    expect(records[0]).toMatchObject({
+      changeId: 'c1',
+      audit: { target: 'voters 1 -> 1,2', result: 'E_OUTCOME_UNKNOWN' },
+    });
   });
 
   test.each([

@@ -139,7 +139,7 @@ describe('an audit record of another node', () => {
     const written: HistoryEvent[] = [];
     node.recordAudit = async (given) => void written.push(given);
     await unary(client, HistoryServiceService.recordAudit, { event: record('x') });
-    expect(written).toEqual([record('x')]);
+    expect(written).toEqual([{ ...record('x'), by: 'anybody (not verified)' }]);
   });
 
   test('must be an audit record within the size limit', async () => {

@@ -33,5 +33,5 @@ test('the author of a change is the owner of the token, whatever the request cla
 });
 
 test('without credentials, the author of a change comes from the request', async () => {
-  expect(await askedBy(new Callers({ wallClock: Date.now }))).toBe('root@vm');
+  expect(await askedBy(new Callers({ wallClock: Date.now }))).toBe('root@vm (not verified)');
 });

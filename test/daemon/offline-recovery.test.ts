@@ -81,7 +81,9 @@ describe('a plan that is applied to both survivors', () => {
         [5, index],
       ],
     });
-    expect(one.events).toMatchObject([{ seq: index, cause: 'recovered', by: 'op@host', reason: 'fire', confState }]);
+    expect(one.events).toMatchObject([
+      { seq: index, cause: 'recovered', by: 'op@host (not verified)', reason: 'fire', confState },
+    ]);
     // All entries of the base, committed or not, and none that only the other node had.
     expect(one.keys).toEqual(
       [2, 3].map((i) => `key-${i} "${i} of 1"`).concat([4, 5, 6, 7].map((i) => `key-${i} "${i} of 2"`)),

@@ -96,7 +96,7 @@ describe('a restore', () => {
       snapshots: [],
       members: [1, 2, 6].map((id) => [id, `10.0.1.${id}:7400`, undefined]),
       tombstones: [3, 4, 5],
-      events: [[index, 'restored', 'op@host', 'bad deploy']],
+      events: [[index, 'restored', 'op@host (not verified)', 'bad deploy']],
       // Three keys were written before.
       revision: 1_000_000_003,
     });

@@ -180,7 +180,7 @@ describe('recipes for scripts', () => {
 
   test('follow events, one per line', async () => {
     const reader =
-      'raftctl watch --types leader,config --since 0 -o ndjson | while read -r e; do echo "$e"; break; done';
+      'raftctl watch --type leader,config --since 0 -o ndjson | while read -r e; do echo "$e"; break; done';
     // The command notices the closed pipe at the next event.
     const transfer = 'until [ -s events ]; do :; done; raftctl leader transfer --auto >/dev/null';
     const { stdout } = await shell(`(${transfer}) & ${reader} | tee events; wait`);

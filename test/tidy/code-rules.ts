@@ -111,8 +111,8 @@ export function unfinishedWork(tree: SourceTree): string[] {
 
 /** Files that may call `Date.now()`, each with its reason. Others use `performance.now()`, which is monotonic. */
 export const wallClockFiles: Readonly<Record<string, string>> = {
-  'commands/audit/list.ts': 'events since a time of day',
-  'commands/cluster/history.ts': 'events since a time of day',
+  'src/cli/status/period.ts': 'events since a time of day',
+  'src/cli/status/history.ts': 'how long the current leader has led',
   'src/cli/member/change-status.ts': 'age of a recorded change',
   'src/cli/command/connection.ts': 'validity of a certificate',
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',

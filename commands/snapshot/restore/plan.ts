@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { localUser } from '../../../src/cli/access/audit.js';
+import { localUser } from '../../../src/cli/command/connection.js';
 import { memberAddressFlag, nameFlag, numberFlag, riskFlag } from '../../../src/cli/command/flags.js';
 import { checkOldMembers, newCluster, probeAddresses, probeFlags } from '../../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';

@@ -1,8 +1,8 @@
-import { hostname, userInfo } from 'node:os';
 import { Flags, type Interfaces } from '@oclif/core';
+import { unverifiedName } from '../../base/permissions.js';
 import type { HistoryEvent } from '../../client/index.js';
 import { nameFlag } from '../command/flags.js';
-import { type Column, renderTable, type TableOptions } from '../terminal/table.js';
+import { renderTable, type TableOptions } from '../terminal/table.js';
 import { formatTime } from '../terminal/units.js';
 
 type AuditData = NonNullable<ReturnType<typeof toAuditData>>;
@@ -34,39 +34,24 @@ export function toAuditData({ seq, atMs, by, cause, node, reason, audit }: Histo
   };
 }
 
-/** Whether the flags select a record. */
-export function matchesFilter({ who, verb }: AuditData, wanted: Interfaces.InferredFlags<typeof auditFilterFlags>) {
-  const isVerb = wanted.verb === undefined || verb === wanted.verb || verb.startsWith(`${wanted.verb} `);
-  return isVerb && (wanted.who === undefined || who === wanted.who);
+/** Whether the flags select an event. A name also selects the callers that only claimed it. */
+export function matchesFilter(
+  { by, cause, audit }: HistoryEvent,
+  { who, verb }: Interfaces.InferredFlags<typeof auditFilterFlags>,
+) {
+  const isVerb = verb === undefined || (audit !== undefined && `${cause} `.startsWith(`${verb} `));
+  return isVerb && (who === undefined || by === who || by === unverifiedName(who));
 }
 
-const heads = ['TIME', 'WHO', 'FROM', 'VERB', 'TARGET', 'RESULT'];
-const columns: readonly Column[] = heads.map((head) => (head === 'FROM' ? { head, optional: true } : { head }));
-const wideColumns = [...heads, 'REASON', 'REQUEST-ID', 'IDENTITY'];
-
-/** Records as a table, oldest first. */
-export function auditText(records: readonly AuditData[], wide: boolean, options: TableOptions): Promise<string> {
+/** Records as a table with all their fields, for `-o wide`. */
+export function auditTable(records: readonly AuditData[], options: TableOptions): Promise<string> {
   const rows = records.map(({ ts, who, from, verb, target, result, reason, requestId, identity, times }) => {
-    // The cluster id is long, and the same in every row.
-    const shown = wide ? target : target.replace(/ of cluster [0-9a-f]{32}$/, '');
-    const row = [formatTime(ts), who, from, verb, shown, times === 1 ? result : `${result} (${times} times)`];
-    return wide ? [...row, reason ?? '-', requestId ?? '-', identity ?? '-'] : row;
+    const row = [formatTime(ts), who, from, verb, target, times === 1 ? result : `${result} (${times} times)`];
+    return [...row, reason ?? '-', requestId ?? '-', identity ?? '-'];
   });
-  return renderTable(wide ? wideColumns : columns, rows, options);
-}
-
-const userCharsMax = 64;
-
-/** `user@host`, for the record of a change. It is not verified. */
-export function localUser(): string {
-  return `${userName()}@${hostname()}`.replaceAll(/\p{C}/gu, '').slice(0, userCharsMax);
-}
-
-function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    // A container may run under a user id that has no name.
-    return String(process.getuid?.() ?? 'unknown');
-  }
+  return renderTable(
+    ['TIME', 'WHO', 'FROM', 'VERB', 'TARGET', 'RESULT', 'REASON', 'REQUEST-ID', 'IDENTITY'],
+    rows,
+    options,
+  );
 }

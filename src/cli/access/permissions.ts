@@ -39,6 +39,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   completion: undefined,
   doctor: 'ClusterService/GetStatus',
   help: undefined,
+  history: 'HistoryService/ListEvents',
   'kv cas': 'KvService/CompareAndSet',
   'kv delete': 'KvService/Delete',
   'kv get': 'KvService/Get',

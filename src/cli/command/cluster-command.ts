@@ -5,7 +5,7 @@ import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { BaseCommand } from './base-command.js';
-import { type ChosenCluster, type ConnectionFlags, chooseCluster, toClientOptions } from './connection.js';
+import { type ChosenCluster, type ConnectionFlags, chooseCluster, localUser, toClientOptions } from './connection.js';
 import type { Context } from './contexts.js';
 import { identityOf, sourceOf } from './documents.js';
 import { clusterVariables, connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
@@ -51,6 +51,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     };
     const client = await openClient({
       ...(await toClientOptions(this.#connectionFlags, cluster)),
+      origin: { user: localUser(), command: this.id?.replaceAll(':', ' ') ?? '' },
       ...options,
       onRetry,
     });

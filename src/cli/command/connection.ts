@@ -1,4 +1,5 @@
 import type { Stats } from 'node:fs';
+import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { refuseOpenFile } from '../../base/file-access.js';
@@ -250,4 +251,20 @@ async function readCertifiedKey(certFile: string, keyFile: string): Promise<Pick
   const key = await readSecret(keyFile);
   checkCertifiedKey({ name: certFile, bytes: cert }, { name: keyFile, bytes: key }, Date.now());
   return { cert, key };
+}
+
+const userCharsMax = 64;
+
+/** `user@host`, for the record of a change. It is not verified. */
+export function localUser(): string {
+  return `${userName()}@${hostname()}`.replaceAll(/\p{C}/gu, '').slice(0, userCharsMax);
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // A container may run under a user id that has no name.
+    return String(process.getuid?.() ?? 'unknown');
+  }
 }

@@ -74,14 +74,28 @@ export function parsePartition(text: string, idOf: IdOf = parseId): readonly (re
 }
 
 /** Milliseconds in each unit. */
-export const durationUnits: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+export const durationUnits: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+};
 
-/** Parses `500ms`, `2s`, `1.5m` or `1h` into milliseconds. Every number except 0 needs a unit. */
+/** The milliseconds in `500ms`, `1.5m`, `7d` or `1h30m`, without a limit; undefined for any other text. */
+export function durationMsOf(text: string): number | undefined {
+  const parts = text.split(/(?<=[a-z])(?=[0-9])/);
+  const ms = parts.reduce((sum, part) => sum + (parseAmount(part, durationUnits) ?? Number.NaN), 0);
+  return Number.isNaN(ms) ? undefined : ms;
+}
+
+/** Parses a duration that a timer can wait for, into milliseconds. Every number except 0 needs a unit. */
 export function parseDuration(text: string): number {
   if (text === '0') return 0;
-  const ms = parseAmount(text, durationUnits);
+  const ms = durationMsOf(text);
   if (ms === undefined)
-    throw usageError(`"${text}" is not a duration`, 'write it with its unit, as 500ms, 2s, 5m or 1h');
+    throw usageError(`"${text}" is not a duration`, 'write it with its unit, as 500ms, 2s, 5m, 1h30m, 7d or 2w');
   if (ms > durationMsMax) throw usageError(`"${text}" is too long`, 'the longest duration is 24 days');
   return ms;
 }

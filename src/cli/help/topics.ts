@@ -153,7 +153,7 @@ script with "|| exit": "set -e" ignores failures in pipes and conditions.
   members=$(raftctl member list --json) || exit
   printf '%s\\n' "$members" | jq -r '.data.members[].id'
   raftctl cluster health --require-tolerance 1 -q || exit
-  raftctl watch --types leader,config --exec ./on-event.sh
+  raftctl watch --type leader,config --exec ./on-event.sh
 
 Commands never prompt if stdin or stdout is not a terminal. They change nothing,
 exit with 11 and name the flag to add. A membership change needs confirmation

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { Flags, type Interfaces } from '@oclif/core';
 import type { ChangeMembersRequest } from '../../client/index.js';
-import { localUser } from '../access/audit.js';
+import { localUser } from '../command/connection.js';
 import { parsePromotion } from '../command/flag-values.js';
 import {
   durationFlag,

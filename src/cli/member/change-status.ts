@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import type { Client } from '../../client/index.js';
-import { localUser } from '../access/audit.js';
+import { localUser } from '../command/connection.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatDuration } from '../terminal/units.js';
@@ -64,7 +64,7 @@ export function changeStatusOutput(data: ChangeStatusData, width: number | undef
 export function changeListText(changes: readonly ChangeRecordData[], wide: boolean, options: TableOptions) {
   const heads = ['ID', 'STARTED', 'BY', 'FROM', 'TO', 'PHASE', 'AGE', 'RESULT'];
   const columns = [...heads, ...(wide ? ['REASON', 'CONFIG-INDEX'] : [])].map((head) =>
-    head === 'BY' || head === 'PHASE' ? { head, optional: true as const } : { head },
+    ['BY', 'PHASE', 'AGE'].includes(head) ? { head, optional: true as const } : { head },
   );
   const rows = changes.map((change) => [
     change.id,

@@ -5,13 +5,12 @@ import type { EventType, HistoryEvent } from '../../client/index.js';
 import { isoTime } from '../cluster/cluster-data.js';
 import { toConfigData } from '../cluster/configuration.js';
 import { closest } from '../command/errors.js';
-import { parseDuration } from '../command/flag-values.js';
+import { flagType } from '../command/flags.js';
 import { eventTypeNames } from '../command/wire-names.js';
 import { escapeControl } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
-import { formatDuration, formatIds, formatTime, orUnknown } from '../terminal/units.js';
+import { formatTime, orUnknown } from '../terminal/units.js';
 
-/** An event in `cluster history` and `watch`. Fields that are unknown or do not apply are null. */
+/** An event in `history` and `watch`. Fields that are unknown or do not apply are null. */
 export type EventData = ReturnType<typeof toEventData>;
 
 /** Converts an event for JSON output. */
@@ -35,6 +34,16 @@ export function toEventData(event: HistoryEvent) {
     reason: event.reason || null,
     /** The votes that a leader had when it won. More may have arrived later. */
     votes: event.votes.length === 0 ? null : event.votes,
+    /** For the type `audit`. Then `cause` is the command. */
+    call:
+      event.audit === undefined
+        ? null
+        : {
+            from: event.audit.from,
+            target: event.audit.target,
+            result: event.audit.result,
+            times: event.audit.times || 1,
+          },
   };
 }
 
@@ -51,44 +60,42 @@ export function toHistory(events: readonly HistoryEvent[], nowMs: number) {
   });
 }
 
-/** Events as a table. */
-export function historyText(events: ReturnType<typeof toHistory>, wide: boolean, options: TableOptions) {
-  const wideHeads = wide ? ['SEQ', 'CAUSE', 'CHANGE', 'BY', 'REASON', 'HELD', 'VOTES'] : [];
-  const rows = events.map(({ ts, term, type, node, detail, seq, cause, changeId, who, reason, heldMs, votes }) => {
-    const held = heldMs && formatDuration(heldMs);
-    const cells = [term, type, node, detail, seq, cause, changeId, who, reason, held, votes && formatIds(votes)];
-    return [orUnknown(ts, formatTime), ...cells.map((cell) => String(cell ?? '-'))];
-  });
-  return renderTable(['TIME', 'TERM', 'TYPE', 'NODE', 'EVENT', ...wideHeads], rows, options);
-}
-
 /** `2026-09-15 10:21:02Z  leader    node 1 was elected`. */
 export function eventLine({ ts, type, detail, who, reason }: EventData): string {
   const by = [who && `by ${who}`, reason].filter(Boolean).join(': ');
   return escapeControl(`${orUnknown(ts, formatTime).padEnd(20)}  ${type.padEnd(8)}  ${detail}${by && `  (${by})`}`);
 }
 
+const typeNames = Object.values(eventTypeNames).slice(1);
+
 /** Other tools' names for event types. */
-const synonyms: Readonly<Record<string, string>> = { election: 'leader', restore: 'recovery' };
+const synonyms: Readonly<Record<string, string>> = { call: 'audit', election: 'leader', restore: 'recovery' };
 
 /** Parses a comma-separated list of types. @throws RaftctlError E_USAGE for an unknown type */
-export function parseEventTypes(text: string | undefined): EventType[] {
+export function parseEventTypes(text: string): EventType[] {
   const names = Object.values(eventTypeNames);
-  return (text?.split(',') ?? []).map((word) => {
+  return text.split(',').map((word) => {
     const type = names.indexOf(synonyms[word] ?? word);
     if (type > 0) return type as EventType;
-    const near = closest(word, names.slice(1));
+    const near = closest(word, typeNames);
     throw new RaftctlError('E_USAGE', `there are no events of type "${word}"`, {
-      facts: [`there are: ${names.slice(1).join(', ')}`],
+      facts: [`there are: ${typeNames.join(', ')}`],
       ...(near && { hint: `did you mean ${near}?` }),
     });
   });
 }
 
-/** Parses a sequence number (`48210`) or an age (`2h`). @throws RaftctlError E_USAGE */
-export function parseSince(text: string): { readonly seq: number; readonly agoMs?: number } {
-  return /^\d+$/.test(text) ? { seq: Number(text) } : { seq: 0, agoMs: parseDuration(text) };
-}
+/** Every type of event, including `audit`. */
+export const allEventTypes = parseEventTypes(typeNames.join(','));
+
+/** `--type`. The plural is a hidden alias, for existing scripts. */
+export const eventTypeFlag = flagType(
+  'TYPE,…',
+  parseEventTypes,
+)({
+  description: `only these types: ${typeNames.join(', ')}`,
+  aliases: ['types'],
+});
 
 /** For commands that stream `what`. @throws RaftctlError E_USAGE for a format that holds only one document */
 export function requireLines(format: string, what = 'events'): void {

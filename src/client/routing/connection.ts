@@ -4,6 +4,7 @@ import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js'
 import { isLocalAddress } from '../../base/address.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
+import { originKeys } from '../../base/permissions.js';
 import type { Directory } from './directory.js';
 import type { Settings } from './options.js';
 import { fromStatus, timeoutError, tokenWithheld } from './status-error.js';
@@ -46,11 +47,15 @@ export class Connection {
     settings: Settings,
     directory: Directory,
   ) {
-    const { tls, insecure, token } = settings;
+    const { tls, insecure, token, origin } = settings;
     this.#secured = !insecure && (tls !== undefined || !isLocalAddress(address));
     if (token !== undefined) {
       if (!this.#secured) checkPlainTextToken(address, settings);
       this.#metadata.set('authorization', `Bearer ${token}`);
+    }
+    if (origin !== undefined) {
+      this.#metadata.set(originKeys.user, Buffer.from(origin.user));
+      this.#metadata.set(originKeys.command, Buffer.from(origin.command));
     }
     const security = this.#secured ? tlsCredentials(address, settings, directory) : credentials.createInsecure();
     const name = tls?.serverName;

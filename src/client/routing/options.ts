@@ -13,6 +13,11 @@ export interface ClientOptions {
   readonly tls?: TlsOptions;
   /** Authenticates the client instead of a certificate. It is never sent to another machine in plain text. */
   readonly token?: string;
+  /**
+   * For the audit trail: the user, such as `anna@desk`, and the command, such as `member replace`. The user is recorded
+   * as not verified, and only if there is no certificate or token.
+   */
+  readonly origin?: { readonly user: string; readonly command: string };
   /** Use plain text for all addresses. */
   readonly insecure?: boolean;
   /** Refuse to talk to a cluster with another id. */

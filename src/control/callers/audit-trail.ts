@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
+import { originKeys, unverifiedName } from '../../base/permissions.js';
 import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import type { NodeApi } from '../../node/api.js';
 import type { Call } from '../server/call.js';
@@ -16,16 +17,25 @@ const retryMs = 1000;
 const targetCharactersMax = 300;
 const reasonCharactersMax = 1000;
 
+type Result = 'ok' | ErrorCode;
+
 /** A request as the trail records it. It never contains keys or values. */
-interface AuditedRequest {
+export interface AuditedRequest {
   /** The command, such as `member change`. */
   readonly verb: string;
-  readonly target: string;
+  /** Other commands that make this call. Only these are believed, so a caller cannot pass it off as another kind. */
+  readonly otherVerbs?: readonly string[];
+  /** The old and the new state. The handler may refine the text until the call finishes. */
+  target: string;
+  /** The membership change that decides the result. */
+  readonly changeId?: string;
+  /** The name that the request claims. */
+  readonly by?: string | undefined;
   readonly reason?: string;
   /** Default: a random id. */
   readonly requestId?: string;
-  /** Overrides the result `ok` if the call succeeded but the change did not. */
-  readonly outcome?: () => ErrorCode | undefined;
+  /** Corrects the record when the call finishes: the result of the call is not always that of the change. */
+  readonly outcome?: (result: Result) => { result?: Result; target?: string; changeId?: string };
 }
 
 /** Dependencies of an `AuditTrail`. */
@@ -52,11 +62,16 @@ export class AuditTrail {
 
   constructor(private readonly options: AuditTrailOptions) {}
 
-  /** Records a call when it finishes. @throws RaftctlError as `admit` does */
-  record(call: Call, request: AuditedRequest): void {
+  /** Records a call when it finishes. @returns `request` @throws RaftctlError as `admit` does */
+  record(call: Call, request: AuditedRequest): AuditedRequest {
     this.admit(call.caller);
-    call.onFinish = (result) =>
-      this.note(call.caller, request, result === 'ok' ? (request.outcome?.() ?? result) : result);
+    const caller = { ...call.caller, name: authorOf(call, request.by) };
+    const verb = request.otherVerbs?.find((other) => other === claimOf(call, 'command')) ?? request.verb;
+    call.onFinish = (ended) => {
+      const { result = ended, ...corrected } = request.outcome?.(ended) ?? {};
+      this.note(caller, { ...request, ...corrected, verb }, result);
+    };
+    return request;
   }
 
   /** @throws RaftctlError E_OVERLOADED if too many of the caller's records wait; no change may go unrecorded */
@@ -70,9 +85,9 @@ export class AuditTrail {
   }
 
   /** Records a finished request. */
-  note({ name, identity, role, from }: Caller, request: AuditedRequest, result: 'ok' | ErrorCode): void {
+  note({ name, identity, role, from }: Caller, request: AuditedRequest, result: Result): void {
     if (nothingTried.has(result)) return;
-    const { verb } = request;
+    const { verb, changeId = '' } = request;
     const target = request.target.slice(0, targetCharactersMax);
     const reason = (request.reason ?? '').slice(0, reasonCharactersMax);
     const { node, logger, wallClock } = this.options;
@@ -82,6 +97,7 @@ export class AuditTrail {
       node: node.id,
       cause: verb,
       text: `${name} asked for ${verb} ${target}: ${result}`,
+      changeId,
       by: name,
       reason,
       audit: { identity, role: role ?? '', from, target, result, requestId: request.requestId || randomUUID() },
@@ -137,6 +153,15 @@ export class AuditTrail {
 }
 
 /** Equal for repetitions of one request with the same result. */
-function keyOf({ cause, reason, audit }: HistoryEvent): string {
-  return [cause, reason, audit?.identity, audit?.target, audit?.result].join('\n');
+function keyOf({ by, changeId, cause, reason, audit }: HistoryEvent): string {
+  return [by, changeId, cause, reason, audit?.identity, audit?.target, audit?.result].join('\n');
+}
+
+/** The authenticated name of the caller. Without one, the name that it claims, marked as not verified. */
+export function authorOf(call: Call, claimed?: string): string {
+  return call.caller.via === 'nothing' ? unverifiedName(claimed || claimOf(call, 'user')) : call.caller.name;
+}
+
+function claimOf({ stream }: Call, what: keyof typeof originKeys): string {
+  return String(stream.metadata.get(originKeys[what])[0] ?? '');
 }

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
+import { unverifiedName } from '../../base/permissions.js';
 import type {
   BootstrapRequest,
   BootstrapSpec,
@@ -28,7 +29,8 @@ export function clusterService(
     }),
     bootstrap: unary('changes', async (request, call) => {
       const { nodeId, spec } = request;
-      trail.record(call, { verb: 'cluster bootstrap', target: `node ${nodeId} of cluster ${spec?.clusterId ?? ''}` });
+      const target = `node ${nodeId} with voters ${spec?.voters.join(',')} of cluster ${spec?.clusterId}`;
+      trail.record(call, { verb: 'cluster bootstrap', target });
       const changed = await node.bootstrap(checkBootstrap(request, certifiedId), nodeId);
       return { configIndex: node.listMembers().configIndex, changed };
     }),
@@ -133,7 +135,7 @@ export function historyService(node: NodeApi): Handlers<HistoryServiceService> {
 
 /** Attributes a forwarded record to the node in the caller's certificate, which must be a member. */
 function attributed(event: HistoryEvent, { caller, stream }: Call, node: NodeApi): HistoryEvent {
-  if (caller.via === 'nothing') return event;
+  if (caller.via === 'nothing') return { ...event, by: unverifiedName(event.by) };
   const member = node.listMembers().members.find(({ id }) => id === caller.nodeId);
   const refusal = (why: string) => new RaftctlError('E_PERMISSION', `audit record refused: ${caller.name} ${why}`);
   if (member === undefined) throw refusal('is not a member');

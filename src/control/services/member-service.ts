@@ -1,9 +1,7 @@
-import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import {
   type ChangeMembersRequest,
   type ChangeMembersResponse,
-  ChangePhase,
   type MemberServiceService,
   type NodeAbilities,
   PromoteWhen,
@@ -11,8 +9,8 @@ import {
   type UpdateMemberRequest,
 } from '../../gen/raftctl/v1/member.js';
 import type { NodeApi } from '../../node/api.js';
-import type { AuditTrail } from '../callers/audit-trail.js';
-import type { Caller } from '../callers/callers.js';
+import { type AuditTrail, authorOf } from '../callers/audit-trail.js';
+import { auditedChange, describeChange, describeUpdate } from '../callers/member-audit.js';
 import {
   badField,
   checkBytes,
@@ -24,6 +22,7 @@ import {
   checkNodeIds,
   requirePresent,
 } from '../request-checks.js';
+import type { Call } from '../server/call.js';
 import { type Handlers, read, stream, unary, watch } from '../server/handler.js';
 
 const requestIdBytesMax = 64;
@@ -36,15 +35,17 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
   return {
     listMembers: read(() => ({ clusterId: node.status().clusterId, ...node.listMembers() })),
     changeMembers: stream('changes', async (request, call) => {
-      const { dryRun, reason, requestId, explicitLeave } = request;
       let last: ChangeMembersResponse | undefined;
-      const outcome = () => outcomeOf(last, explicitLeave);
-      if (!dryRun) trail.record(call, { verb: 'member change', target: targetOf(request), reason, requestId, outcome });
       checkChange(request);
-      for await (last of node.changeMembers(signed(request, call.caller), call)) await call.send(last);
+      if (!request.dryRun)
+        trail.record(
+          call,
+          auditedChange(node, request, () => last),
+        );
+      for await (last of node.changeMembers(signed(request, call), call)) await call.send(last);
     }),
     leaveJoint: unary('changes', ({ changeId, requestId }, call) => {
-      trail.record(call, { verb: 'member change leave', target: changeOf(changeId), requestId });
+      trail.record(call, { verb: 'member change leave', target: describeChange(node, changeId), requestId });
       return node.leaveJoint(changeId, call);
     }),
     listChanges: read(({ limit }) => ({ changes: node.listChanges(limit) })),
@@ -53,20 +54,23 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
       for await (const event of node.watchChange(id, call)) await call.send({ event });
     }),
     abortChange: unary('changes', (request, call) => {
-      trail.record(call, { verb: 'member change abort', target: changeOf(request.id), reason: request.reason });
+      const { id, by, reason } = request;
+      trail.record(call, { verb: 'member change abort', target: describeChange(node, id), by, reason });
       checkReason(request);
-      return node.abortChange(signed(request, call.caller), call);
+      return node.abortChange(signed(request, call), call);
     }),
     promoteChange: unary('changes', (request, call) => {
-      trail.record(call, { verb: 'member change promote', target: changeOf(request.id), reason: request.reason });
+      const { id, by, reason } = request;
+      trail.record(call, { verb: 'member promote', target: describeChange(node, id), by, reason });
       checkReason(request);
-      return node.promoteChange(signed(request, call.caller), call);
+      return node.promoteChange(signed(request, call), call);
     }),
     updateMember: unary('changes', (request, call) => {
-      trail.record(call, { verb: 'member update', target: `node ${request.id}`, reason: request.reason });
+      const { by, reason } = request;
+      trail.record(call, { verb: 'member update', target: describeUpdate(node, request), by, reason });
       checkUpdate(request);
       checkReason(request);
-      return node.updateMember(signed(request, call.caller), call);
+      return node.updateMember(signed(request, call), call);
     }),
     announce: unary('changes', (request, { caller }) => {
       const member = requirePresent('member', request.member);
@@ -82,35 +86,9 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
   };
 }
 
-/** Replaces the name that the request claims with the authenticated one, if there is one. */
-function signed<Request extends { by?: string | undefined }>(request: Request, { via, name }: Caller): Request {
-  return via === 'nothing' ? request : { ...request, by: name };
-}
-
-const changeOf = (id: string) => (id === '' ? 'the change that runs' : `change ${id}`);
-
-function targetOf({ voters, learners }: ChangeMembersRequest): string {
-  return Object.entries({ voters, learners })
-    .flatMap(([name, set]) => (set === undefined ? [] : `${name} ${set.ids.join(',') || 'none'}`))
-    .join(' ');
-}
-
-/** The outcome of a change by its last event. The events also end if the caller leaves while the change goes on. */
-function outcomeOf(last: ChangeMembersResponse | undefined, explicitLeave: boolean): ErrorCode | undefined {
-  if (last === undefined || last.unchanged) return undefined;
-  switch (last.phase) {
-    case ChangePhase.FAILED:
-      return 'E_CHANGE_FAILED';
-    case ChangePhase.ABORTED:
-      return 'E_ABORTED';
-    case ChangePhase.DONE:
-    case ChangePhase.READY:
-      return undefined;
-    case ChangePhase.JOINT:
-      return explicitLeave ? undefined : 'E_PENDING';
-    default:
-      return 'E_PENDING';
-  }
+/** Replaces the name that the request claims with the one for the record. */
+function signed<Request extends { by?: string | undefined }>(request: Request, call: Call): Request {
+  return { ...request, by: authorOf(call, request.by) };
 }
 
 /** Checks the form of the request. The node checks its effect on the cluster. */

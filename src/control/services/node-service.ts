@@ -5,16 +5,22 @@ import type { LeaderServiceService } from '../../gen/raftctl/v1/leader.js';
 import type { ListEntriesRequest, ListEntriesResponse, LogServiceService } from '../../gen/raftctl/v1/log.js';
 import type { NodeServiceService } from '../../gen/raftctl/v1/node.js';
 import type { SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
-import { type DescribedEntry, type NodeApi, turnOf } from '../../node/api.js';
-import type { AuditTrail } from '../callers/audit-trail.js';
+import { type DescribedEntry, type NodeApi, type TransferResult, turnOf } from '../../node/api.js';
+import type { AuditedRequest, AuditTrail } from '../callers/audit-trail.js';
 import { badField } from '../request-checks.js';
 import type { Call } from '../server/call.js';
 import { type Handlers, read, stream, unary } from '../server/handler.js';
 
+/** The names of a node's switches, off and on. */
+const switchStates = { drained: ['serving', 'drained'], electionsPaused: ['electable', 'paused'] } as const;
+
 /** Draining this node, and pausing its elections. */
 export function nodeService(node: NodeApi, trail: AuditTrail): Handlers<NodeServiceService> {
-  const begin = (call: Call, verb: string, nodeId: number) => {
-    trail.record(call, { verb, target: `node ${nodeId}` });
+  const begin = (call: Call, verb: string, nodeId: number, setting: keyof typeof switchStates, isOn: boolean) => {
+    const [before, after] = [node.status()[setting], isOn].map((value) => switchStates[setting][value ? 1 : 0]);
+    const target = `node ${nodeId} ${before === after ? `already ${after}` : `${before} -> ${after}`}`;
+    // E_PENDING: the node is drained, but the caller did not wait for the calls in flight.
+    trail.record(call, { verb, target, outcome: (result) => (result === 'E_PENDING' ? { result: 'ok' } : {}) });
     if (nodeId === node.id) return;
     throw new RaftctlError('E_WRONG_NODE', `node ${node.id} answers here, not node ${nodeId}`, {
       hint: 'raftctl member list',
@@ -22,15 +28,15 @@ export function nodeService(node: NodeApi, trail: AuditTrail): Handlers<NodeServ
   };
   return {
     drain: unary('changes', ({ nodeId }, call) => {
-      begin(call, 'node drain', nodeId);
+      begin(call, 'node drain', nodeId, 'drained', true);
       return node.drain(call);
     }),
     undrain: unary('changes', ({ nodeId }, call) => {
-      begin(call, 'node undrain', nodeId);
+      begin(call, 'node undrain', nodeId, 'drained', false);
       return node.undrain();
     }),
     setElections: unary('changes', ({ nodeId, paused }, call) => {
-      begin(call, `node election ${paused ? 'pause' : 'resume'}`, nodeId);
+      begin(call, `node election ${paused ? 'pause' : 'resume'}`, nodeId, 'electionsPaused', paused);
       return node.setElections(paused, call);
     }),
   };
@@ -38,16 +44,23 @@ export function nodeService(node: NodeApi, trail: AuditTrail): Handlers<NodeServ
 
 /** Leadership transfer. */
 export function leaderService(node: NodeApi, trail: AuditTrail): Handlers<LeaderServiceService> {
+  const audited = async (call: Call, verb: string, to: number, transfer: () => Promise<TransferResult>) => {
+    const describe = (id: number) => `leader ${node.id} -> ${id || 'another voter'}`;
+    // A transfer goes on if its caller leaves. The next leader event shows how it ended.
+    const outcome: AuditedRequest['outcome'] = (result) =>
+      result !== 'ok' && call.signal.aborted ? { result: 'E_OUTCOME_UNKNOWN' } : {};
+    const record = trail.record(call, { verb, target: describe(to), outcome });
+    const result = await transfer();
+    record.target = describe(result.to);
+    return result;
+  };
   return {
-    transferLeader: unary('changes', ({ target, maxLag }, call) => {
-      const to = target === 0 ? 'the most caught-up voter' : `node ${target}`;
-      trail.record(call, { verb: 'leader transfer', target: `to ${to}` });
-      return node.transferLeader(target, maxLag, call);
-    }),
-    stepDown: unary('changes', ({ cooldownMs = 0 }, call) => {
-      trail.record(call, { verb: 'leader step-down', target: `node ${node.id}` });
-      return node.stepDown(cooldownMs, call);
-    }),
+    transferLeader: unary('changes', ({ target, maxLag }, call) =>
+      audited(call, 'leader transfer', target, () => node.transferLeader(target, maxLag, call)),
+    ),
+    stepDown: unary('changes', ({ cooldownMs = 0 }, call) =>
+      audited(call, 'leader step-down', 0, () => node.stepDown(cooldownMs, call)),
+    ),
   };
 }
 

@@ -9,6 +9,7 @@ import { type CallOptions, turnOf } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { StateView } from '../ports.js';
 import { eventsAfter, historyBounds, isOfTypes, visibleEvents } from '../state/history-records.js';
+import { withHindsight } from './hindsight.js';
 
 /** Events that are read at a time for a watcher. */
 const READ_EVENTS_MAX = 64;
@@ -32,7 +33,7 @@ export class HistoryFeed {
       if (isVisible(event)) events.push(event);
       if (limit !== 0 && events.length === limit) break;
     }
-    return { events: events.reverse(), oldest: historyBounds(view).oldest };
+    return { events: events.reverse().map(withHindsight(view)), oldest: historyBounds(view).oldest };
   }
 
   /**
@@ -56,7 +57,10 @@ export class HistoryFeed {
       const view = options.store.view();
       requireNoGap(view, position, forgotten);
       const page = [...eventsAfter(view, position, undefined, { limit: READ_EVENTS_MAX })];
-      const wanted = page.filter(({ type }) => isOfTypes(type, types)).filter(visibleEvents(view));
+      const wanted = page
+        .filter(({ type }) => isOfTypes(type, types))
+        .filter(visibleEvents(view))
+        .map(withHindsight(view));
       call.permits?.found(0);
       for (const event of wanted) {
         yield event;

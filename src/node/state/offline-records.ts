@@ -1,5 +1,7 @@
+import { unverifiedName } from '../../base/permissions.js';
 import { AuditRecord, EventType, type HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import { ChangeRecord, ChangeResult, Member } from '../../gen/raftctl/v1/member.js';
+import { describeTransition } from '../../membership/index.js';
 import type { AppliedMark, StateRecord, StateTxn } from '../ports.js';
 import { applyChangeStep, isRunning, newestChange } from './change-records.js';
 import { appendEvent, decodeHistoryRecord } from './history-records.js';
@@ -41,10 +43,11 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
     const value = { id: change.id, result: ChangeResult.FAILED, errorCode, text: `the cluster was ${cause}`, atMs };
     applyChangeStep(txn, after, { $case: 'endChange', value });
   }
-  const note = { atMs, text, by, reason, term };
+  const note = { atMs, text, by: unverifiedName(by), reason, term };
   appendEvent(txn, index, { ...note, type: EventType.RECOVERY, cause, confState });
   const command = cause === 'recovered' ? 'recover apply' : 'snapshot restore apply';
-  const audit = AuditRecord.create({ from: 'offline', target: 'the whole cluster', result: 'ok' });
+  const target = describeTransition(before.confState, confState);
+  const audit = AuditRecord.create({ from: 'offline', target, result: 'ok' });
   appendEvent(txn, index, { ...note, type: EventType.AUDIT, cause: command, audit });
 }
 

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { EventType, HistoryEvent } from '../../../src/gen/raftctl/v1/history.js';
 import {
   type ChangeMembersRequest,
   type ChangeMembersResponse,
@@ -55,6 +56,24 @@ describe('a change that waits to be promoted', () => {
     const { events } = (await cluster.leader()).node.listEvents({ since: 0, types: [], limit: 0 });
     const [requested] = events.filter(({ cause }) => cause === 'promotion-requested');
     expect(requested).toMatchObject({ by: 'anna@desk', reason: 'OPS-9', text: 'to be promoted by anna@desk: OPS-9' });
+  });
+
+  it.each([
+    ['promoteChange', 'ok', 'done'],
+    ['abortChange', 'E_ABORTED', 'aborted'],
+  ] as const)('gives its result to the audit record of a caller that left: %s', async (step, result, cause) => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await cluster.start(4);
+    const id = (await follow({ ...fourth, promotion: manual }))[0]?.changeId ?? '';
+    const call = HistoryEvent.create({ type: EventType.AUDIT, changeId: id, audit: { result: 'E_CONN_TIMEOUT' } });
+    await cluster.onLeader(({ node }) => node.recordAudit(call));
+    const newest = async (type: EventType) =>
+      (await cluster.leader()).node.listEvents({ since: 0, types: [type], limit: 1 }).events[0];
+    expect((await newest(EventType.AUDIT))?.audit?.result).toBe('E_PENDING');
+    await cluster.onLeader<unknown>(({ node }) => node[step]({ id, reason: '', by: '' }));
+    await ended(cluster, id);
+    expect((await newest(EventType.AUDIT))?.audit?.result).toBe(result);
+    expect((await newest(EventType.CHANGE))?.text).toContain(`${cause}: voters 1,2,3 -> 1,2,3,4`);
   });
 
   it('can be aborted, which removes the learner that it added', async () => {

@@ -1,0 +1,99 @@
+import type { Command, Interfaces } from '@oclif/core';
+import type { EventType } from '../../client/index.js';
+import { auditFilterFlags, matchesFilter } from '../access/audit.js';
+import { ClusterCommand } from '../command/cluster-command.js';
+import { numberFlag } from '../command/flags.js';
+import { escapeControl } from '../terminal/style.js';
+import { fitParts, renderTable, type TableOptions } from '../terminal/table.js';
+import { counted, formatDuration, formatIds, formatTime, orUnknown } from '../terminal/units.js';
+import { type EventData, toHistory } from './events.js';
+import { sinceFlag, untilFlag, withinPeriod } from './period.js';
+
+/** Flags that select past events. */
+export const historyFlags = {
+  since: sinceFlag,
+  until: untilFlag,
+  ...auditFilterFlags,
+  limit: numberFlag({ description: 'only the newest N', min: 1, default: 100 }),
+};
+
+type Selection = Interfaces.InferredFlags<typeof historyFlags>;
+
+/** Base class of the commands that list past events. */
+export abstract class HistoryCommand<C extends typeof Command> extends ClusterCommand<C> {
+  /** Fetches all events of these types, and selects among them. No types means all but `audit`. */
+  protected async select(types: EventType[], flags: Selection) {
+    const isWithin = withinPeriod(flags.since, flags.until);
+    const { events, oldest } = await (await this.connect()).listEvents({ since: 0, types, limit: 0 });
+    const found = events.filter(isWithin).filter((event) => matchesFilter(event, flags));
+    if (this.format === 'table' || this.wide) {
+      const older = found.length - flags.limit;
+      if (older > 0) this.progress(`${counted(older, 'older event')} left out: --limit ${found.length} shows all`);
+      if (found.length === 0) this.progress('no events match');
+    }
+    return { all: events, selected: found.slice(-flags.limit), oldest };
+  }
+
+  protected async timeline(types: EventType[], flags: Selection) {
+    const { all, selected, oldest } = await this.select(types, flags);
+    // The event that ends a leadership may be outside the selection.
+    const seqs = new Set(selected.map(({ seq }) => seq));
+    const events = toHistory(all, Date.now()).filter(({ seq }) => seqs.has(seq));
+    const text = async () => (this.wide ? wideTable : timelineText)(events, this.tableOptions);
+    return { data: { events, oldest: oldest || null }, text };
+  }
+}
+
+/** Events with their authors. They are wrapped on a terminal. In a pipe each has one line, for grep. */
+export function timelineText(events: readonly EventData[], { headers, width }: TableOptions): string {
+  const typeWidth = Math.max('TYPE'.length, ...events.map(({ type }) => type.length));
+  const start = (time: string, type: string) => `${time.padEnd(20)}  ${type.padEnd(typeWidth)}  `;
+  const indent = start('', '');
+  const rows = events.map((event) => {
+    const parts = [summaryOf(event), ...authorOf(event)].map(escapeControl);
+    const text = width ? parts.map((part) => wrap(part, width - indent.length)).join('\n') : parts.join('  ');
+    return start(orUnknown(event.ts, formatTime), event.type) + text.replaceAll('\n', `\n${indent}`);
+  });
+  return [...(headers ? [`${start('TIME', 'TYPE')}EVENT`] : []), ...rows].join('\n');
+}
+
+/** Keeps a name with its mark, and an arrow with its two sides. The indent keeps a reason from posing as an author. */
+function wrap(text: string, width: number): string {
+  return fitParts(text.split(/(?<!->) (?!->|\(not verified\)|verified\))/), width, ' ', '  ');
+}
+
+const resultWords = new Map([
+  ['ok', 'ok'],
+  ['E_ABORTED', 'aborted'],
+  ['E_CHANGE_FAILED', 'failed'],
+  ['E_NOT_CONFIRMED', 'not confirmed'],
+  ['E_OUTCOME_UNKNOWN', 'outcome unknown'],
+  ['E_PENDING', 'pending'],
+  ['E_REFUSED', 'refused'],
+]);
+
+function summaryOf({ type, node, cause, detail, call }: EventData): string {
+  if (call === null) return type === 'member' ? `node ${node} ${detail}` : detail;
+  // The cluster id is long, and the same in every row.
+  const target = call.target.replace(/ of cluster [0-9a-f]{32}$/, '');
+  const result = resultWords.get(call.result) ?? `failed (${call.result})`;
+  return `${cause}: ${target}: ${result}${call.times === 1 ? '' : ` (${call.times} times)`}`;
+}
+
+/** The steps and the end of a change do not repeat the author of its start. */
+function authorOf({ type, cause, who, reason, call }: EventData): string[] {
+  if (who === null || type === 'config' || ['done', 'failed', 'aborted'].includes(cause)) return [];
+  const from = call === null ? '' : call.from === 'offline' ? ', offline' : ` from ${call.from}`;
+  return [`by ${who}${from}`, ...(reason === null ? [] : [`reason: ${reason}`])];
+}
+
+function wideTable(events: ReturnType<typeof toHistory>, options: TableOptions): Promise<string> {
+  const heads = ['TIME', 'TERM', 'TYPE', 'NODE', 'EVENT', 'SEQ', 'CAUSE', 'CHANGE', 'BY', 'FROM', 'REASON'];
+  const rows = events.map((event) => {
+    const { ts, term, type, node, seq, cause, changeId, who, call, reason, heldMs, votes } = event;
+    const cells = [term || null, type, node, summaryOf(event), seq, cause, changeId, who, call?.from, reason];
+    const leadership = [heldMs && formatDuration(heldMs), votes && formatIds(votes)];
+    return [orUnknown(ts, formatTime), ...[...cells, ...leadership].map((cell) => String(cell ?? '-'))];
+  });
+  return renderTable([...heads, 'HELD', 'VOTES'], rows, options);
+}
