@@ -39,7 +39,7 @@ describe('a command that does not exist', () => {
     ['cluster:doctor', [], 'doctor'],
     ['cluster:info', [], 'status'],
     ['cluster:what-if', ['--zone', 'eu west'], "what-if --zone 'eu west'"],
-    ['leader:history', ['--limit', '5'], 'cluster history --type leader --limit 5'],
+    ['leader:history', ['--limit', '5'], 'history --type leader --limit 5'],
     ['log:info', ['--node', '2'], 'node show 2'],
     ['member:ok-to-add:2', [], 'member add HOST:PORT --voter --dry-run'],
     ['member:ok-to-remove:2:4', [], 'member remove --dry-run 2 4'],

@@ -14,7 +14,7 @@ const renamedCommands: Readonly<Record<string, Replacement>> = {
   'cluster doctor': { command: 'doctor' },
   'cluster info': { command: 'status' },
   'cluster what-if': { command: 'what-if' },
-  'leader history': { command: 'cluster history --type leader' },
+  'leader history': { command: 'history --type leader' },
   'log info': {
     command: 'node show',
     convert: (args) => args.filter((arg) => arg !== '--node').map((arg) => arg.replace(/^--node=/, '')),

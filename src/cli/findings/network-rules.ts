@@ -67,7 +67,7 @@ export const networkRules: Rules = {
       severity: 'warning',
       what: `${recent.length} elections in the last hour: the cluster keeps losing its leader`,
       evidence: recent.slice(-3).map(({ atMs, text }) => `${formatDuration(now.getTime() - atMs)} ago: ${text}`),
-      next: ['raftctl cluster history --type health,leader'],
+      next: ['raftctl history --type health,leader'],
       nodes: data.leader === null ? [] : [data.leader.id],
     };
   },

@@ -8,7 +8,7 @@ import { unknownCommand } from './unknown-command.js';
 
 const firstPage = `raftctl: run and operate a Raft cluster. New here? raftctl playground
 
-Look      status   top   progress   doctor   what-if   cluster history   wait
+Look      status   top   progress   doctor   what-if   history   wait
 Members   member list | change | add | replace | remove | change revert
 Nodes     node start | drain | undrain | ok-to-stop
 Cluster   cluster bootstrap   leader transfer
