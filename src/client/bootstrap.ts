@@ -10,7 +10,7 @@ export interface BootstrapNode {
   readonly id: number;
   /** The address that clients and other nodes dial. */
   readonly address: string;
-  /** Default: `n` and the id. */
+  /** Default: the name that the node was started with. */
   readonly name?: string;
 }
 
@@ -46,15 +46,16 @@ const bootstrapIndex = 1;
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
   const dialDeadline = () => context.dialDeadline(deadlineMs);
-  const nodes = [...plan.voters, ...plan.learners].map(({ id, address, name }) => ({
+  const planned = [...plan.voters, ...plan.learners];
+  const nodes = planned.map(({ id, address, name }) => ({
     id,
     address: normalizeAddress(address),
     name: name ?? `n${id}`,
   }));
-  const probed = await onEach(nodes, 'no', async (node) => ({
-    ...node,
-    status: await getStatus(context.connect(node.address), dialDeadline()),
-  }));
+  const probed = await onEach(nodes, 'no', async (node) => {
+    const status = await getStatus(context.connect(node.address), dialDeadline());
+    return { ...node, name: planned.find(({ id }) => id === node.id)?.name ?? (status.name || node.name), status };
+  });
   const spec: BootstrapSpec = {
     clusterId: plan.clusterId ?? existingClusterId(probed) ?? randomBytes(16).toString('hex'),
     name: plan.name,
@@ -73,7 +74,12 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     context.connect(address).unary(Cluster.bootstrap, { spec: agreed, nodeId: id }, deadlineMs),
   );
   const configIndex = Math.max(...results.map((result) => result.configIndex));
-  return { clusterId: spec.clusterId, configIndex, changed: results.some(({ changed }) => changed), nodes };
+  return {
+    clusterId: spec.clusterId,
+    configIndex,
+    changed: results.some(({ changed }) => changed),
+    nodes: probed.map(({ status: _, ...node }) => node),
+  };
 }
 
 /** After the first election, an empty voter is safe only if it has the data directory that the bootstrap recorded. */

@@ -5,7 +5,7 @@ import type { NodeApi } from './api.js';
 import { requireNoActiveChange } from './changes/refusals.js';
 import type { NodeContext } from './context.js';
 import { handOver, transferLeadership } from './leadership/transfer.js';
-import { checkBootstrap } from './members/joining.js';
+import { prepareBootstrap } from './members/joining.js';
 import { NodeParts } from './node-parts.js';
 import type { NodeOptions } from './options.js';
 import { describeEntries, isServing, logStatus, termRuns } from './report.js';
@@ -64,7 +64,7 @@ export class RaftNode implements NodeApi {
   };
 
   bootstrapSpec: NodeApi['bootstrapSpec'] = () => this.options.store.bootstrapSpec;
-  prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => void checkBootstrap(spec, id, this.options);
+  prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => prepareBootstrap(spec, id, this.options);
   bootstrap: NodeApi['bootstrap'] = (spec, id) => this.parts.joining.bootstrap(spec, id);
 
   propose: NodeApi['propose'] = (proposal, call) =>

@@ -31,6 +31,12 @@ describe('bootstrap', () => {
     expect(nodes[0]?.bootstrapped).toMatchObject({ clusterId, name: 'lab', voters: [1, 2], learners: [] });
   });
 
+  test('keeps the name that a node was started with', async () => {
+    Object.assign(nodes[0]!.status, { name: 'db1' });
+    await client.bootstrap(plan());
+    expect(nodes[1]?.bootstrapped?.members.map(({ name }) => name)).toEqual(['db1', 'n2']);
+  });
+
   test('is idempotent and keeps the cluster id', async () => {
     const { clusterId } = await client.bootstrap(plan());
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId, changed: false });

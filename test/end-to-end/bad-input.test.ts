@@ -20,7 +20,7 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
   test.each([
     ['an unknown id', ['member', 'change', '--voters', '1,2,9'], 2, '9'],
     ['a hole in a set', ['member', 'change', '--voters', '1,,3'], 2, '1,,3'],
-    ['an id that is not a number', ['member', 'change', '--voters', '1,two'], 2, 'two'],
+    ['a name that no node has', ['member', 'change', '--voters', '1,two'], 1, 'two'],
     ['the id 0', ['member', 'change', '--voters', '0,1'], 2, '0'],
     ['a voter that is also a learner', ['member', 'change', '--voters', '1,2', '--learners', '2,3'], 2, '2'],
     ['no voters', ['member', 'change', '--voters', 'none'], 2, 'voters'],

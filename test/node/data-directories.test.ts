@@ -73,6 +73,10 @@ describe('a voter that has lost its disk', () => {
     );
     expect(() => cluster.at(1).node.prepareBootstrap({ ...spec, members }, 1)).toThrow('node 3 has come with another');
     expect(await cluster.at(1).node.bootstrap(spec, 1)).toBe(false);
+    // Another name, unlike another directory, passes the first phase. It is never written.
+    const renamed = { ...spec, members: spec.members.map((member) => ({ ...member, name: `db${member.id}` })) };
+    cluster.at(1).node.prepareBootstrap(renamed, 1);
+    await expect(cluster.at(1).node.bootstrap(renamed, 1)).rejects.toMatchObject({ code: 'E_ALREADY_BOOTSTRAPPED' });
   });
 });
 

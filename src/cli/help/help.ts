@@ -42,9 +42,9 @@ No survivor? raftctl snapshot restore -h`,
   'snapshot:restore': `The result is a new cluster, so the original may keep running. It does not have
 the writes that were made after the snapshot.
 
-1. Make one plan, with a --node for each new voter:
+1. Make one plan, with a --peer for each new voter:
      raftctl snapshot restore plan prod.snap --out restore.json \\
-       --node 1=10.0.9.1:7400 --node 2=10.0.9.2:7400 --node 3=10.0.9.3:7400
+       --peer 1=10.0.9.1:7400 --peer 2=10.0.9.2:7400 --peer 3=10.0.9.3:7400
 2. Copy plan and snapshot to each node, and there, with its own id:
      raftctl snapshot restore apply restore.json --snapshot prod.snap \\
        --id 1 --data-dir new/1

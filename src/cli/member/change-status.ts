@@ -31,7 +31,7 @@ export async function fetchChange(client: Client, id: string) {
 
 function stuckError(data: ChangeStatusData): RaftctlError {
   const missing = [...new Set(data.quorums.flatMap((set) => set.missing))].sort((a, b) => a - b);
-  const nodes = missing.map((id) => `n${id}`).join(', ') || 'unreachable nodes';
+  const nodes = missing.map((id) => `node ${id}`).join(', ') || 'unreachable nodes';
   const facts = [...data.advice, ...abortObstacleFacts(data)];
   return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} is stuck: it waits for ${nodes}`, { facts });
 }
@@ -52,7 +52,7 @@ export function changeStatusOutput(data: ChangeStatusData, width: number | undef
   if (text !== '') lines.push(`  ${escapeControl(text)}`);
   if (abortRequested && running) lines.push(`  abort requested${because(data.abortReason)}`);
   lines.push(...data.quorums.map((set) => `  ${quorumText(set)}`));
-  lines.push(...data.catchUp.map((node) => `  n${node.id}  ${node.state}  ${catchUpNumbers(node)}`));
+  lines.push(...data.catchUp.map((node) => `  node ${node.id}  ${node.state}  ${catchUpNumbers(node)}`));
   if (running && !fromLeader) lines.push('  no leader answers: acknowledgements are unknown');
   lines.push(...advice.map((sentence) => `  do: ${escapeControl(sentence)}`));
   if (running && !canAbort && !abortRequested && abortObstacle !== null)
@@ -168,7 +168,7 @@ async function waitUntilSettled(client: Client, id: string, flags: AbortFlags, l
 
 function abortError(data: ChangeStatusData, notedBy: readonly number[]): RaftctlError | undefined {
   if (notedBy.length > 0) {
-    const nodes = notedBy.map((id) => `n${id}`).join(', ');
+    const nodes = notedBy.map((id) => `node ${id}`).join(', ');
     const message = `there is no leader: ${nodes} will abort change ${data.id} once one of them leads`;
     const facts = [...abortObstacleFacts(data), ...data.advice];
     return new RaftctlError('E_PENDING', message, {

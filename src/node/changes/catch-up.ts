@@ -76,7 +76,7 @@ export class CatchUpWatch {
     const slow = behind.filter(({ rounds = 0, roundMs = 0 }) => rounds >= maxRounds && roundMs >= electionTimeoutMs);
     const ids = (stalled.length > 0 ? stalled : slow).map(({ id }) => id);
     if (ids.length === 0) return undefined;
-    const causes = stalled.map((node) => `n${node.id}: ${stallCause(node, this.context.linkTo(node.id))}`);
+    const causes = stalled.map((node) => `node ${node.id}: ${stallCause(node, this.context.linkTo(node.id))}`);
     const why =
       stalled.length > 0
         ? `has made no progress for ${Math.round(stallMs / 1000)}s (${causes.join('; ')})`

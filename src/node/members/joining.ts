@@ -65,10 +65,20 @@ export class Joining {
 }
 
 /**
+ * The first phase of a bootstrap. It ignores names, because a repeated bootstrap sees those of renamed nodes. The second
+ * phase gets the original specification, and compares it in full. Throws as `checkBootstrap`.
+ */
+export function prepareBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): void {
+  const names = new Map(options.store.bootstrapSpec?.members.map(({ id, name }) => [id, name]));
+  const members = spec.members.map((member) => ({ ...member, name: names.get(member.id) ?? member.name }));
+  checkBootstrap({ ...spec, members }, nodeId, options);
+}
+
+/**
  * Returns `todo` on a fresh node, and `done` if it was already bootstrapped with this specification.
  * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_ALREADY_BOOTSTRAPPED; E_REFUSED if a member has lost its disk
  */
-export function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): 'todo' | 'done' {
+function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): 'todo' | 'done' {
   const { id: selfId, store } = options;
   checkSpec(spec);
   if (nodeId !== selfId) {
