@@ -7,7 +7,7 @@ import { renderTable } from '../../src/cli/terminal/table.js';
 export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
   static override summary = 'check whether you may run a command: exit 0 for yes, 4 for no';
   static override description =
-    'Asks a node about your role; the command is not run. --list shows all commands and exits with 0. A dry run or a plan needs the same role as the change itself.';
+    'Asks a node about your role; the command is not run. --list shows all commands and exits with 0. A dry run or a plan needs only the role viewer.';
   static override examples = [
     'raftctl auth can-i member change',
     'raftctl auth can-i --list',

@@ -18,7 +18,10 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     peer: memberAddressFlag({ aliases: ['node'], description: 'a voter and its address', required: true }),
     learner: memberAddressFlag({ description: 'a learner and its address' }),
     name: nameFlag({ description: 'name of the cluster', default: '' }),
-    'cluster-id': Flags.string({ description: '32 hex digits [default: random]', helpValue: 'ID' }),
+    'cluster-id': Flags.string({
+      description: '32 hex digits [default: from the certificates, or random]',
+      helpValue: 'ID',
+    }),
   };
   static override kind = 'Bootstrap';
   static override mutating = true;

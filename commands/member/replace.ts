@@ -7,7 +7,7 @@ import { replacement } from '../../src/cli/member/target.js';
 export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {
   static override summary = 'replace a member with a new node';
   static override description =
-    'The new node catches up as a learner, then swaps with the old one in a single change. The old node may be down. With --promote-when voter-down, the swap waits until the old node has been down for the given time.';
+    'The new node catches up as a learner, then swaps with the old one in a single change. The old node may be down, and the new one may take its address. The change waits until the new node is started. After Ctrl-C, a timeout or a failure, run the same command again. With --promote-when voter-down, the swap waits until the old node has been down for the given time.';
   static override examples = [
     'raftctl member replace 3 --with 10.0.0.6:7400',
     'raftctl member replace 3 --with 6=10.0.0.6:7400 --dry-run',
@@ -23,7 +23,13 @@ export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {
 
   async execute() {
     const { with: joiner, id, name, zone, 'keep-old-as-learner': keepOld } = this.flags;
-    const member = await this.joiner({ address: joiner.address, id: id ?? joiner.id, name, zone });
+    const member = await this.joiner({
+      address: joiner.address,
+      id: id ?? joiner.id,
+      name,
+      zone,
+      replaces: this.args.id,
+    });
     return this.changeFrom((members) => replacement(members, this.args.id, member, keepOld));
   }
 }

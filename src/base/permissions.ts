@@ -28,6 +28,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   },
   'raftctl.v1.MemberService': {
     ListMembers: 'viewer',
+    PlanChange: 'viewer',
     ChangeMembers: 'admin',
     LeaveJoint: 'admin',
     ListChanges: 'viewer',

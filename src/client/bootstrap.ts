@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
+import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { ClientContext } from './routing/context.js';
 import { getStatus } from './routing/survey.js';
@@ -19,7 +20,7 @@ export interface BootstrapPlan {
   readonly name: string;
   readonly voters: readonly BootstrapNode[];
   readonly learners: readonly BootstrapNode[];
-  /** 32 hex digits. Default: the id that the nodes already have, or else a random one. */
+  /** 32 hex digits. Default: the id that the nodes already have, or that of their certificates, or else a random one. */
   readonly clusterId?: string;
 }
 
@@ -57,7 +58,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     return { ...node, name: planned.find(({ id }) => id === node.id)?.name ?? (status.name || node.name), status };
   });
   const spec: BootstrapSpec = {
-    clusterId: plan.clusterId ?? existingClusterId(probed) ?? randomBytes(16).toString('hex'),
+    clusterId: plan.clusterId ?? existingClusterId(probed) ?? (await newClusterId(context, nodes, dialDeadline())),
     name: plan.name,
     members: probed.map(({ status, ...node }) => ({ ...node, addedIndex: bootstrapIndex, instance: status.instance })),
     voters: plan.voters.map(({ id }) => id),
@@ -96,6 +97,12 @@ function refuseLateVoters(nodes: readonly ProbedNode[], agreed: BootstrapSpec): 
     facts: ['a voter that has lost its data could vote twice, and acknowledged writes could be lost'],
     hint: `raftctl member remove ${late.id}; then start it with a new --id, and: raftctl member add ${late.address}`,
   });
+}
+
+/** With TLS, the certificates of the nodes already name the cluster. */
+async function newClusterId(context: ClientContext, [first]: readonly BootstrapNode[], deadlineMs: number) {
+  const answer = first && (await context.connect(first.address).unary(Auth.whoAmI, {}, deadlineMs));
+  return answer?.clusterId ?? randomBytes(16).toString('hex');
 }
 
 /** Undefined if all nodes are fresh. */

@@ -122,9 +122,15 @@ export class ChangesClient {
 
 /** Starts a change and yields its events. A new leader recognizes the resent request by its id. */
 export function changeMembers(context: ClientContext, request: member.ChangeMembersRequest, signal?: AbortSignal) {
+  if (request.dryRun) return planChange(context, request);
   const open: OpenEvents = (node, stop) => node.serverStream(Members.changeMembers, request, Infinity, stop);
-  const write = request.dryRun ? undefined : { idempotent: true, requestId: request.requestId };
-  return followLeader(context, open, signal, write);
+  return followLeader(context, open, signal, { idempotent: true, requestId: request.requestId });
+}
+
+/** A dry run has its own method, which viewers may call. */
+async function* planChange(context: ClientContext, change: member.ChangeMembersRequest): ChangeEvents {
+  const { event } = await callLeader(context, unary(Members.planChange, { change }));
+  if (event !== undefined) yield event;
 }
 
 /**

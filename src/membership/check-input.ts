@@ -10,6 +10,8 @@ export interface CheckInput {
   readonly now: TargetSets;
   readonly target: Target;
   readonly changes: Transition;
+  /** New voters that need not be ready yet, because the change waits for them. */
+  readonly awaited: readonly number[];
   readonly safety: readonly PlanSafety[];
 }
 

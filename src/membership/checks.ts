@@ -80,9 +80,10 @@ export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): Ra
     if (code !== undefined) return new RaftctlError(code, message, { facts, hint: hintFor(id, input) });
   }
   const ids = failed.map(({ id }) => id);
+  const wait = ids.join() === 'learner-ready' ? '; to wait for the node, add --promote-when ready' : '';
   const hint = ids.some(isFinal)
-    ? 'fix the cause: this cannot be accepted'
-    : `fix the cause, or accept the risk: --accept-risk ${ids.join()}`;
+    ? `fix the cause: this cannot be accepted${wait}`
+    : `fix the cause, or accept the risk: --accept-risk ${ids.join()}${wait}`;
   return new RaftctlError('E_REFUSED', `${amount(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });
 }
 

@@ -33,8 +33,7 @@ export function evenVoters({ now, target }: CheckInput): Verdict {
 
 /** Whether a majority of the new voters is live and caught up. New nodes count, as the change waits for them. */
 export function incomingQuorumLive(input: CheckInput): Verdict {
-  const { facts, now, target } = input;
-  const awaited = except(target.voters, memberIds(now));
+  const { facts, target, awaited } = input;
   const isCaughtUp = (id: number) => facts.live.has(id) && (lagOf(facts, id) ?? 0) <= maxLagOf(input);
   const ready = target.voters.filter((id) => awaited.includes(id) || isCaughtUp(id));
   const needed = majority(target.voters.length);
@@ -68,10 +67,10 @@ function isEmpty(facts: PlanningFacts, id: number): boolean {
 
 /** Whether the learners to promote have caught up. With a promotion policy, the change waits for them instead. */
 export function learnerReady(input: CheckInput): Verdict {
-  const { facts, request, now, changes } = input;
+  const { facts, request, now, changes, awaited } = input;
   const maxLag = maxLagOf(input);
-  const learners = changes.catchUp.filter((id) => now.learners.includes(id));
-  if (learners.length === 0) return ok('no existing learner is promoted');
+  const learners = except(changes.catchUp, awaited).filter((id) => now.learners.includes(id));
+  if (learners.length === 0) return ok('no learner has to be ready now');
   const problems = learners.flatMap((id) => {
     const peer = facts.progress.get(id);
     const name = nodeName(facts, id);
@@ -139,16 +138,15 @@ export function targetKnown({ target }: CheckInput): Verdict {
 
 /** Whether the leader can hand over, if it leaves the voters or the request names a successor. */
 export function leaderRemoved(input: CheckInput): Verdict {
-  const { facts, now, target, changes } = input;
+  const { facts, target, changes, awaited } = input;
   const { leader } = facts;
   if (leader === 0) return ok('there is no leader to be removed');
   const stays = target.voters.includes(leader);
   const does = `the leader, ${nodeName(facts, leader)}, ${stays ? 'stays a voter' : 'leaves the voters'}`;
   const transferee = successor(input);
-  const before = memberIds(now);
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
-    if (before.includes(transferee) && !facts.live.has(transferee))
+    if (!awaited.includes(transferee) && !facts.live.has(transferee))
       return fail(`${does}; ${name}, the successor, is not live`);
     if (facts.said.get(transferee)?.declinesLeadership === true) {
       const message = `${does}; ${name}, the successor, declines leadership`;

@@ -6,6 +6,7 @@ import { checkPromotion } from './promotion.js';
 import { stepsOf } from './steps.js';
 import {
   ascending,
+  except,
   resolveTarget,
   sameSets,
   settledSets,
@@ -40,8 +41,9 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
   const unchanged = !isJoint && sameSets(now, target) && target.members.length === 0;
   if (!unchanged) checkPromotion(request, now, target);
   const changes = transition(now, target, target.members, request.explicitLeave);
-  const safety = safetyOf(phasesOf(facts, now, target, changes.joint));
-  const input = { facts, request, now, target, changes, safety };
+  const awaited = awaitedVoters(request, now, target);
+  const safety = safetyOf(phasesOf(facts, now, target, changes.joint, awaited));
+  const input = { facts, request, now, target, changes, awaited, safety };
   const checks = runChecks(input);
   checkAcceptedRisks(request.acceptRisks, checks, unchanged);
   // If there is nothing to do, only a wrong configuration index can refuse the request.
@@ -61,10 +63,20 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
     safety,
     checks,
     members: namedMembers(facts, target),
-    instead: unchanged ? '' : betterTarget(facts, now, target),
+    instead: unchanged ? '' : betterTarget(facts, request, now, target),
     hash: '',
   };
   return { ...changes, plan, target, unchanged, refusal: refusalOf(input, decisive) };
+}
+
+/**
+ * The new voters that need not be ready yet: new nodes, and learners whose address is in the request. A request that
+ * added its learners and then failed can therefore be repeated.
+ */
+function awaitedVoters({ peers, acceptRisks }: ChangeMembersRequest, now: TargetSets, target: TargetSets): number[] {
+  // With this risk accepted, the change does not wait for existing learners.
+  const named = acceptRisks.includes('learner-ready') ? [] : peers.map(({ id }) => id);
+  return except(target.voters, [...now.voters, ...except(now.learners, named)]);
 }
 
 function checkSuccessor({ leaderAfter }: ChangeMembersRequest, { voters }: TargetSets): void {
@@ -96,12 +108,17 @@ const LEARNERS_TRIED_MAX = 10;
  * If the target lowers the failure tolerance, suggests one that does better by promoting as few of its learners as
  * possible. Returns command-line flags, or an empty string.
  */
-function betterTarget(facts: PlanningFacts, now: TargetSets, target: TargetSets): string {
+function betterTarget(
+  facts: PlanningFacts,
+  request: ChangeMembersRequest,
+  now: TargetSets,
+  target: TargetSets,
+): string {
   const today = tolerance(voterSets(facts.confState), facts.live);
-  let best = { target, worst: worstOf(facts, now, target) };
+  let best = { target, worst: worstOf(facts, request, now, target) };
   if (best.worst >= today || target.learners.length > LEARNERS_TRIED_MAX) return '';
   for (const other of promotions(target)) {
-    const worst = worstOf(facts, now, other);
+    const worst = worstOf(facts, request, now, other);
     const isBetter = worst > best.worst || (worst === best.worst && other.voters.length < best.target.voters.length);
     if (isBetter && !sameSets(other, now)) best = { target: other, worst };
   }
@@ -109,8 +126,8 @@ function betterTarget(facts: PlanningFacts, now: TargetSets, target: TargetSets)
   return best.target === target ? '' : `--voters ${voters.join()} --learners ${learners.join() || 'none'}`;
 }
 
-function worstOf(facts: PlanningFacts, now: TargetSets, target: TargetSets): number {
-  const [, ...ahead] = phasesOf(facts, now, target, transition(now, target).joint);
+function worstOf(facts: PlanningFacts, request: ChangeMembersRequest, now: TargetSets, target: TargetSets): number {
+  const [, ...ahead] = phasesOf(facts, now, target, transition(now, target).joint, awaitedVoters(request, now, target));
   return Math.min(...ahead.map(({ sets, live }) => tolerance(sets, live)));
 }
 

@@ -42,7 +42,8 @@ export function describeTransition(from: ConfState | undefined, to: ConfState | 
 }
 
 /**
- * Resolves a request to sets and members. An address comes from the request, the members, or an announcement.
+ * Resolves a request to sets and members. An address comes from the request, the members, an announcement, or the
+ * record of a removed member.
  * @throws RaftctlError E_USAGE if an id is named twice or has no address, or if no voter is left
  */
 export function resolveTarget(facts: PlanningFacts, request: ChangeMembersRequest): Target {
@@ -96,13 +97,19 @@ function checkIds(set: string, ids: readonly number[] = []): void {
 
 function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids: readonly number[]): Member[] {
   checkPeers(request.peers, ids);
+  requireAddresses(facts, request, ids);
   const changed: Member[] = [];
   const owners = new Map<string, number>();
   for (const id of ids) {
     const known = facts.members.find((member) => member.id === id);
     const resolved = resolveMember(facts, request, id, known);
     const owner = owners.get(resolved.address);
-    if (owner !== undefined) throw usage(`nodes ${owner} and ${id} have the same address, ${resolved.address}`);
+    if (owner !== undefined) {
+      const [old, next] = facts.confState.voters.includes(id) ? [id, owner] : [owner, id];
+      const hint = `to replace node ${old}: raftctl member replace ${old} --with ${next}=${resolved.address}`;
+      const canReplace = facts.members.some((member) => member.id === old) && !facts.confState.voters.includes(next);
+      throw usage(`nodes ${owner} and ${id} have the same address, ${resolved.address}`, canReplace ? hint : undefined);
+    }
     owners.set(resolved.address, id);
     const fields = ['address', 'name', 'zone', 'priority'] as const;
     if (known === undefined || fields.some((field) => known[field] !== resolved[field])) changed.push(resolved);
@@ -110,22 +117,34 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
   return changed;
 }
 
+/** The records that describe a node, in order of precedence. */
+function sourcesOf(facts: PlanningFacts, request: ChangeMembersRequest, id: number): Member[] {
+  const current = [...request.peers, ...facts.members, ...facts.announced].filter((member) => member.id === id);
+  return current.length > 0 ? current : facts.removed.flatMap(({ member }) => (member?.id === id ? member : []));
+}
+
+function requireAddresses(facts: PlanningFacts, request: ChangeMembersRequest, ids: readonly number[]): void {
+  const unknown = ids.filter((id) => sourcesOf(facts, request, id).every(({ address }) => address === ''));
+  if (unknown.length === 0) return;
+  const seed = facts.members.find(({ id }) => id === facts.leader)?.address ?? 'HOST:PORT';
+  const [subject, them] =
+    unknown.length === 1 ? [`node ${unknown} has`, 'it'] : [`nodes ${unknown.join(', ')} have`, 'them'];
+  const peers = unknown.map((id) => `--peer ${id}=HOST:PORT`).join(' ');
+  throw new RaftctlError('E_USAGE', `${subject} no known address`, {
+    facts: unknown.map((id) => `raftctl node start --id ${id} --data-dir DIR --listen HOST:PORT --join ${seed}`),
+    hint: `start ${them} as shown and try again, or add ${peers}`,
+  });
+}
+
 function resolveMember(facts: PlanningFacts, request: ChangeMembersRequest, id: number, known?: Member): Member {
-  const sources = [...request.peers, ...facts.members, ...facts.announced].filter((member) => member.id === id);
+  const sources = sourcesOf(facts, request, id);
   const removed = facts.removed.find(({ member }) => member?.id === id)?.member;
-  const address = sources.find((source) => source.address !== '')?.address;
-  if (address === undefined) {
-    const before = removed?.address;
-    const hint = `add --peer ${id}=host:7400, or list members: raftctl member list`;
-    const returning = `it was at ${before} before it left: add --peer ${id}=${before} if it is there again`;
-    throw usage(`member ${id} has no known address`, before ? returning : hint);
-  }
   // A removed voter must return with its old data directory, unless the request accepts that risk.
   const earlier = known ?? (request.acceptRisks.includes(ID_REUSE) ? undefined : removed);
   return {
     id,
     name: sources.find((source) => source.name !== '')?.name ?? '',
-    address,
+    address: sources.find((source) => source.address !== '')?.address ?? '',
     addedIndex: known?.addedIndex ?? 0,
     zone: sources.find((source) => source.zone !== undefined)?.zone,
     priority: sources.find((source) => source.priority !== undefined)?.priority,

@@ -6,8 +6,9 @@ import type { TargetSets } from './target.js';
 
 /** Tolerance of a configuration whose writes have stopped. */
 export const STOPPED = -1;
-/** Limits the search for minimal cuts in each half. The list is complete for up to 15 voters. */
-const CUT_CANDIDATES_MAX = 10_000;
+/** The minimal cuts of a half are complete up to this number of live voters. A larger half gets a sample. */
+const COMPLETE_VOTERS_MAX = 15;
+const SAMPLED_CUTS_MAX = 100;
 
 /** Voters whose majority is needed, for each half of a configuration. A half without voters needs nothing. */
 export type VoterSets = readonly (readonly number[])[];
@@ -47,7 +48,7 @@ export function minimalCuts(sets: VoterSets, live: ReadonlySet<number>): number[
     let looked = 0;
     for (const cut of combinations([...alive], cutSize)) {
       looked += 1;
-      if (looked > CUT_CANDIDATES_MAX) break;
+      if (alive.size > COMPLETE_VOTERS_MAX && looked > SAMPLED_CUTS_MAX) break;
       const holdsAnother = halves.some(
         (other) => other.cutSize < cutSize && cut.filter((id) => other.alive.has(id)).length >= other.cutSize,
       );
@@ -91,11 +92,15 @@ interface Phase {
   readonly live: ReadonlySet<number>;
 }
 
-/** The phases of a change. New nodes count as live in future phases, because the change waits for them. */
-export function phasesOf(facts: PlanningFacts, now: TargetSets, target: TargetSets, joint: boolean): Phase[] {
-  const before = [...now.voters, ...now.learners];
-  const newcomers = target.voters.filter((id) => !before.includes(id));
-  const live = new Set([...facts.live, ...newcomers]);
+/** The phases of a change. The nodes that the change waits for count as live in future phases. */
+export function phasesOf(
+  facts: PlanningFacts,
+  now: TargetSets,
+  target: TargetSets,
+  joint: boolean,
+  awaited: readonly number[],
+): Phase[] {
+  const live = new Set([...facts.live, ...awaited]);
   const phases: Phase[] = [{ name: 'now', sets: voterSets(facts.confState), live: facts.live }];
   if (joint) phases.push({ name: 'joint', sets: [now.voters, target.voters], live });
   phases.push({ name: 'after', sets: [target.voters], live });

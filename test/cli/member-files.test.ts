@@ -68,7 +68,8 @@ describe('a plan in a file', () => {
   test('is applied as the same request, bound to its configuration and its hash', async () => {
     const run = await apply('--reason', 'OPS-412');
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('done @121') });
-    const [dry, real] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
+    const dry = nodes[0].requests<{ change: ChangeMembersRequest }>('planChange')[0]?.change;
+    const [real] = nodes[0].requests<ChangeMembersRequest>('changeMembers');
     expect(dry).toMatchObject({ dryRun: true, voters: { ids: [1, 3, 4] } });
     expect(real).toMatchObject({
       dryRun: false,
@@ -85,7 +86,7 @@ describe('a plan in a file', () => {
     nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ change: doneRecord() }));
     const run = await apply('--json');
     expect(documentOf(run)).toMatchObject({ exitCode: 0, data: { id: changeId, unchanged: true, phase: 'done' } });
-    expect(nodes[0].requests<ChangeMembersRequest>('changeMembers').every(({ dryRun }) => dryRun)).toBe(true);
+    expect(nodes[0].requests('changeMembers')).toEqual([]);
   });
 
   test('is refused with exit 10 if the server would now plan differently', async () => {
@@ -134,7 +135,7 @@ describe('member plan', () => {
     [['--learners', 'none', '--explicit-leave'], { voters: undefined, learners: { ids: [] }, explicitLeave: true }],
   ])('understands %j as the command of that name does', async (flags, request) => {
     expect((await make(...flags)).exitCode).toBe(0);
-    expect(nodes[0].requests('changeMembers')[0]).toMatchObject({ ...request, dryRun: true });
+    expect(nodes[0].requests('planChange')[0]).toMatchObject({ change: request });
   });
 
   test('requires exactly one change', async () => {

@@ -12,7 +12,7 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { AuthServiceService } from '../../src/gen/raftctl/v1/auth.js';
+import { AuthServiceService, WhoAmIResponse } from '../../src/gen/raftctl/v1/auth.js';
 import {
   type BootstrapSpec,
   ClusterServiceService,
@@ -76,6 +76,13 @@ export class FakeNode {
   private constructor(id: number) {
     this.status = NodeStatus.fromPartial({ id, name: `n${id}`, role: Role.FOLLOWER, hardState: { term: 1 } });
     this.on('getStatus', () => ({ status: this.status }));
+    // As on a real node, a plan is the first event of the change.
+    this.on('planChange', async ({ change }: { change: never }) => {
+      for await (const event of this.tellers.get('changeMembers')?.(change) ?? []) {
+        return event instanceof RaftctlError ? event : { event };
+      }
+      return {};
+    });
   }
 
   static async start(id: number): Promise<FakeNode> {
@@ -105,6 +112,7 @@ export class FakeNode {
 
   /** Handles a bootstrap like a fresh node, and stores the spec. */
   acceptBootstrap(): void {
+    this.on('whoAmI', () => WhoAmIResponse.create());
     this.on('prepareBootstrap', ({ nodeId }: PrepareBootstrapRequest) => ({
       nodeId,
       existing: this.bootstrapped,

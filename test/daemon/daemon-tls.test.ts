@@ -96,7 +96,7 @@ describe('with TLS', () => {
     expect(denied.error.code).toBe(status.PERMISSION_DENIED);
     expect(denied.detail).toMatchObject({
       code: 'E_PERMISSION',
-      message: 'raftctl.v1.KvService/Put needs the role operator, and viewer-1 has viewer',
+      message: 'viewer-1 may not write keys: that needs the role operator, and viewer-1 has the role viewer',
       facts: [
         `you are viewer-1: spiffe://raftctl/${testClusterId}/viewer/viewer-1`,
         expect.stringMatching(/^from 127/),

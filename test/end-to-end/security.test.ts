@@ -35,7 +35,7 @@ describe('a cluster with mutual TLS', () => {
     ({ clusterId } = (await raftctl<{ clusterId: string }>(certs, cluster.folder)).data);
     await Promise.all(ids.map((id) => cluster.startNode(id, asNode(id))));
     const members = ids.flatMap((id) => ['--node', `${id}=${cluster.address(id)}`]);
-    const bootstrap = ['cluster', 'bootstrap', ...members, '--cluster-id', clusterId, ...asClient('ops'), '--json'];
+    const bootstrap = ['cluster', 'bootstrap', ...members, ...asClient('ops'), '--json'];
     expect((await raftctl(bootstrap, cluster.folder)).exitCode).toBe(0);
     expect((await run('grafana', 'wait', 'leader', '--timeout', '30s')).exitCode).toBe(0);
   });
@@ -48,7 +48,7 @@ describe('a cluster with mutual TLS', () => {
     expect(denied.exitCode).toBe(4);
     expect(denied.json.errors[0]).toMatchObject({
       code: 'E_PERMISSION',
-      message: 'raftctl.v1.KvService/Put needs the role operator, and grafana has viewer',
+      message: 'grafana may not write keys: that needs the role operator, and grafana has the role viewer',
     });
     expect((await run('ci', 'member', 'remove', '3', '--yes')).exitCode).toBe(4);
     const { data } = await run<{ pair: unknown }>('grafana', 'kv', 'get', 'colour');

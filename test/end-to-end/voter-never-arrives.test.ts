@@ -56,7 +56,7 @@ describe('a new voter that never arrives', () => {
   /** Checks that the change failed before the joint phase, and that the new node is still a learner. */
   async function expectHeld(outcome: { exitCode: number; json: { errors: readonly ErrorDocument[] } }, id: number) {
     const [error] = outcome.json.errors;
-    expect({ exitCode: outcome.exitCode, error }).toMatchObject({ exitCode: 8, error: { code: 'E_PENDING' } });
+    expect({ exitCode: outcome.exitCode, error }).toMatchObject({ exitCode: 1, error: { code: 'E_CHANGE_FAILED' } });
     expect(error?.message).toMatch(new RegExp(`node ${id} has made no progress for \\d+s`));
     expect(await config()).toMatchObject({ joint: false, voters: old, learners: [id] });
     const record = await run<ChangeStatus>('member', 'change', 'status');

@@ -233,7 +233,7 @@ describe('members of a cluster', () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3], { catchUpStallMs: 100 });
     const leader = await cluster.leader();
     const grown = change(leader, { voters: sets([1, 2, 3, 4]), peers: [MemoryCluster.member(4)] });
-    await expect(grown).rejects.toMatchObject({ code: 'E_PENDING', changed: 'yes' });
+    await expect(grown).rejects.toMatchObject({ code: 'E_CHANGE_FAILED', changed: 'yes' });
     expect(leader.node.listMembers().confState).toMatchObject({ voters: [1, 2, 3], learners: [4] });
     expect((await change(leader, { learners: sets([]) })).at(-1)).toMatchObject({ phase: ChangePhase.DONE });
     await put(leader, 'a', '1');

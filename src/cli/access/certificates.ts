@@ -127,7 +127,7 @@ function loadAuthority(certFile: string, keyFile: string, wantedId: string | und
 export async function certsText(data: CertsData, options: TableOptions): Promise<string> {
   const rows = data.files.map(({ identity, cert, key, expires }) => [identity, cert, key, expires.slice(0, 10)]);
   const table = await renderTable(['IDENTITY', 'CERTIFICATE', 'KEY', 'EXPIRES'], rows, options);
-  return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext: raftctl cluster bootstrap --cluster-id ${data.clusterId} …   unless the cluster exists`;
+  return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext: raftctl cluster bootstrap --peer ID=HOST:PORT …   unless the cluster exists`;
 }
 
 /** Writes a token to a new file. The result has the line for the nodes, and never the token itself. */

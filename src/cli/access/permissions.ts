@@ -62,7 +62,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'member diff': 'MemberService/ListMembers',
   'member export': 'MemberService/ListMembers',
   'member list': 'MemberService/ListMembers',
-  'member plan': 'MemberService/ChangeMembers',
+  'member plan': 'MemberService/PlanChange',
   'member promote': 'MemberService/ChangeMembers',
   'member remove': 'MemberService/ChangeMembers',
   'member replace': 'MemberService/ChangeMembers',

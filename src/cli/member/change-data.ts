@@ -162,12 +162,12 @@ export function endOf(record: ChangeRecord): RaftctlError | undefined {
       });
     }
     case 'failed': {
-      const code = record.errorCode === '' ? [] : [`the cause: ${record.errorCode}`];
+      const code = ['', 'E_CHANGE_FAILED'].includes(record.errorCode) ? [] : [`the cause: ${record.errorCode}`];
       const added = record.addedLearners.join(', ');
       return new RaftctlError('E_CHANGE_FAILED', `change ${id} failed: ${record.text}`, {
         facts: added === '' ? code : [`learners that it added and that stay: ${added}`, ...code],
         changed: 'yes',
-        hint: 'fix the cause, and request the change again with another --request-id',
+        hint: 'fix the cause, and request the change again; if you gave a --request-id, use a new one',
       });
     }
     default:
@@ -177,9 +177,10 @@ export function endOf(record: ChangeRecord): RaftctlError | undefined {
 
 /** The error for a change that continues after the command exits. */
 export function stillRunning(id: string, phase: string): RaftctlError {
+  const undo = phase === 'catching-up' ? `, or undo it: raftctl member change abort ${id}` : '';
   return new RaftctlError('E_PENDING', `change ${id} is still running; last seen: ${phase}`, {
     changed: 'unknown',
-    hint: `raftctl member change watch ${id}`,
+    hint: `raftctl member change watch ${id}${undo}`,
   });
 }
 

@@ -25,7 +25,9 @@ export const planFlags = inGroup('CHANGE', {
   'accept-risk': riskFlag({ description: 'id of a check that may fail', helpValue: 'CHECK' }),
   'if-config-index': numberFlag({ description: 'refuse unless the configuration has this index', min: 1 }),
   'max-lag': numberFlag({ description: 'most entries that a learner may lag when it is promoted', min: 1 }),
-  stall: durationFlag({ description: 'fail if a new voter makes no progress for this long' }),
+  stall: durationFlag({
+    description: 'fail if a new voter makes no progress for this long [default: 30s, once it has answered]',
+  }),
   'leader-after': idFlag({ description: 'the voter that leads after the change' }),
   reason: Flags.string({ description: 'reason, for the audit log', helpValue: 'TEXT' }),
   'request-id': requestIdFlag({ description: 'idempotency key, 1 to 64 bytes: a retry with it is not applied twice' }),
@@ -93,6 +95,7 @@ export function toRequest(target: ChangeTarget, flags: PlanFlagValues, dryRun: b
     acceptRisks: flags['accept-risk'] ?? [],
     leaderAfter: flags['leader-after'],
     stallMs: flags.stall,
+    waitForStart: flags.stall === undefined,
     promotion: promotion && { ...promotion, when: whenNumbers[promotion.when] },
     maxRounds: flags['max-rounds'],
     keepSpare: flags['keep-spare'] || undefined,

@@ -8,6 +8,8 @@ export interface Joiner {
   readonly id?: number | undefined;
   readonly name?: string | undefined;
   readonly zone?: string | undefined;
+  /** Id of the member that it replaces. The two may have the same address. */
+  readonly replaces?: number | undefined;
 }
 
 /**
@@ -21,15 +23,18 @@ export async function resolveJoiner(
   log: (line: string) => void,
 ): Promise<Member> {
   const { address, zone } = given;
-  const status = given.id === undefined ? await statusIfUp(client, address) : undefined;
-  const known = current.members.find((member) => member.address === address);
-  const id = given.id ?? status?.id ?? known?.id ?? freshId(current);
-  if (given.id === undefined && status === undefined && known === undefined) {
-    const seeds = current.members.map((member) => member.address).slice(0, 3);
+  const status = await statusIfUp(client, address);
+  const others = current.members.filter((member) => member.id !== given.replaces);
+  const id = given.id ?? status?.id ?? others.find((member) => member.address === address)?.id ?? freshId(current);
+  const known = current.members.find((member) => member.id === id);
+  if (status === undefined && known?.instance === undefined) {
+    const seeds = others.map((member) => member.address).filter((seed) => seed !== address);
+    const join = seeds.length === 0 ? '' : ` --join ${seeds.slice(0, 3).join(',')}`;
     log(`no node answers at ${address} yet; the id is ${id}. Start it with:`);
-    log(`  raftctl node start --id ${id} --data-dir DIR --listen ${address} --join ${seeds.join(',')}`);
+    log(`  raftctl node start --id ${id} --data-dir DIR --listen ${address}${join}`);
   }
-  const name = given.name ?? status?.name ?? '';
+  // A member keeps its name, so that a repeated command makes the same request after the node has started.
+  const name = given.name ?? (known === undefined ? status?.name : undefined) ?? '';
   return { id, name, address, addedIndex: 0, ...(zone === undefined ? {} : { zone }) };
 }
 

@@ -70,6 +70,7 @@ export function plannedRequest({ request, configIndex, planHash }: PlanFile, by:
     peers: peers.map(({ zone, ...peer }) => ({ ...peer, addedIndex: 0, ...(zone === null ? {} : { zone }) })),
     leaderAfter: leaderAfter ?? undefined,
     stallMs: stallMs ?? undefined,
+    waitForStart: stallMs === null,
     maxRounds: maxRounds ?? undefined,
     promotion: promotion ?? undefined,
     keepSpare: keepSpare || undefined,

@@ -111,8 +111,8 @@ export function addition(current: ListMembersResponse, member: Member, asVoter: 
 }
 
 /**
- * Replaces a member with a new node. With `keepOld`, the old member stays as a learner.
- * @throws RaftctlError E_NOT_FOUND if the old node is not a member, E_CONFLICT if the new node is one
+ * Replaces a member with a new node or a learner. With `keepOld`, the old member stays as a learner.
+ * @throws RaftctlError E_NOT_FOUND if the old node is not a member, E_CONFLICT if the new node is a voter
  */
 export function replacement(current: ListMembersResponse, old: number, member: Member, keepOld: boolean): ChangeTarget {
   requireMembers(current, [old]);
@@ -121,14 +121,13 @@ export function replacement(current: ListMembersResponse, old: number, member: M
       hint: 'start a node under a new id, and name its address: raftctl node start --help',
     });
   }
-  if (current.members.some(({ id }) => id === member.id)) {
-    const promote = votersOf(current).includes(member.id) ? '' : `raftctl member promote ${member.id} && `;
-    throw new RaftctlError('E_CONFLICT', `node ${member.id} is a member already: it cannot take the place of ${old}`, {
-      hint: `${promote}raftctl member remove ${old}`,
+  if (votersOf(current).includes(member.id)) {
+    throw new RaftctlError('E_CONFLICT', `node ${member.id} is a voter already: it cannot take the place of ${old}`, {
+      hint: `raftctl member remove ${old}`,
     });
   }
   const swapped = (set: readonly number[]) => set.map((id) => (id === old ? member.id : id));
-  const learners = swapped(learnersOf(current));
+  const learners = swapped(learnersOf(current).filter((id) => id !== member.id));
   return {
     voters: { ids: swapped(votersOf(current)) },
     learners: { ids: keepOld ? [...learners, old] : learners },
@@ -196,7 +195,7 @@ export async function plannedTarget(client: Client, flags: TargetFlagValues, log
   if (promote !== undefined) return promotion(current, promote);
   if (demote !== undefined) return demotion(current, demote);
   if (remove !== undefined) return removal(current, remove);
-  const joiner = await resolveJoiner(client, add ?? flags.with!, current, log);
+  const joiner = await resolveJoiner(client, add ?? { ...flags.with!, replaces: replace }, current, log);
   if (replace !== undefined) return replacement(current, replace, joiner, flags['keep-old-as-learner']);
   return addition(current, joiner, flags.voter && !flags['keep-spare']);
 }

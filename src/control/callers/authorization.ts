@@ -32,17 +32,33 @@ export function authorize(path: string, call: IncomingCall, callers: Callers): {
   }
 }
 
+/** The methods that need more than the role viewer, in plain words. The first match counts. */
+const actions: readonly (readonly [path: RegExp, action: string])[] = [
+  [/Bootstrap$/, 'bootstrap a cluster'],
+  [/BeginStateHash$/, 'verify the cluster'],
+  [/MemberService/, 'change members'],
+  [/LeaderService/, 'move the leadership'],
+  [/SetElections$/, 'pause or resume elections'],
+  [/NodeService/, 'drain or undrain nodes'],
+  [/SnapshotService/, 'take or save snapshots'],
+  [/KvService/, 'write keys'],
+  [/ProposalService|RegisterService/, 'write data'],
+];
+
 function permissionError(path: string, { name, role, identity, from }: Caller): RaftctlError {
   const permission = permissionOf(path);
+  const method = path.slice(1);
   const facts = [`you are ${name}: ${identity}`, ...(role === undefined ? [] : [`from ${from}`])];
-  const denied = (why: string, more?: { hint: string }) =>
-    new RaftctlError('E_PERMISSION', `${path.slice(1)} ${why}`, { facts, ...more });
-  if (permission === undefined) return denied('is not allowed for any role');
-  if (permission === 'node') return denied('is only for the nodes of the cluster');
-  if (role !== undefined) {
-    return denied(`needs the role ${permission}, and ${name} has ${role}`, { hint: 'raftctl auth can-i --list' });
+  const denied = (message: string, hint?: string) => new RaftctlError('E_PERMISSION', message, { facts, hint });
+  if (permission === undefined) return denied(`${method} is not allowed for any role`);
+  if (permission === 'node') return denied(`${method} is only for the nodes of the cluster`);
+  if (role === undefined) {
+    return denied(
+      `this needs ${permission === 'known' ? 'a role' : `the role ${permission}`}, and you sent no credentials`,
+      'use a certificate (--cert FILE --key FILE) or a token (--token-file FILE)',
+    );
   }
-  return denied(`needs the role ${permission}, and you sent no credentials`, {
-    hint: 'use a certificate (--cert FILE --key FILE) or a token (--token-file FILE)',
-  });
+  const action = permission === 'viewer' ? 'read' : actions.find(([pattern]) => pattern.test(path))?.[1];
+  const why = `that needs the role ${permission}, and ${name} has the role ${role}`;
+  return denied(`${name} may not ${action ?? `call ${method}`}: ${why}`, 'raftctl auth can-i --list');
 }

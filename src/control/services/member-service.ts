@@ -11,6 +11,7 @@ import {
 import type { NodeApi } from '../../node/api.js';
 import { type AuditTrail, authorOf } from '../callers/audit-trail.js';
 import { auditedChange, describeChange, describeUpdate } from '../callers/member-audit.js';
+import { overloaded } from '../error-status.js';
 import {
   badField,
   checkBytes,
@@ -27,13 +28,28 @@ import { type Handlers, read, stream, unary, watch } from '../server/handler.js'
 
 const requestIdBytesMax = 64;
 const reasonBytesMax = 1024;
+const risksMax = 64;
+const planPauseFactor = 19;
+/** A plan may also take long because it waits for a new leader. */
+const planPauseMsMax = 2000;
 const abilitiesMax = 256;
 const certificateNameBytesMax = 512;
 
 /** Members and membership changes. */
 export function memberService(node: NodeApi, trail: AuditTrail): Handlers<MemberServiceService> {
+  const throttle = planThrottle();
   return {
     listMembers: read(() => ({ clusterId: node.status().clusterId, ...node.listMembers() })),
+    planChange: unary('reads', ({ change }, call) => {
+      const plan = async () => {
+        const request = { ...requirePresent('change', change), dryRun: true };
+        checkChange(request);
+        let event: ChangeMembersResponse | undefined;
+        for await (const planned of node.changeMembers(request, call)) event ??= planned;
+        return { event };
+      };
+      return call.rank === 'admin' ? plan() : throttle(plan);
+    }),
     changeMembers: stream('changes', async (request, call) => {
       let last: ChangeMembersResponse | undefined;
       checkChange(request);
@@ -86,6 +102,22 @@ export function memberService(node: NodeApi, trail: AuditTrail): Handlers<Member
   };
 }
 
+/** Runs one plan at a time, and pauses after it. Plans for many voters are costly, and get 5 % of the leader's time. */
+function planThrottle() {
+  let nextMs = 0;
+  return async <Result>(plan: () => Promise<Result>): Promise<Result> => {
+    const startMs = performance.now();
+    if (startMs < nextMs) throw overloaded('this node is busy with other plans');
+    nextMs = Number.POSITIVE_INFINITY;
+    try {
+      return await plan();
+    } finally {
+      const endMs = performance.now();
+      nextMs = endMs + Math.min((endMs - startMs) * planPauseFactor, planPauseMsMax);
+    }
+  };
+}
+
 /** Replaces the name that the request claims with the one for the record. */
 function signed<Request extends { by?: string | undefined }>(request: Request, call: Call): Request {
   return { ...request, by: authorOf(call, request.by) };
@@ -101,6 +133,7 @@ function checkChange(request: ChangeMembersRequest): void {
   checkMembers('peers', request.peers);
   checkBytes('request_id', request.requestId, requestIdBytesMax);
   checkBytes('reason', request.reason, reasonBytesMax);
+  if (request.acceptRisks.length > risksMax) throw badField('accept_risks', `must be at most ${risksMax}`);
   for (const risk of request.acceptRisks) checkName('accept_risks', risk);
   if (request.maxRounds === 0) throw badField('max_rounds', 'must be 1 or more');
   if (request.promotion !== undefined) checkPromotion(request.promotion);

@@ -131,9 +131,9 @@ function readPage(node: NodeApi, from: number, to: number, entriesMax: number): 
 const methodsMax = 200;
 
 /** The identity and permissions of the caller. */
-export function authService(node: NodeApi): Handlers<AuthServiceService> {
+export function authService(node: NodeApi, clusterId: string | undefined): Handlers<AuthServiceService> {
   return {
-    whoAmI: read((_, { caller }) => ({ ...caller, nodeId: node.id, role: caller.role ?? '' })),
+    whoAmI: read((_, { caller }) => ({ ...caller, clusterId, nodeId: node.id, role: caller.role ?? '' })),
     canI: read(({ methods }, { caller }) => {
       if (methods.length > methodsMax) throw badField('methods', `must be at most ${methodsMax}`);
       return {

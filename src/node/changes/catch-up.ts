@@ -105,7 +105,9 @@ export class CatchUpWatch {
       node = { ...node, ...round, rounds: node.rounds + 1, lastRoundMs: now - node.roundBeganAtMs };
     }
     const reached = match + (transfer?.sent ?? 0);
-    if (reached !== node.reached) node = { ...node, reached, movedAtMs: now };
+    const isAbsent = reached === 0 && this.required.includes(id) && !this.context.linkTo(id)?.connected;
+    if (reached !== node.reached || (isAbsent && this.record.request?.waitForStart))
+      node = { ...node, reached, movedAtMs: now };
     if (now - node.sample.atMs >= SAMPLE_MS) {
       node.rate = Math.max(0, ((node.sample.lag - lag) * 1000) / (now - node.sample.atMs));
       node.sample = { lag, atMs: now };

@@ -49,7 +49,7 @@ export class MembershipChanges {
   /**
    * Plans a change. Unless it is a dry run, begins it and streams its events.
    * @throws RaftctlError E_NOT_LEADER, E_USAGE, E_CONFLICT, E_CHANGE_RUNNING, E_REFUSED before anything is changed;
-   * E_PENDING if a new voter did not catch up; E_OUTCOME_UNKNOWN if the leadership was lost
+   * E_CHANGE_FAILED if a new voter did not catch up; E_OUTCOME_UNKNOWN if the leadership was lost
    */
   async *change(request: ChangeMembersRequest, call: CallOptions = {}): ChangeStream {
     const { context, records, events } = this;

@@ -113,11 +113,11 @@ export class ChangeEvents {
   }
 }
 
-function failureOf({ id, errorCode, text, addedLearners: [learner] }: ChangeRecord): RaftctlError {
+function failureOf({ id, errorCode, text, addedLearners }: ChangeRecord): RaftctlError {
   const code = Object.hasOwn(errorCodes, errorCode) ? (errorCode as ErrorCode) : 'E_INTERNAL';
   const hint =
-    learner === undefined
-      ? `raftctl member change status ${id}`
-      : `fix the node and run the command again, or remove it: raftctl member remove ${learner}`;
+    addedLearners.length === 0
+      ? `fix the cause and run the command again; for details: raftctl member change status ${id}`
+      : `fix the node and run the command again, or undo it: raftctl member remove ${addedLearners.join(' ')}`;
   return new RaftctlError(code, text, { changed: 'yes', hint });
 }

@@ -132,7 +132,7 @@ class ChangeRun {
     const isForNodes = step.for === 'catching-up' || step.for === 'majority';
     const failure = isForNodes ? this.watch(record).failure() : undefined;
     if (failure !== undefined) {
-      this.end(ChangeResult.FAILED, 'E_PENDING', failure);
+      this.end(ChangeResult.FAILED, 'E_CHANGE_FAILED', failure);
       return;
     }
     this.waitingSinceMs ??= options.clock();
@@ -163,7 +163,11 @@ class ChangeRun {
     this.reportedAtMs = now;
     if (isForNodes || step.for === 'promotion') {
       const { all, behind } = this.watch(record).poll();
-      const text = isForNodes ? `waiting for ${behind.map(({ id }) => id).join(', ')}` : step.text;
+      const nodes = behind.map(({ id }) => {
+        const link = this.context.linkTo(id);
+        return link?.error && !link.connected ? `${id} (${link.error})` : id;
+      });
+      const text = isForNodes ? `waiting for ${nodes.join(', ')}` : step.text;
       this.events.publishProgress(record, { text, catchUp: all });
     } else {
       this.events.publishProgress(record, { text: step.text, quorums: quorumAcks(this.context) });

@@ -29,7 +29,8 @@ export function requireNoChange(running: ChangeRecord | undefined, jointCode: Er
     const hint = `raftctl member change status ${id}, or undo it: raftctl member change abort ${id}`;
     throw new RaftctlError('E_CHANGE_RUNNING', `${message}: ${running.text}`, { hint });
   }
-  throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}` });
+  const undo = running.phase === ChangePhase.CATCHING_UP ? `, or undo it: raftctl member change abort ${id}` : '';
+  throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}${undo}` });
 }
 
 /** Refuses a leadership transfer during a change, unless the change is only waiting for promotion. */

@@ -139,7 +139,7 @@ describe('a new node that is slower than the writes', () => {
     await cluster.until(() => leader.node.getChange(id).stillMs > 2 * electionTimeoutMs || undefined);
     await cluster.start(4);
     const change = await ended(cluster, id);
-    expect(change).toMatchObject({ result: ChangeResult.FAILED, errorCode: 'E_PENDING' });
+    expect(change).toMatchObject({ result: ChangeResult.FAILED, errorCode: 'E_CHANGE_FAILED' });
     expect(change.text).toMatch(
       /^node 4 is not ready after 1 rounds? of catching up, .*; it stays a learner and does not vote$/,
     );

@@ -33,7 +33,7 @@ describe('records of changes', () => {
     const leader = await cluster.leader();
     await change(leader, { learners: sets(4), peers: peers(4), reason: 'growth', by: 'ann@ops' });
     await expect(change(leader, { voters: sets(1, 2, 3, 5), peers: peers(5), stallMs: 20 })).rejects.toMatchObject({
-      code: 'E_PENDING',
+      code: 'E_CHANGE_FAILED',
     });
     await change(leader, { learners: sets(4) });
     await leader.node.triggerSnapshot(0);

@@ -174,14 +174,14 @@ describe('a new voter that stalls', () => {
     const leader = await cluster.leader();
     const wanted = { requestId: 'slow', voters: sets(1, 2, 3, 4), peers: peers(4), stallMs: 50 };
     const error = {
-      code: 'E_PENDING',
+      code: 'E_CHANGE_FAILED',
       changed: 'yes',
       message: 'node 4 has made no progress for 0s (node 4: cut); it stays a learner and does not vote',
     };
     await expect(change(leader, wanted)).rejects.toMatchObject(error);
     expect(shape(leader)).toBe('123//4/');
     expect(leader.node.getChange('slow')).toMatchObject({
-      change: { result: ChangeResult.FAILED, errorCode: 'E_PENDING', addedLearners: [4] },
+      change: { result: ChangeResult.FAILED, errorCode: 'E_CHANGE_FAILED', addedLearners: [4] },
     });
     await expect(change(leader, wanted)).rejects.toMatchObject(error);
     await cluster.start(4);
