@@ -97,7 +97,7 @@ function quorum(voters: readonly number[]): string {
  * The leader after the change: the requested one or, if the leader leaves the voters, the eligible voter with the least
  * lag and then the lowest id. Undefined if the leader stays, or if no voter can take over.
  */
-export function successor({ facts, request, now, target, changes }: CheckInput): number | undefined {
+export function successor({ facts, request, now, target, changes, awaited }: CheckInput): number | undefined {
   const { leader, live, said } = facts;
   if (leader === 0) return undefined;
   if (request.leaderAfter !== undefined) return request.leaderAfter === leader ? undefined : request.leaderAfter;
@@ -105,7 +105,7 @@ export function successor({ facts, request, now, target, changes }: CheckInput):
   const lag = (id: number) => lagOf(facts, id) ?? Number.MAX_SAFE_INTEGER;
   // New voters can take over in a joint configuration, but not before a simple change.
   const able = (id: number) =>
-    changes.joint ? live.has(id) || !memberIds(now).includes(id) : live.has(id) && now.voters.includes(id);
+    changes.joint ? live.has(id) || awaited.includes(id) : live.has(id) && now.voters.includes(id);
   const willing = (id: number) => said.get(id)?.declinesLeadership !== true;
   return target.voters.filter((id) => able(id) && willing(id)).sort((a, b) => lag(a) - lag(b) || a - b)[0];
 }

@@ -7,7 +7,7 @@ import type { TargetSets } from './target.js';
 /** Tolerance of a configuration whose writes have stopped. */
 export const STOPPED = -1;
 /** The minimal cuts of a half are complete up to this number of live voters. A larger half gets a sample. */
-const COMPLETE_VOTERS_MAX = 15;
+const COMPLETE_VOTERS_MAX = 13;
 const SAMPLED_CUTS_MAX = 100;
 
 /** Voters whose majority is needed, for each half of a configuration. A half without voters needs nothing. */

@@ -23,22 +23,20 @@ beforeEach(() => {
 });
 afterEach(() => vi.unstubAllEnvs());
 
-test('a hint that would go to the exported cluster gets one note about -e', async () => {
+test('a hint repeats the typed cluster, and a report gets one note about it', async () => {
   const nodes = await startTrio();
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
   nodes[0].on('get', () => {
     return new RaftctlError('E_NOT_FOUND', 'not found', { hint: 'raftctl kv list' });
   });
-  const advice = async (address: string) => {
-    const { stderr } = await runCommand(KvGet, 'kv:get', ['key', '-e', address, '--timeout', '2s']);
-    return stderr.split('\n').filter((line) => line.includes('to the commands above'));
-  };
   const { address } = nodes[0];
-  expect(await advice(address)).toEqual([]);
   vi.stubEnv('RAFTCTL_ENDPOINTS', '127.0.0.1:2');
-  expect(await advice(address)).toEqual([`add -e ${address} to the commands above: without it they go to 127.0.0.1:2`]);
-  // The hint for a refused connection only points to the help.
-  expect(await advice('127.0.0.1:1')).toEqual([]);
+  const { stderr } = await runCommand(KvGet, 'kv:get', ['key', '-e', address, '--insecure']);
+  expect(stderr).toContain(`hint: raftctl kv list -e ${address} --insecure\n`);
+  expect(stderr).not.toContain('commands above');
+  nodes[2].stop();
+  const report = await runCommand(Status, 'status', ['-e', address]);
+  expect(report.stderr).toContain(`add -e ${address} to the commands above: without it they go to 127.0.0.1:2`);
 });
 
 describe('every command that fails ends the same in text and in JSON', () => {

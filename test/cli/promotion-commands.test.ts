@@ -67,7 +67,7 @@ describe('a new voter', () => {
     expect(sent()?.keepSpare).toBeUndefined();
     expect(run.exitCode).toBe(0);
     expect(documentOf(run).data).toMatchObject({ id: changeId, phase: 'ready' });
-    expect(run.stderr).toContain('to continue: raftctl member promote 4\nto roll back: raftctl member change abort');
+    expect(run.stderr).toMatch(/to continue: raftctl member promote 4.*\nto roll back: raftctl member change abort/);
   });
 
   test('can wait until a voter has been down for a given time', async () => {

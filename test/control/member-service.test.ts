@@ -1,5 +1,6 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
 import { Callers, TokenTable } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
@@ -34,4 +35,35 @@ test('the author of a change is the owner of the token, whatever the request cla
 
 test('without credentials, the author of a change comes from the request', async () => {
   expect(await askedBy(new Callers({ wallClock: Date.now }))).toBe('root@vm (not verified)');
+});
+
+test('the plans of a viewer are dry runs, one at a time, and do not hold up an admin', async () => {
+  const [viewer, admin] = [newToken(), newToken()];
+  const book = TokenTable.parse(`${tokenLine('viewer', 'v', viewer)}\n${tokenLine('admin', 'a', admin)}`, 'tokens');
+  const node = new FakeNode();
+  const { changeMembers } = node;
+  const [asked, planned] = [deferred<ChangeMembersRequest>(), deferred<void>()];
+  node.changeMembers = async function* (request) {
+    node.changeMembers = changeMembers;
+    asked.resolve(request);
+    await planned.promise;
+    yield* changeMembers(request);
+  };
+  control = await ControlServer.start(node, { callers: new Callers({ wallClock: Date.now, tokens: () => book }) });
+  const plan = (token: string, ids = [1, 2]) =>
+    new Promise((resolve) => {
+      const metadata = new Metadata();
+      metadata.set('authorization', `Bearer ${token}`);
+      const change = ChangeMembersRequest.fromPartial({ voters: { ids }, dryRun: false });
+      control.client(MemberServiceClient).planChange({ change }, metadata, (error) => resolve(error?.details ?? 'ok'));
+    });
+
+  const first = plan(viewer);
+  expect(await asked.promise).toMatchObject({ dryRun: true });
+  expect(await plan(viewer)).toContain('busy with other plans');
+  expect(await plan(admin)).toBe('ok');
+  planned.resolve();
+  expect(await first).toBe('ok');
+  const crowd = Array.from({ length: 5000 }, (_, at) => at + 1);
+  await expect.poll(() => plan(viewer, crowd)).toContain('at most 256');
 });

@@ -50,6 +50,8 @@ describe('a cluster with mutual TLS', () => {
       code: 'E_PERMISSION',
       message: 'grafana may not write keys: that needs the role operator, and grafana has the role viewer',
     });
+    expect((await run('grafana', 'member', 'remove', '3', '--dry-run')).exitCode).toBe(0);
+    expect((await run('grafana', 'member', 'plan', '--remove', '3')).exitCode).toBe(0);
     expect((await run('ci', 'member', 'remove', '3', '--yes')).exitCode).toBe(4);
     const { data } = await run<{ pair: unknown }>('grafana', 'kv', 'get', 'colour');
     expect(JSON.stringify(data)).toContain('green');

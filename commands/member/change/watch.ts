@@ -31,6 +31,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
       wait: true,
       waitTimeoutMs: this.flags['wait-timeout'],
       restsIn: [],
+      suggest: this.suggest,
       emit: this.emit,
     });
     const { data, end } = await fetchChange(client, before.id);

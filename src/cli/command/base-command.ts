@@ -19,6 +19,7 @@ import {
 import { errorText, toRaftctlError, withRecoveryHint } from './errors.js';
 import { type IdOf, parseId } from './flag-values.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
+import { lacksConnection, typedConnection, withConnection } from './hints.js';
 import { isNodeName, type KnownNodes, resolveNode } from './node-names.js';
 
 /** The result of a command, in every output format. */
@@ -64,7 +65,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   protected resultStream: NodeJS.WritableStream = process.stdout;
   protected source: Source | undefined;
   protected cluster: ClusterIdentity | undefined;
-  /** Whether the output suggested commands to type next. */
+  /** Whether the output suggested commands that do not name their cluster. */
   protected hasShownCommands = false;
   #errorStyle: Style = plainStyle;
   #failure: RaftctlError | undefined;
@@ -129,8 +130,11 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   /** Prints a line on stderr, unless `-q` is given. */
   protected readonly progress = (line: string): void => {
-    if (!this.quiet) process.stderr.write(`${line}\n`);
+    if (!this.quiet) process.stderr.write(`${this.suggest(line)}\n`);
   };
+
+  /** Adds the typed connection flags to the commands in a piece of advice. */
+  protected readonly suggest = (advice: string): string => withConnection(advice, typedConnection(this.raw));
 
   /** Prints an intermediate document, if the format is `ndjson`. */
   protected readonly emit = async (document: unknown): Promise<void> => {
@@ -187,7 +191,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     } else {
       const text = await this.#textOf(output);
       if (text !== '') this.resultStream.write(`${text}\n`);
-      this.hasShownCommands ||= commandPattern.test(text);
+      this.hasShownCommands ||= lacksConnection(text);
     }
     if (failure !== undefined && !this.#isFailureInOutput) this.#explain(failure);
   }
@@ -208,17 +212,17 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   /** Prints an error on stderr. If a document has the details, the first line is enough. */
   #explain(error: RaftctlError): void {
-    const whole = errorText(error, this.#errorStyle, this.mutating);
-    this.hasShownCommands ||= commandPattern.test(whole) && !isDocument(this.format);
+    const whole = errorText(
+      error.with({ hint: error.hint && this.suggest(error.hint) }),
+      this.#errorStyle,
+      this.mutating,
+    );
+    this.hasShownCommands ||= lacksConnection(whole) && !isDocument(this.format);
     process.stderr.write(
       `${isDocument(this.format) ? `${this.#errorStyle.red('error:')} ${escapeControl(error.message)}` : whole}\n`,
     );
   }
 }
-
-/** A suggested command that talks to a cluster, and does not say which one. */
-const commandPattern =
-  /\braftctl (?!help|node start|offline|certs|auth token)[a-z](?![^;\n]* (--help|-e|--endpoints)\b)/;
 
 type Values = Record<string, unknown>;
 

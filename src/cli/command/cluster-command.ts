@@ -2,13 +2,14 @@ import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
-import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
+import { fitMessage } from '../terminal/table.js';
 import { BaseCommand } from './base-command.js';
 import { type ChosenCluster, type ConnectionFlags, chooseCluster, localUser, toClientOptions } from './connection.js';
 import type { Context } from './contexts.js';
 import { identityOf, sourceOf } from './documents.js';
 import { clusterVariables, connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
+import { typedConnection } from './hints.js';
 import type { KnownNodes } from './node-names.js';
 
 /** Base class of commands that talk to a cluster. It chooses the cluster, and opens and closes the clients. */
@@ -56,7 +57,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
       onRetry,
     });
     this.#client = client;
-    if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(client)));
+    if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(client, this.suggest)));
     this.#cleanUps.push(() => client.close());
     return client;
   }
@@ -111,15 +112,16 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }
   }
 
-  /** Warns if the suggested commands would reach another cluster, because the default is not the one that was typed. */
+  /** Reports on stdout are not rewritten. This says so if their commands would reach another cluster, or none. */
   async #warnOfDefaultCluster(): Promise<void> {
     if (!this.hasShownCommands || this.#cluster === undefined) return;
-    const { endpoints, context } = this.#cluster;
+    const { endpoints } = this.#cluster;
+    const typed = typedConnection(this.raw);
     const untyped = await chooseCluster({}).catch(() => undefined);
-    if (untyped === undefined || untyped.endpoints.some((endpoint) => endpoints.includes(endpoint))) return;
-    const typed = context === undefined ? `-e ${endpoints.join(',')}` : `--context ${shellWord(context.name)}`;
-    const other = untyped.context === undefined ? untyped.endpoints.join(', ') : `context ${untyped.context.name}`;
-    this.progress(escapeControl(`add ${typed} to the commands above: without it they go to ${other}`));
+    if (typed === '' || untyped?.endpoints.some((endpoint) => endpoints.includes(endpoint))) return;
+    const other = untyped?.context === undefined ? untyped?.endpoints.join(', ') : `context ${untyped.context.name}`;
+    const otherwise = other === undefined ? '' : `: without it they go to ${escapeControl(other)}`;
+    this.progress(fitMessage(`add ${typed} to the commands above${otherwise}`, 2));
   }
 
   /** Asks all nodes, and records the source and the cluster for the document. */
@@ -168,10 +170,10 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 }
 
-function reportUnanswered({ unanswered }: Client): void {
+function reportUnanswered({ unanswered }: Client, suggest: (hint: string) => string): void {
   for (const { hint } of unanswered) {
     process.stderr.write('interrupted: sent the change, and has no answer yet — it may or may not be applied\n');
-    if (hint !== undefined) process.stderr.write(`hint: ${escapeControl(hint)}\n`);
+    if (hint !== undefined) process.stderr.write(`hint: ${escapeControl(suggest(hint))}\n`);
   }
 }
 

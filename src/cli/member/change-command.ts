@@ -97,6 +97,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends ClusterCom
       wait: flags.wait && flags['wait-timeout'] > 0,
       waitTimeoutMs: flags['wait-timeout'] || beginTimeoutMs,
       restsIn: restingPhases(request),
+      suggest: this.suggest,
       emit: this.emit,
       onPlan: (made) => this.#warn(made, request.dryRun),
     });

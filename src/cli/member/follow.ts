@@ -19,6 +19,8 @@ interface FollowOptions {
   /** Phases in which the change waits for the operator or for a voter to fail. */
   readonly restsIn: readonly string[];
   readonly emit: (document: unknown) => Promise<void>;
+  /** Adds the connection flags to a command. */
+  readonly suggest: (command: string) => string;
   readonly onPlan?: (plan: ChangePlan) => void;
 }
 
@@ -36,7 +38,8 @@ export async function followChange(
   const detach = () => {
     report.end();
     const id = last?.changeId || options.id;
-    process.stderr.write(`\ndetached: the change continues. Re-attach with: raftctl member change watch ${id}\n`);
+    const next = options.suggest(`raftctl member change watch ${id}`);
+    process.stderr.write(`\ndetached: the change continues.\nRe-attach with: ${next}\n`);
     process.exit(INTERRUPTED_EXIT);
   };
   process.once('SIGINT', detach);

@@ -28,7 +28,8 @@ import { type Handlers, read, stream, unary, watch } from '../server/handler.js'
 
 const requestIdBytesMax = 64;
 const reasonBytesMax = 1024;
-const risksMax = 64;
+/** Bounds the work of checking a request. The planner has the exact limit for members. */
+const listItemsMax = 256;
 const planPauseFactor = 19;
 /** A plan may also take long because it waits for a new leader. */
 const planPauseMsMax = 2000;
@@ -128,12 +129,16 @@ function checkChange(request: ChangeMembersRequest): void {
   if (request.voters === undefined && request.learners === undefined && request.peers.length === 0) {
     throw badField('voters', 'or learners must be given');
   }
+  const { voters, learners, peers, acceptRisks } = request;
+  const lists = { voters: voters?.ids, learners: learners?.ids, peers, accept_risks: acceptRisks };
+  for (const [field, list = []] of Object.entries(lists)) {
+    if (list.length > listItemsMax) throw badField(field, `must be at most ${listItemsMax}`);
+  }
   checkNodeIds('voters and learners', [...(request.voters?.ids ?? []), ...(request.learners?.ids ?? [])]);
   if (request.voters?.ids.length === 0) throw badField('voters', 'must name a node');
   checkMembers('peers', request.peers);
   checkBytes('request_id', request.requestId, requestIdBytesMax);
   checkBytes('reason', request.reason, reasonBytesMax);
-  if (request.acceptRisks.length > risksMax) throw badField('accept_risks', `must be at most ${risksMax}`);
   for (const risk of request.acceptRisks) checkName('accept_risks', risk);
   if (request.maxRounds === 0) throw badField('max_rounds', 'must be 1 or more');
   if (request.promotion !== undefined) checkPromotion(request.promotion);

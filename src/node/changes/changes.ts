@@ -14,7 +14,16 @@ import { AppliedChanges } from './applied-changes.js';
 import { ChangeEvents, type ChangeStream } from './events.js';
 import { ChangeExecutor } from './executor.js';
 import { OperatorSteps } from './operator-steps.js';
-import { answersRequest, newChange, planHash, planningFacts, planOf, requirePlan, sameChange } from './planning.js';
+import {
+  answersRequest,
+  asRepeat,
+  newChange,
+  planHash,
+  planningFacts,
+  planOf,
+  requirePlan,
+  sameChange,
+} from './planning.js';
 import { isPaused, requireNoChange, waitLimits } from './refusals.js';
 import { situationOf } from './situation.js';
 
@@ -65,7 +74,8 @@ export class MembershipChanges {
       return;
     }
     // Nothing is awaited from here to the proposal, so the checks still hold when it is made.
-    const planned = planChange(planningFacts(context, this.announcements, records.running?.id ?? ''), request);
+    const facts = planningFacts(context, this.announcements, records.running?.id ?? '');
+    const planned = planChange(facts, asRepeat(request, records.list(1)[0]));
     const plan = { ...planned.plan, changeId: id, hash: planHash(planned.plan) };
     const first = events.planned(plan, planned.unchanged);
     requirePlan(request, plan);

@@ -7,7 +7,7 @@ import {
   ChangePlan,
   ChangeRecord,
   ChangeResult,
-  type Member,
+  Member,
 } from '../../gen/raftctl/v1/member.js';
 import {
   type PlannedChange,
@@ -16,6 +16,7 @@ import {
   sameSets,
   settledSets,
   wantedSets,
+  wayOf,
 } from '../../membership/index.js';
 import type { Configuration } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -141,6 +142,18 @@ export function answersRequest(record: ChangeRecord, request: ChangeMembersReque
   if (isRunning(record)) return ifConfigIndex === 0 || isConcurrent;
   const isInForce = record.result === ChangeResult.DONE && record.configIndex === now.configIndex;
   return isInForce && isConcurrent && ifConfigIndex !== now.configIndex;
+}
+
+/**
+ * If a request repeats a failed change, names the new voters as peers, so that the plan waits for them again. A request
+ * for a certain configuration, such as a plain promotion, is left as it is.
+ */
+export function asRepeat(request: ChangeMembersRequest, newest: ChangeRecord | undefined): ChangeMembersRequest {
+  if (newest?.result !== ChangeResult.FAILED || request.ifConfigIndex !== 0 || !hasSameTarget(newest, request)) {
+    return request;
+  }
+  const unnamed = wayOf(newest).catchUp.filter((id) => !request.peers.some((peer) => peer.id === id));
+  return { ...request, peers: [...request.peers, ...unnamed.map((id) => Member.fromPartial({ id }))] };
 }
 
 /** Whether a request leads to the same members as a change, with the same options. */

@@ -1,0 +1,40 @@
+import type { Interfaces } from '@oclif/core';
+import { verbMethods } from '../access/permissions.js';
+import { shellWord } from '../terminal/shell.js';
+import { escapeControl } from '../terminal/style.js';
+import { commandPattern } from '../terminal/table.js';
+import { clusterVariables } from './flags.js';
+
+/** The typed flags that choose the cluster and identify the caller, quoted for a shell. Empty if there are none. */
+export function typedConnection(tokens: Interfaces.ParserOutput['raw']): string {
+  const words = tokens.flatMap((token) => {
+    if (token.type !== 'flag') return [];
+    if (token.flag === 'insecure') return '--insecure';
+    if (!Object.hasOwn(clusterVariables, token.flag)) return [];
+    return [token.flag === 'endpoints' ? '-e' : `--${token.flag}`, shellWord(token.input)];
+  });
+  return escapeControl(words.join(' '));
+}
+
+/**
+ * Adds the flags to the commands in a text, so that they reach the same cluster when they are typed.
+ * @param text advice of raftctl; stored data must not be rewritten
+ * @param connection the result of `typedConnection`
+ */
+export function withConnection(text: string, connection: string): string {
+  if (connection === '') return text;
+  return text.replace(commandPattern, (command) => (needsConnection(command) ? `${command} ${connection}` : command));
+}
+
+/** Whether a text has a command that talks to a cluster, and does not say which one. */
+export function lacksConnection(text: string): boolean {
+  return text.match(commandPattern)?.some(needsConnection) ?? false;
+}
+
+function needsConnection(command: string): boolean {
+  // These commands ask no cluster, or name their nodes themselves.
+  if (/ (?:--help|-e|--endpoints|--context|bootstrap)(?: |$)/.test(command)) return false;
+  return Object.entries(verbMethods).some(
+    ([verb, method]) => method !== undefined && `${command} `.startsWith(`raftctl ${verb} `),
+  );
+}
