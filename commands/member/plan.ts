@@ -8,6 +8,7 @@ import { planFlags, promotionFlags, spareFlag, toRequest } from '../../src/cli/m
 import { makePlan } from '../../src/cli/member/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
 import { plannedTarget, targetFlags } from '../../src/cli/member/target.js';
+import { shellWord } from '../../src/cli/terminal/shell.js';
 
 export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
   static override summary = 'plan a membership change, and save the plan';
@@ -45,7 +46,7 @@ export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
     }
     if (out !== undefined && refusal === undefined) {
       await writeDocumentFile(out, file, 0o644);
-      this.progress(`written to ${out}. Apply it with: raftctl member apply ${out}`);
+      this.progress(`written to ${out}. Apply it with: raftctl member apply ${shellWord(out)}`);
     }
     const plan = await planText(data, { ...this.tableOptions, style: this.style });
     const text = data.unchanged ? 'nothing to change' : `${plan}\nA plan: nothing was changed.`;

@@ -48,7 +48,7 @@ export function addControlServices(
   dispatcher.add(ProposalServiceService, proposalService(node, dispatcher.limits.unaryDefaultMs));
   dispatcher.add(kvDefinition, kvService(node));
   dispatcher.add(RegisterServiceService, registerService(node));
-  dispatcher.add(AuthServiceService, authService(node, options.callers.clusterId));
+  dispatcher.add(AuthServiceService, authService(node, certifiedId));
   const names = Object.keys(permissions).filter((name) => /^raftctl\.v1\.(?!Transport)/.test(name));
   const health = new Health(node, ['', ...names]);
   dispatcher.add(HealthService, health.handlers);

@@ -234,6 +234,6 @@ function checkCluster(tls: TlsMaterial | undefined, { identity }: LogStore): voi
   throw new RaftctlError(
     'E_WRONG_CLUSTER',
     `the certificate is for cluster ${tls.identity.clusterId}, and the data directory belongs to cluster ${identity.clusterId}`,
-    { hint: `raftctl certs create --cluster-id ${identity.clusterId}` },
+    { hint: `raftctl certs create --dir DIR --cluster-id ${identity.clusterId} --node ID=HOST` },
   );
 }

@@ -81,7 +81,7 @@ function checkIdentity(path: string, { subjectAltName }: X509Certificate, nodeId
         `its names are ${subjectAltName ?? 'none'}`,
         'expected a URI spiffe://raftctl/<cluster id>/node/<node id>',
       ],
-      hint: 'raftctl certs create',
+      hint: 'raftctl certs create --help',
     });
   }
   if (identity.nodeId === nodeId) return identity;

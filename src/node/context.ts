@@ -16,7 +16,7 @@ import { SESSIONS_MAX } from './state/sessions.js';
 
 /** The hint for a node that is fenced off. */
 export const supersededHint =
-  'if a plan names this node: stop it, and raftctl recover apply, or raftctl snapshot restore apply; otherwise raftctl node reset, and add it under a new id; if the other incarnation is only a copy, stop the copy, and raftctl node unfence';
+  'if a plan names this node: stop it, and apply the plan (raftctl recover apply --help, or raftctl snapshot restore apply --help); otherwise raftctl node reset --data-dir DIR, and add it under a new id; if the other incarnation is only a copy, stop the copy, and raftctl node unfence --data-dir DIR';
 
 /** State that all parts of a node share: the ports, the Raft core and the node's view of its cluster. */
 export class NodeContext {
@@ -149,7 +149,7 @@ export class NodeContext {
     const { id } = this.options;
     if (!this.isBootstrapped) {
       return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, {
-        hint: 'raftctl cluster bootstrap --peer ID=HOST:PORT … , or add it to a cluster: raftctl member add',
+        hint: 'raftctl cluster bootstrap --peer ID=HOST:PORT …, or add it to a cluster: raftctl member add --help',
       });
     }
     const { leaderId, term } = this.core.raft;

@@ -42,6 +42,6 @@ export function laterIndex(last: number, incarnation: number, latest = incarnati
 
 function usedUp(fact: string): RaftctlError {
   return new RaftctlError('E_REFUSED', `${fact}: its numbers are used up`, {
-    hint: 'put the data into a new cluster: raftctl snapshot decode reads it, raftctl kv put writes it',
+    hint: 'put the data into a new cluster: read it with raftctl snapshot decode FILE, and write it with raftctl kv put KEY VALUE',
   });
 }

@@ -32,7 +32,7 @@ export function checkOneCluster(survivors: readonly CollectedNode[]): CollectedN
 export function recoveredWithout(nodeId: number, incarnation: number): RaftctlError {
   return new RaftctlError('E_REFUSED', `the cluster was recovered without node ${nodeId}`, {
     facts: [`node ${nodeId} has heard from a member of incarnation ${incarnation}`],
-    hint: `if a plan names node ${nodeId}, carry out that one; else raftctl node reset, and add it under a new id`,
+    hint: `if a plan names node ${nodeId}, carry out that one; else raftctl node reset --data-dir DIR, and add it under a new id`,
   });
 }
 
@@ -107,6 +107,6 @@ export function checkQuorumIsLost(committed: ConfigurationAt, survivors: readonl
   );
   throw new RaftctlError('E_REFUSED', 'the quorum is not lost: the survivors can elect a leader', {
     facts,
-    hint: 'start them, and then take the lost ones out: raftctl member change --voters …; if their addresses have changed, start each with --join HOST:PORT of another one',
+    hint: 'start them, and then take the lost ones out: raftctl member change --voters ID,…; if their addresses have changed, start each with --join HOST:PORT of another one',
   });
 }

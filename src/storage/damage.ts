@@ -2,7 +2,7 @@ import { AssertionError } from '../base/assert.js';
 import { type ErrorDetails, messageOf, RaftctlError } from '../base/errors.js';
 
 /** How to rebuild a node from its peers. It needs a new id, because it has forgotten its votes. */
-export function rebuildHint(emptying = 'raftctl node reset on this directory'): string {
+export function rebuildHint(emptying = 'raftctl node reset --data-dir DIR'): string {
   return `rebuild the node from its peers: raftctl member remove ID, ${emptying}, then start it with --id NEW and raftctl member add ADDRESS`;
 }
 

@@ -139,7 +139,7 @@ describe('with nodes that answer', () => {
 
   test('check net reports its result in words and in the exit code', async () => {
     const net = await runCommand(CheckNet, 'check net', [...at, '--duration', '0']);
-    expect([net.exitCode, net.stderr]).toEqual([5, '']);
+    expect([net.exitCode, net.stderr]).toEqual([5, expect.not.stringContaining('error')]);
     expect(net.stdout).toContain('! n1 - n2: not connected\n');
     expect(net.stdout).toMatch(/^nodes-reached +3 +>= 3 +ok$/m);
     expect(net.stdout).toMatch(/^links-up +0 +>= 3 +FAIL$/m);

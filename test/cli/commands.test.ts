@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import Doctor from '../../commands/doctor.js';
 import KvGet from '../../commands/kv/get.js';
 import KvPut from '../../commands/kv/put.js';
 import LeaderShow from '../../commands/leader/show.js';
@@ -35,7 +36,7 @@ test('a hint repeats the typed cluster, and a report gets one note about it', as
   expect(stderr).toContain(`hint: raftctl kv list -e ${address} --insecure\n`);
   expect(stderr).not.toContain('commands above');
   nodes[2].stop();
-  const report = await runCommand(Status, 'status', ['-e', address]);
+  const report = await runCommand(Doctor, 'doctor', ['-e', address]);
   expect(report.stderr).toContain(`add -e ${address} to the commands above: without it they go to 127.0.0.1:2`);
 });
 

@@ -99,6 +99,7 @@ test.each([
 });
 
 test('a wrapped hint keeps each command on one line', () => {
+  expect(fitSentence('  raftctl member list', 10, '    ')).toBe('  raftctl member list');
   expect(fitSentence('hint: raftctl member change watch A, or undo it: raftctl member change abort A', 30, '  ')).toBe(
     'hint: raftctl member change watch A,\n  or undo it:\n  raftctl member change abort A',
   );

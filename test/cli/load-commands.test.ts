@@ -161,7 +161,7 @@ describe('two runs', () => {
       const run = await compare(fast, data);
       expect([run.exitCode, run.stderr]).toEqual([2, expect.stringContaining('after.json is not a result of')]);
       // The hint must not overwrite the file that was named by mistake.
-      expect(run.stderr).toContain('hint: raftctl bench run --out FILE writes one');
+      expect(run.stderr).toContain('hint: to write one: raftctl bench run --out FILE');
     }
     expect((await runCommand(BenchCompare, 'bench compare', ['/nowhere', '/nowhere'])).exitCode).toBe(2);
   });

@@ -92,7 +92,7 @@ describe('member list', () => {
 describe('a node that joins', () => {
   test('supplies its own id if it is running', async () => {
     await runCommand(MemberAdd, 'member:add', [nodes[1].address, '--voter', '--zone', 'b', ...at]);
-    expect(asked()).toMatchObject({ voters: { ids: [1, 2, 3] }, peers: [{ id: 2, name: 'n2', zone: 'b' }] });
+    expect(asked()).toMatchObject({ voters: { ids: [1, 2, 3] }, peers: [{ id: 2, zone: 'b' }] });
   });
 
   test('is not demoted if it is already a voter', async () => {
@@ -130,7 +130,11 @@ describe('a node that joins', () => {
       await replace('2', '--with', '4=127.0.0.1:2'),
     ];
     expect(voter).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('hint: raftctl member remove 2') });
-    expect(learner.stderr).toContain('hint: raftctl member promote 4 && raftctl member remove 2');
+    expect(learner.exitCode).toBe(0);
+    expect(nodes[0].requests('changeMembers').at(-1)).toMatchObject({
+      voters: { ids: [1, 4, 3] },
+      learners: { ids: [] },
+    });
     expect((await replace('2', '--with', nodes[1].address)).stderr).toContain('node 2 is itself at');
     expect((await replace('9', '--with', '127.0.0.1:2')).stderr).toContain('it left with the change @90');
   });
@@ -244,7 +248,7 @@ describe('the exit code of --dry-run', () => {
     const { exitCode, stderr } = await dryRun('--require-tolerance', '1');
     expect(exitCode).toBe(5);
     expect(stderr).toContain('failure tolerance is 0 in phase "after", and 1 is required');
-    expect(asked()?.dryRun).toBe(true);
+    expect(asked()).toBeUndefined();
     planned({ safety: [safety(0), safety(-1)] });
     expect((await dryRun('--require-tolerance', '0')).exitCode).toBe(5);
   });

@@ -178,7 +178,7 @@ describe('the members in a file', () => {
   test('are compared by set and fields, with commands that apply the differences', async () => {
     edit((whole) => `${whole.replace('zone: z2', 'zone: a zone').replace('id: 4', 'id: 5')}    zone: z5\n`);
     const run = await diff();
-    expect(run).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(run).toMatchObject({ exitCode: 0, stderr: `add -e ${nodes[0].address} to the commands above\n` });
     expect(run.stdout).toBe(
       [
         '~ 2  zone z2 -> a zone',
@@ -192,7 +192,10 @@ describe('the members in a file', () => {
         '',
       ].join('\n'),
     );
-    expect(await diff('--detailed-exitcode')).toMatchObject({ exitCode: 13, stderr: '' });
+    expect(await diff('--detailed-exitcode')).toMatchObject({
+      exitCode: 13,
+      stderr: expect.not.stringContaining('error'),
+    });
     expect(documentOf(await diff('--detailed-exitcode', '--json'))).toMatchObject({
       exitCode: 13,
       data: {

@@ -76,6 +76,7 @@ export class FakeNode {
   private constructor(id: number) {
     this.status = NodeStatus.fromPartial({ id, name: `n${id}`, role: Role.FOLLOWER, hardState: { term: 1 } });
     this.on('getStatus', () => ({ status: this.status }));
+    this.on('whoAmI', () => WhoAmIResponse.create());
     // As on a real node, a plan is the first event of the change.
     this.on('planChange', async ({ change }: { change: never }) => {
       for await (const event of this.tellers.get('changeMembers')?.(change) ?? []) {
@@ -112,7 +113,6 @@ export class FakeNode {
 
   /** Handles a bootstrap like a fresh node, and stores the spec. */
   acceptBootstrap(): void {
-    this.on('whoAmI', () => WhoAmIResponse.create());
     this.on('prepareBootstrap', ({ nodeId }: PrepareBootstrapRequest) => ({
       nodeId,
       existing: this.bootstrapped,

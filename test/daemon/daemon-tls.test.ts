@@ -278,7 +278,7 @@ describe('with TLS', () => {
     const client = authority.issue(join(folder, 'client'), clientIdentity('admin'));
     await expect(start(1, { tls: client })).rejects.toMatchObject({
       message: `the certificate ${client.cert} is not that of a node`,
-      hint: 'raftctl certs create',
+      hint: 'raftctl certs create --help',
     });
     const old = authority.issue(join(folder, 'old'), { kind: 'node', clusterId: testClusterId, nodeId: 1 }, -0.5);
     await expect(start(1, { tls: old })).rejects.toMatchObject({ message: expect.stringContaining('has expired') });

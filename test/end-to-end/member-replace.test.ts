@@ -30,7 +30,7 @@ test.each([
   const again = await replace('--wait-timeout', '200ms');
   expect([again.exitCode, again.json.data?.id]).toEqual([8, pending.json.data?.id]);
 
-  await cluster.startNode(4, ['--listen', address]);
+  await cluster.startNode(4, [], address);
   expect((await replace()).exitCode).toBe(0);
   expect((await replace()).exitCode).toBe(0);
   const { config } = await cluster.succeed<ClusterStatus>(['status'], alive);

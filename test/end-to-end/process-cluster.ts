@@ -36,18 +36,18 @@ export class ProcessCluster extends TestCluster {
   }
 
   /** Starts a node, or starts it again, and waits until it serves. */
-  async startNode(id: number, flags: readonly string[] = []): Promise<NodeProcess> {
-    const node = this.launch(id, this.dataDir(id), flags);
+  async startNode(id: number, flags: readonly string[] = [], address?: string): Promise<NodeProcess> {
+    const node = this.launch(id, this.dataDir(id), flags, address);
     this.#nodes.set(id, node);
     await node.listening();
     return node;
   }
 
   /** Starts a node without waiting. Use it if the start should fail. */
-  launch(id: number, dataDir: string, flags: readonly string[] = []): NodeProcess {
+  launch(id: number, dataDir: string, flags: readonly string[] = [], address = this.address(id)): NodeProcess {
     return new NodeProcess({
       id,
-      address: this.address(id),
+      address,
       dataDir,
       home: this.folder,
       flags: [...this.#flags, ...flags],

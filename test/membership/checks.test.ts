@@ -137,7 +137,7 @@ const table: CheckRow[] = [
   ['outgoing-quorum-live', three, live(1, 3), { voters: [1, 3] }, 'ok: the current voters {1,2,3} need 2, 2 are live'],
   ['outgoing-quorum-live', three, live(1), { voters: [1] }, 'fail: the current voters {1,2,3} need 2, 1 are live'],
 
-  ['learner-ready', three, {}, { voters: [1, 2, 3, 4], peers: [4] }, 'ok: no existing learner is promoted'],
+  ['learner-ready', three, {}, { voters: [1, 2, 3, 4], peers: [4] }, 'ok: no learner has to be ready now'],
   [
     'learner-ready',
     { voters: [1, 2, 3], learners: [4] },
@@ -350,7 +350,10 @@ describe('a plan is refused', () => {
     const silent = { ...live(1, 2, 3), ...behind(4, match, 'probe') };
     const planned = plan(healthy(learner, silent), wanted);
     expect(verdictOf(planned, 'learner-ready')).toBe('fail: n4 has an empty log and cannot become a voter');
-    expect(planned.refusal).toMatchObject({ code: 'E_REFUSED', hint: 'fix the cause: this cannot be accepted' });
+    expect(planned.refusal).toMatchObject({
+      code: 'E_REFUSED',
+      hint: 'fix the cause: this cannot be accepted; to wait for the node, add --promote-when ready',
+    });
     // A new leader has not heard from this node either, but the cluster knows its data directory.
     const members = healthy(learner).members.map((one) => (one.id === 4 ? { ...one, instance: directory('4') } : one));
     const dead = plan(healthy(learner, { ...silent, members }), wanted);

@@ -60,6 +60,12 @@ describe('the target of a change', () => {
     expect(planned.target.members).toEqual([{ id: 5, name: 'new', address: 'elsewhere:1', addedIndex: 0 }]);
   });
 
+  it('takes the address of a removed voter from its record', () => {
+    const member = { id: 9, name: 'db9', address: 'old:7400', addedIndex: 1 };
+    const { target } = plan({ ...cluster, removed: [{ member, removedIndex: 5, removedMs: 0 }] }, { learners: [9] });
+    expect(target.members).toMatchObject([{ id: 9, name: 'db9', address: 'old:7400' }]);
+  });
+
   it('refuses the same address for two nodes', () => {
     const peers = [{ id: 5, name: '', address: '10.0.0.2:7400', addedIndex: 0 }];
     const wanted = { ...request({ learners: [4, 5] }), peers };

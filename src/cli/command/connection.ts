@@ -217,7 +217,7 @@ const tokenPattern = /^[\x21-\x7e]{1,1024}$/;
 async function readToken(file: string): Promise<string> {
   const token = (await readSecret(file)).toString('latin1').trim();
   if (tokenPattern.test(token)) return token;
-  throw usageError(`${file} holds no token`, 'raftctl auth token makes one');
+  throw usageError(`${file} holds no token`, 'to make one: raftctl auth token --help');
 }
 
 /** @throws RaftctlError E_USAGE if other users can read the file */

@@ -18,7 +18,7 @@ export const identityRules: Rules = {
         ({ name, status }) => `${name} has ${status?.incarnation}, heard of ${status?.supersededBy}`,
       ),
       next: [
-        `if that is only a copy: stop the copy and ${names}, then raftctl node unfence --data-dir DIR for each`,
+        `if that is only a copy: stop the copy and ${names}, then on each: raftctl node unfence --data-dir DIR`,
         'if the cluster was recovered or restored without them: raftctl node reset --help',
       ],
       nodes: fenced.map(({ id }) => id),
@@ -37,7 +37,7 @@ export const identityRules: Rules = {
         what: `${node} belongs to a restored or recovered copy of this cluster`,
         evidence: [`it has incarnation ${incarnation}, this cluster has ${view.incarnation}; it was refused`],
         next: leader
-          ? [stop, 'for an independent copy: raftctl snapshot restore plan, without --same-cluster']
+          ? [stop, 'for an independent copy: raftctl snapshot restore plan FILE --out PLAN, without --same-cluster']
           : [`if it is a copy, ${stop}`, 'if these nodes missed a recovery or restore: raftctl node reset --help'],
         nodes: [id],
       };

@@ -54,7 +54,7 @@ export function verifyError({ index, nodes }: VerifyData): RaftctlError | undefi
   if (different.length > 0) {
     const message = `the state of node ${different} differs from that of node ${same} at index ${index}`;
     const hint =
-      'keep a copy of the data directories; save a snapshot of both (raftctl snapshot save --from ID) and compare them: raftctl snapshot diff';
+      'keep a copy of the data directories; save a snapshot of both (raftctl snapshot save FILE --from ID) and compare them: raftctl snapshot diff FILE FILE';
     return new RaftctlError('E_DIVERGED', message, { facts, hint });
   }
   if (skipped.length === 0) return undefined;

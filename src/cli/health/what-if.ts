@@ -132,6 +132,6 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
   if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);
   const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];
-  if (movesLeader) reasons.push(`node ${now.leader} leads: raftctl node drain ${now.leader} hands over first`);
+  if (movesLeader) reasons.push(`node ${now.leader} leads; hand over first: raftctl node drain ${now.leader}`);
   return { ok: true, reasons, ...margins };
 }

@@ -73,7 +73,7 @@ export async function checkBenchFile(path: string, overwrite: boolean): Promise<
 export async function readBenchFile(path: string): Promise<BenchData> {
   const document = await readJsonFile(path);
   if (isMapping(document) && document['kind'] === 'Bench' && isComparable(document['data'])) return document['data'];
-  const hint = 'raftctl bench run --out FILE writes one';
+  const hint = 'to write one: raftctl bench run --out FILE';
   throw new RaftctlError('E_USAGE', `${path} is not a result of raftctl bench run`, { hint });
 }
 

@@ -24,7 +24,7 @@ export function judgeLoad(
 ): CheckResult[] {
   const { p50, p99, max } = latencies.summary();
   const failed = Object.values(errors).reduce((sum, count) => sum + count, 0);
-  const advice = 'find what is slow: raftctl check disk on each node, raftctl check net, raftctl top';
+  const advice = 'find what is slow: raftctl check disk --dir DIR (on each node), raftctl check net, raftctl top';
   const codes = Object.keys(errors).join(', ');
   return [
     judgeWord('cluster', stopped === null ? 'well' : 'not well', stopped && 'raftctl doctor'),

@@ -98,8 +98,9 @@ export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: {
   const lines = [alignRight(`change ${id}${sets}`, formatDuration(nowMs - progress.startMs), width)];
   for (const [index, { phase, text, startMs }] of seen.entries()) {
     const next = seen[index + 1];
+    const past = next?.phase === 'failed' ? sign.waits : sign.past;
     if (hasEnded(phase)) lines.push(row(phase === 'failed' ? sign.waits : sign.past, phase, text));
-    else lines.push(row(next ? sign.past : sign.now, phase, text, formatDuration((next?.startMs ?? nowMs) - startMs)));
+    else lines.push(row(next ? past : sign.now, phase, text, formatDuration((next?.startMs ?? nowMs) - startMs)));
   }
   if (!hasEnded(seen.at(-1)?.phase ?? '')) {
     const bars = progress.catchUp.map((node) => catchUpText(node, progress, unicode));

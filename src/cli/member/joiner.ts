@@ -30,8 +30,10 @@ export async function resolveJoiner(
   if (status === undefined && known?.instance === undefined) {
     const seeds = others.map((member) => member.address).filter((seed) => seed !== address);
     const join = seeds.length === 0 ? '' : ` --join ${seeds.slice(0, 3).join(',')}`;
+    const usesTls = (await client.whoAmI()).clusterId !== undefined;
+    const tls = usesTls ? ' --tls-ca FILE --tls-cert FILE --tls-key FILE' : '';
     log(`no node answers at ${address} yet; the id is ${id}. Start it with:`);
-    log(`  raftctl node start --id ${id} --data-dir DIR --listen ${address}${join}`);
+    log(`  raftctl node start --id ${id} --data-dir DIR --listen ${address}${join}${tls}`);
   }
   // A member keeps its name, so that a repeated command makes the same request after the node has started.
   const name = given.name ?? (known === undefined ? status?.name : undefined) ?? '';

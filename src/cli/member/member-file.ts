@@ -49,7 +49,7 @@ export async function parseSpec(path: string, text: string): Promise<MemberSpec>
   return toSpec(await parseYaml(path, text, hint));
 }
 
-const hint = 'raftctl member export prints a valid file';
+const hint = 'for a valid file: raftctl member export';
 
 const topFields = ['apiVersion', 'kind', 'clusterId', 'voters', 'learners'];
 const memberFields = ['id', 'name', 'address', 'zone', 'priority'];

@@ -159,7 +159,11 @@ function isCount(value: unknown): value is number {
 /** @throws RaftctlError E_USAGE for a flag whose value is already part of the plan */
 export function refusePlanFlags(flags: Readonly<Record<string, unknown>>): void {
   const given = Object.keys(planFlags).find((name) => name !== 'reason' && flags[name] !== undefined);
-  if (given) throw usageError(`--${given}: the plan says that already`, 'give it to raftctl member plan instead');
+  if (given)
+    throw usageError(
+      `--${given}: the plan says that already`,
+      'give it when you make the plan: raftctl member plan --help',
+    );
 }
 
 /** @throws RaftctlError E_WRONG_CLUSTER if the plan was made for another cluster */

@@ -2,6 +2,7 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
 import type { FencedNode } from '../../recovery/index.js';
+import { shellWord } from '../terminal/shell.js';
 import type { Answering } from './old-members.js';
 
 const STILL_MEMBER = 'still-member';
@@ -33,7 +34,7 @@ export function checkRemoved(facts: ResetFacts, view: ClusterView | undefined, a
     return;
   throw new RaftctlError('E_REFUSED', `node ${nodeId} is still a member of its cluster`, {
     facts: [`configuration @${view.configIndex}: voters ${voters.join(',')}`],
-    hint: `raftctl member remove ${nodeId} first, or --accept-risk ${STILL_MEMBER}`,
+    hint: `remove it first: raftctl member remove ${nodeId}, or add --accept-risk ${STILL_MEMBER}`,
   });
 }
 
@@ -41,7 +42,7 @@ export function checkRemoved(facts: ResetFacts, view: ClusterView | undefined, a
 export function resetText({ dataDir, nodeId, clusterId, backup }: ResetNode): string {
   const copy = backup === null ? 'there is no copy' : `copy: ${backup}`;
   const result = `node ${nodeId}: ${dataDir} is empty; ${copy}`;
-  const next = `raftctl node start --id NEW --data-dir ${dataDir}, and raftctl member add`;
+  const next = `raftctl node start --id NEW --data-dir ${shellWord(dataDir)} --listen HOST:PORT, and raftctl member add HOST:PORT`;
   return clusterId === '' ? result : `${result}\nid ${nodeId} cannot be used here again. next: ${next}`;
 }
 
@@ -56,7 +57,7 @@ export function checkSuperseded({ nodeId, clusterId, incarnation }: FencedNode, 
   if (later.length === 0) return;
   throw new RaftctlError('E_REFUSED', `the cluster that was recovered or restored without node ${nodeId} runs`, {
     facts: later.map(({ node, address, incarnation: at }) => `node ${node} at ${address} is of incarnation ${at}`),
-    hint: 'if it is only a copy, stop it first; otherwise raftctl node reset, and add this node under a new id',
+    hint: 'if it is only a copy, stop it first; otherwise raftctl node reset --data-dir DIR, and add this node under a new id',
   });
 }
 

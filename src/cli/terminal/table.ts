@@ -104,18 +104,16 @@ export function fitParts(parts: readonly string[], width: number | undefined, ga
 /** A command in a sentence. It ends at punctuation, at a shell operator, or at two spaces. */
 export const commandPattern = /\braftctl [a-z].*?(?=[,;:.](?: |$)| [ &|>(]|\)|$)/gm;
 
-const unbreakable = new RegExp(`(?<=^| )(?:${commandPattern.source})?[^ ]*`, 'g');
+/** A word, a command, or a flag with its value. The first one includes the indentation and a label such as `hint:`. */
+const unbreakable = new RegExp(
+  `(?:^ *(?:\\w+: )?|(?<= ))(?:${commandPattern.source}|--[a-z-]+ (?=[A-Z0-9]))?[^ ]*`,
+  'g',
+);
 
 /** Wraps a sentence, and indents all lines but the first. A command stays on one line, so that it can be copied. */
 export function fitSentence(text: string, width: number | undefined, indent: string): string {
   if (width === undefined) return text;
-  const parts = text.match(unbreakable) ?? [];
-  // A label such as `hint:` does not get a line of its own.
-  const [label = '', first, ...rest] = parts;
-  return fitParts(first === undefined ? parts : [`${label} ${first}`, ...rest], width, ' ', indent).replace(
-    / +$/gm,
-    '',
-  );
+  return fitParts(text.match(unbreakable) ?? [], width, ' ', indent).replace(/ +$/gm, '');
 }
 
 /** Wraps a line for stderr if that is a terminal. In a log, a message stays on one line. */

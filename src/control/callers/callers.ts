@@ -88,7 +88,7 @@ export class Callers {
   #parse({ subjectaltname, valid_to }: PeerCertificate, from: string): Caller {
     const identity = identityIn(subjectaltname);
     if (identity === undefined) {
-      throw refused('the certificate does not name its holder', 'raftctl certs create makes certificates that do');
+      throw refused('the certificate does not name its holder', 'make a new one: raftctl certs create --help');
     }
     if (identity.clusterId !== this.clusterId) {
       throw refused(

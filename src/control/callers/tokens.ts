@@ -28,7 +28,7 @@ export class TokenTable {
       if (!isClientRole(role) || !isClientName(name) || !/^[0-9a-f]{64}$/.test(hash) || more.length > 0) {
         throw new RaftctlError('E_USAGE', `${file}, line ${at + 1}: must be a role, a name and a hash`, {
           facts: [`roles: ${clientRoles.join(', ')}`],
-          hint: 'raftctl auth token NAME --role ROLE --out FILE prints such a line',
+          hint: 'to print such a line: raftctl auth token NAME --role viewer --out FILE',
         });
       }
       owners.set(hash, { role, name });

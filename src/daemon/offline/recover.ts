@@ -136,7 +136,7 @@ async function checkAsCollected(plan: RecoveryPlan, survivor: PlannedSurvivor, d
   const changed = (fact: string) =>
     new RaftctlError('E_REFUSED', `the data directory of node ${id} is not as it was collected`, {
       facts: [fact],
-      hint: 'stop all survivors, then raftctl recover collect and raftctl recover plan again',
+      hint: 'stop all survivors, then collect and plan again: raftctl recover --help',
     });
   if (clusterId !== plan.clusterId || incarnation !== plan.incarnation.before) {
     throw changed(`it belongs to cluster ${clusterId}, incarnation ${incarnation}`);
@@ -155,7 +155,7 @@ async function checkAsCollected(plan: RecoveryPlan, survivor: PlannedSurvivor, d
 async function checkSnapshot({ clusterId, stateMachine, start, base }: RecoveryPlan, id: number, path: string) {
   if (!(await exists(path))) {
     throw new RaftctlError('E_USAGE', `node ${id} needs the snapshot of node ${base}`, {
-      hint: `copy the file that raftctl recover apply has written for node ${base}, and name it: --snapshot FILE`,
+      hint: `copy the snapshot that the recovery of node ${base} has written, and name it: --snapshot FILE`,
     });
   }
   const { header } = await verifySnapshotFile(path);

@@ -90,7 +90,7 @@ export function sameChange(first: ChangeMembersRequest | undefined, retry: Chang
 export function requirePlan(request: ChangeMembersRequest, { hash, configIndex }: ChangePlan): void {
   if (!request.planHash || request.planHash === hash) return;
   const message = `the plan is stale: the change would now be different (the configuration index is ${configIndex})`;
-  throw new RaftctlError('E_CONFLICT', message, { hint: 'plan again: raftctl member plan' });
+  throw new RaftctlError('E_CONFLICT', message, { hint: 'plan again: raftctl member plan --help' });
 }
 
 /** The record of a new change, or of a request with nothing to change. `nowMs` is wall-clock time. */

@@ -82,7 +82,7 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
   });
   if (absent.length > 0) advice.push(`bring back ${describe(absent)}, which the change needs as a voter`);
   if (quorums.some(isBroken)) {
-    if (context.isJoint) advice.push('if they are lost for good, as a last resort: raftctl recover plan --from-joint');
+    if (context.isJoint) advice.push('if they are lost for good, as a last resort: raftctl recover --help');
     return advice;
   }
   if (!record.abortRequested) advice.push(`or abort it: raftctl member change abort ${record.id}`);

@@ -158,7 +158,7 @@ export class Candidacy {
     if (!context.isVoter(self) || others.some((id) => !context.linkTo(id)?.declinesLeadership)) return;
     if (others.length === 0) {
       const message = `node ${self} is the only voter: no other node could lead, and writes would stop`;
-      throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl member add' });
+      throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl member add HOST:PORT --voter' });
     }
     throw new RaftctlError('E_REFUSED', `no other voter wants to lead: without node ${self}, writes would stop`, {
       facts: others.map((id) => `node ${id} is drained, has paused elections, is low on disk, or just stepped down`),

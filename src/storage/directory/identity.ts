@@ -91,7 +91,7 @@ export function checkSameCluster({ clusterId, stateMachine }: Cluster, other: Cl
  */
 export async function readSettings(dataDir: string): Promise<NodeSettings> {
   const path = join(dataDir, SETTINGS_FILE);
-  const hint = `remove ${path}, start the node, and repeat its settings: raftctl node drain, raftctl node election pause`;
+  const hint = `remove ${path}, start the node, and repeat its settings: raftctl node drain ID, raftctl node election pause ID`;
   const settings = await readCheckedJson(path, { hint }, ({ drained = false, electionsPaused = false, address }) => {
     if (typeof drained !== 'boolean' || typeof electionsPaused !== 'boolean') return undefined;
     return address === undefined || typeof address === 'string' ? { drained, electionsPaused, address } : undefined;
@@ -157,6 +157,6 @@ export async function refuseRetiredId(dataDir: string, id: number): Promise<void
   if (!(await readRetiredIds(dataDir)).includes(id)) return;
   throw new RaftctlError('E_IDENTITY', `${dataDir} was reset: node ${id} lost its data here and must not come back`, {
     facts: ['a node that has forgotten its votes and acknowledgements can break its cluster'],
-    hint: 'start it with an id that the cluster never had: --id NEW, and add that one: raftctl member add',
+    hint: 'start it with an id that the cluster never had: --id NEW, and add that one: raftctl member add HOST:PORT',
   });
 }

@@ -128,7 +128,7 @@ describe('a joint configuration without one of its majorities', () => {
       );
       expect(situation.advice).toEqual([
         'bring back one of n4 at 127.0.0.1:7004, n5 at 127.0.0.1:7005: the incoming voters need 2 of {3,4,5}',
-        'if they are lost for good, as a last resort: raftctl recover plan --from-joint',
+        'if they are lost for good, as a last resort: raftctl recover --help',
       ]);
     }
   });
@@ -194,6 +194,18 @@ describe('a new voter that stalls', () => {
     });
     const events = await change(leader, { voters: sets(1, 2, 3, 4) });
     expect(events.at(-1)).toMatchObject({ phase: ChangePhase.DONE });
+  });
+
+  it('is waited for again by a new request, and with wait_for_start until it is started', async () => {
+    cluster = await MemoryCluster.bootstrapped([1]);
+    const leader = await cluster.leader();
+    const wanted = { voters: sets(1, 2), stallMs: 1000 };
+    const failed = change(leader, { ...wanted, peers: peers(2), stallMs: 1 });
+    await expect(failed).rejects.toMatchObject({ code: 'E_CHANGE_FAILED' });
+    const id = await begin(leader, { ...wanted, waitForStart: true }, ChangePhase.CATCHING_UP);
+    await cluster.until(() => leader.node.getChange(id).stillMs > wanted.stallMs + 100 || undefined);
+    await cluster.start(2);
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
   });
 
   it('is reported with its progress, and as required', async () => {
