@@ -49,8 +49,8 @@ function optionsText(): string {
       const timeout = typeof flag.default === 'number' ? ` [default: ${flag.default / 1000}s]` : '';
       return [flagName({ ...flag, name }), `${flag.description}${timeout}`];
     });
-  return `Commands that talk to a cluster:\n${aligned(rows(connectionFlags))}
-Every command:\n${aligned(rows(outputFlags))}
+  return `Commands that talk to a cluster (a node ID may also be its name):\n${aligned(rows(connectionFlags))}
+Every command (all options here may also come before the command):\n${aligned(rows(outputFlags))}
 
 Durations: 500ms, 2s, 5m, 1h, 7d. Addresses: HOST:PORT, [IPV6]:PORT, unix:PATH.`;
 }
