@@ -32,6 +32,7 @@ const alone = [
 const long = [
   'test/{bit-rot,power-cut}/*.test.ts',
   'test/maelstrom/router-run.test.ts',
+  'test/docs/{pages,tour}.test.ts',
   'test/torture/torture.test.ts',
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
   'test/end-to-end/{benchmarks,check-commands,overload,overload-burst}.test.ts',
@@ -65,7 +66,9 @@ export default defineConfig({
       { test: { ...shared, name: 'alone', include: alone, isolate: true } },
       { test: { ...shared, name: 'end-to-end', include: endToEnd, exclude: long } },
       // These run last and with fewer workers, because their nodes need the processors.
-      { test: { ...shared, name: 'long', include: long, maxWorkers: 2, sequence: { groupOrder: 1 } } },
+      {
+        test: { ...shared, name: 'long', include: long, maxWorkers: 2, maxConcurrency: 2, sequence: { groupOrder: 1 } },
+      },
     ],
   },
 });

@@ -14,7 +14,7 @@ import {
 export default class Playground extends BaseCommand<typeof Playground> {
   static override summary = 'run a cluster on this machine and take a tour of it';
   static override description =
-    'Starts nodes as separate processes on the loopback interface, bootstraps them, and runs a few commands. On a terminal the cluster stays up until Ctrl-C; otherwise it stops after the tour. Data is kept between runs.';
+    'Starts nodes as separate processes on the loopback interface, bootstraps them, and runs a few commands. On a terminal the tour waits for Enter after each screen, and the cluster stays up until Ctrl-C; otherwise it stops after the tour. Data is kept between runs.';
   static override examples = [
     'raftctl playground',
     'raftctl playground --nodes 5 --port 9000',
@@ -40,7 +40,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => end('interrupted'));
     });
     try {
-      this.progress(`data and logs are kept in ${dir} (--reset starts over)`);
+      this.progress(`data and logs are kept (--reset starts over) in\n  ${dir}`);
       const onExit = (id: number) => this.progress(`! node ${id} ended; its log: ${cluster.describe(id).logFile}`);
       const starting = Promise.all(nodeIds(dir, count).map((id) => cluster.start(id, onExit)));
       const nodes = await Promise.race([starting, interrupted]);

@@ -39,7 +39,7 @@ test('the playground refuses a folder that it did not create', async () => {
 
 test('the playground reuses the data of the last run, unless --reset is given', async () => {
   const versionOf = async (...flags: string[]) =>
-    /"hello, raft"[\s\S]*?version (\d+)/.exec((await playground(...flags)).stdout)?.[1];
+    /hello, raft[\s\S]*?version (\d+)/.exec((await playground(...flags)).stdout)?.[1];
   // A tour writes two keys.
   expect(await versionOf()).toBe('3');
   expect(await versionOf('--reset')).toBe('1');

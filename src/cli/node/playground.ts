@@ -12,11 +12,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Config } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import { openClient } from '../command/cluster-command.js';
 import { clusterVariables, outputVariable } from '../command/flags.js';
+import { canAsk } from '../terminal/confirm.js';
 import { shellWord } from '../terminal/shell.js';
 
 /** The folder of the playground. The default is in the user's state directory. */
@@ -68,62 +69,78 @@ export function nodeIds(dir: string, count: number): number[] {
 export function nextSteps(cluster: LocalCluster, nodes: readonly LocalNode[]): string {
   const script = process.argv[1] ?? '';
   const program = basename(script) === 'raftctl' ? 'raftctl' : `node ${shellWord(relative(process.cwd(), script))}`;
-  const join = nodes[0]?.address;
   const last = nodes.at(-1)?.id ?? 0;
-  const [left, right] = [cluster.describe(last + 1), cluster.describe(last + 2)];
-  const start = (node: LocalNode) =>
-    `${program} node start --id ${node.id} --data-dir ${shellWord(node.dataDir)} --listen ${node.address} --join ${join} >${shellWord(node.logFile)} 2>&1 &`;
+  const added = [cluster.describe(last + 1), cluster.describe(last + 2)];
   const kept = nodes.filter(({ id }) => id !== 2).map(({ id }) => id);
+  const change = `${program} member change --voters ${kept.join(',')} --learners ${last + 1},${last + 2}`;
   const commands = [
-    `export RAFTCTL_ENDPOINTS=${nodes.map(({ address }) => address).join(',')}`,
+    `export RAFTCTL_ENDPOINTS=${nodes[0]?.address}`,
     `${program} kv put answer 42`,
     `${program} kv get answer`,
-    `${program} leader transfer 3`,
     `${program} snapshot trigger --all`,
-    '# start two more nodes, then add them as learners and remove node 2 in one change',
-    start(left),
-    start(right),
-    `${program} member change --voters ${kept.join(',')} --learners ${left.id},${right.id} --dry-run`,
-    `${program} member change --voters ${kept.join(',')} --learners ${left.id},${right.id} --yes`,
+    ...(nodes.length > 1 ? [`${program} leader transfer --auto`] : []),
+    '',
+    `dir=${shellWord(dirname(cluster.describe(1).dataDir))}`,
+    ...added.flatMap(({ id, address }) => [
+      `${program} node start --id ${id} --data-dir "$dir/n${id}" \\`,
+      `  --listen ${address} --join $RAFTCTL_ENDPOINTS 2>"$dir/n${id}.log" &`,
+    ]),
+    '',
+    `${change} --dry-run`,
+    `${change} --yes`,
     `${program} status`,
   ];
-  return `\nThe cluster is up. In another terminal, try:\n\n  ${commands.join('\n  ')}\n\nCtrl-C stops all nodes.`;
+  const end = 'Ctrl-C stops the playground. To stop the nodes that you started: kill %1 %2';
+  return `\nThe cluster is up. In another terminal, try:\n\n  ${commands.join('\n  ')}\n\n${end}`;
 }
 
-/** The commands of the tour. They work on new nodes, and on those of an earlier run. */
+/** The commands of the tour, in screens of 24 lines. They work on new nodes, and on those of an earlier run. */
 function tour(nodes: readonly LocalNode[]) {
   const members = nodes.flatMap(({ id, address }) => ['--peer', `${id}=${address}`]);
   return [
-    {
-      why: 'form a cluster (safe to repeat)',
-      argv: ['cluster', 'bootstrap', ...members, '--name', 'playground'],
-    },
-    { why: 'wait for the first election', argv: ['wait', 'leader', '--timeout', '20s'] },
-    { why: 'store something', argv: ['kv', 'put', 'greeting', '"hello, raft"'] },
-    { why: 'store something larger', argv: ['kv', 'put', 'ships/1', '{"name":"Kon-Tiki","crew":6}'] },
-    { why: 'any bytes can go through the log', argv: ['propose', 'not a key-value command'] },
-    { why: 'read it back, confirmed by a quorum', argv: ['kv', 'list', '--prefix', 'ships/'] },
-    { why: 'the cluster on one screen', argv: ['status'] },
-    { why: 'replication progress, as the leader sees it', argv: ['progress'] },
-    { why: 'the members', argv: ['member', 'list'] },
+    [
+      { why: 'form a cluster (safe to repeat)', argv: ['cluster', 'bootstrap', '--name', 'playground', ...members] },
+      { why: 'wait for the first election', argv: ['wait', 'leader', '--timeout', '20s'] },
+    ],
+    [
+      { why: 'store something', argv: ['kv', 'put', 'greeting', 'hello, raft'] },
+      { why: 'store JSON', argv: ['kv', 'put', 'ships/1', '{"name":"Kon-Tiki","crew":6}'] },
+      { why: 'read it back, confirmed by a quorum', argv: ['kv', 'list', '--prefix', 'ships/'] },
+      { why: 'any bytes can go through the log', argv: ['propose', 'not a key-value command'] },
+    ],
+    [{ why: 'the cluster on one screen', argv: ['status'] }],
+    [
+      { why: 'replication progress, as the leader sees it', argv: ['progress'] },
+      { why: 'the members', argv: ['member', 'list'] },
+    ],
   ];
 }
 
-/** Prints and runs each command of the tour, in this process. */
+/** Prints and runs each command of the tour, in this process. On a terminal it waits for Enter after each screen. */
 export async function takeTour(config: Config, nodes: readonly LocalNode[], endpoints: readonly string[]) {
   // Exported variables belong to another cluster.
   for (const variable of [outputVariable, ...Object.values(clusterVariables)]) delete process.env[variable];
-  for (const { why, argv } of tour(nodes)) {
-    process.stdout.write(`\n# ${why}\n$ raftctl ${argv.map(shellWord).join(' ')}\n`);
-    const [topic = '', verb = ''] = argv;
-    const id = config.findCommand(`${topic}:${verb}`) === undefined ? topic : `${topic}:${verb}`;
-    await config.runCommand(id, [...argv.slice(id.split(':').length), '--endpoints', endpoints.join(',')]);
-    if (process.exitCode) {
-      throw new RaftctlError('E_INTERNAL', `the tour ended early at: raftctl ${argv.map(shellWord).join(' ')}`, {
-        hint: 'the error above says why; --reset starts over',
-      });
+  for (const screen of tour(nodes)) {
+    for (const { why, argv } of screen) {
+      const command = `raftctl ${argv.map(shellWord).join(' ')}`;
+      process.stdout.write(`\n# ${why}\n$ ${command.replace(/( --peer \S+){1,3}/g, ' \\\n $&')}\n`);
+      const [topic = '', verb = ''] = argv;
+      const id = config.findCommand(`${topic}:${verb}`) === undefined ? topic : `${topic}:${verb}`;
+      await config.runCommand(id, [...argv.slice(id.split(':').length), '--endpoints', endpoints.join(',')]);
+      if (process.exitCode) {
+        throw new RaftctlError('E_INTERNAL', `the tour ended early at: ${command}`, {
+          hint: 'the error above says why; --reset starts over',
+        });
+      }
     }
+    if (canAsk() && process.stdin.readable) await untilEnter();
   }
+}
+
+/** Also resolves on Ctrl-D. The wait does not keep the process alive after Ctrl-C. */
+async function untilEnter(): Promise<void> {
+  process.stderr.write('\nPress Enter to continue. ');
+  await new Promise((resolve) => process.stdin.once('data', resolve).once('end', resolve).unref());
 }
 
 /** Bootstraps the cluster without the tour. */

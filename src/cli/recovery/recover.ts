@@ -4,7 +4,7 @@ import type { RecoveredNode } from '../../daemon/offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
-import { fitParts, fitSentence, type TableOptions } from '../terminal/table.js';
+import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
 import { counted, formatIds } from '../terminal/units.js';
 
 /** The summary of `recover collect`, and the next step. */
@@ -15,7 +15,7 @@ export function collectedText({ nodeId, log, hardState, incarnation, configurati
   const summary = escapeControl(
     `${file}: node ${nodeId}, last ${log.last} of term ${log.lastTerm}, term ${term}, commit ${commit}, incarnation ${incarnation}, voters ${voters} @${newest?.index ?? 0}`,
   );
-  return `${summary}
+  return `${fitSentence(summary, usualWidth, '  ')}
 next: collect every other survivor, copy the files to one machine, and there:
   raftctl recover plan FILES --lost IDS --out rec.json`;
 }
@@ -135,17 +135,20 @@ const liftedText = {
 export function recoveredText(data: RecoveredData, planFile: string): string {
   const { id, role, isBase, already, incarnation, index, term, backup, snapshot, lifted, others } = data;
   const what = already ? 'already applied' : isBase ? 'recovered, as the base' : 'recovered';
-  const facts: [string, string][] = [['copy', `${backup}   keep it until the cluster is healthy`]];
+  const facts: [string, string][] = [
+    ['copy', backup],
+    ['', 'keep it until the cluster is healthy'],
+  ];
   for (const setting of lifted) facts.push(['lifted', liftedText[setting]]);
   if (isBase) facts.push(['snapshot', snapshot]);
   const apply = `raftctl recover apply ${shellWord(planFile)} --snapshot FILE --data-dir DIR`;
   return [
-    `node ${id}: ${what}; a ${role} of incarnation ${incarnation}, from index ${index}, term ${term}`,
+    `node ${id}: ${what}; a ${role} of incarnation ${incarnation},\n  from index ${index}, term ${term}`,
     factsText(facts),
     ...(isBase && others.length > 0
-      ? [`next: copy the snapshot to node ${others.join(', ')}, and there: ${apply}`]
+      ? [`next: copy the snapshot to node ${others.join(', ')}, and there:\n  ${apply}`]
       : []),
-    `next: when all are done: start them as before, and raftctl recover verify ${shellWord(planFile)}`,
+    `next: when all are done, start them as before, and run:\n  raftctl recover verify ${shellWord(planFile)}`,
   ].join('\n');
 }
 

@@ -2,7 +2,7 @@ import { hostOf } from '../../base/address.js';
 import { type RestoredNode, type RestorePlan, replacesCluster, type SnapshotFacts } from '../../recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';
 
 /** `data` of `snapshot restore apply`. */
@@ -65,7 +65,8 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
     ? `is replaced: nodes of incarnation ${incarnation.before} and before are refused by every node of incarnation ${incarnation.after}`
     : 'is not touched: nodes of the two clusters refuse each other';
   const facts = factsText([
-    ['  snapshot', `index ${index}, term ${term}, taken ${createdAt}, sha256 ${sha256}`],
+    ['  snapshot', `index ${index}, term ${term}, taken ${createdAt}`],
+    ['  sha256', sha256],
     ['  config then', `voters ${formatIds(voters)}   learners ${formatIds(learners)} @${lastConfiguration.index}`],
     ['  config now', `voters ${formatIds(start.confState.voters)}   learners ${formatIds(start.confState.learners)}`],
     ...(dropped.length === 0
@@ -84,7 +85,8 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
       ? ['the file does not record its incarnation: name the latest one with --latest-incarnation']
       : []),
   ].map((warning) => style.red(`  ! ${warning}`));
-  return [title, facts, '', table, ...warnings].join('\n');
+  const wrap = (line: string) => fitSentence(line, options.width, ' '.repeat('  old cluster  '.length));
+  return [wrap(title), ...facts.split('\n').map(wrap), '', table, ...warnings].join('\n');
 }
 
 function certificatesText({ certificates, ...plan }: RestorePlanData): string {
@@ -104,18 +106,18 @@ interface RestoreFiles {
 export function applySteps(ids: readonly number[], files: RestoreFiles): string[] {
   const command = `raftctl snapshot restore apply ${shellWord(files.plan)} --snapshot ${shellWord(files.snapshot)}`;
   // With --id, the command accepts an empty directory and refuses that of another node.
-  return ids.map((id) => `next: on node ${id}: ${command} --id ${id} --data-dir DIR`);
+  return ids.map((id) => `next: on node ${id}:\n  ${command} --id ${id} --data-dir DIR`);
 }
 
 /** The result of `snapshot restore apply`, and the next steps. */
 export function restoredText(data: RestoredData, files: RestoreFiles): string {
   const { id, role, address, already, incarnation, index, term, backup, others } = data;
   const what = already ? 'already restored' : 'restored';
-  const copy = backup === null ? 'there was nothing to copy' : `${backup}   keep it until the cluster is healthy`;
+  const copy = backup === null ? [] : [`keep this copy until the cluster is healthy:\n  ${escapeControl(backup)}`];
   return [
-    `node ${id}: ${what}; a ${role} of incarnation ${incarnation}, from index ${index}, term ${term}`,
-    factsText([['copy', copy]]),
+    `node ${id}: ${what}; a ${role} of incarnation ${incarnation},\n  from index ${index}, term ${term}`,
+    ...copy,
     ...applySteps(others, files),
-    `next: when all are done, start them, this one at ${address}, and raftctl status -e ${shellWord(address)}`,
+    `next: when all are done, start them, this one at ${address}, and run:\n  raftctl status -e ${shellWord(address)}`,
   ].join('\n');
 }

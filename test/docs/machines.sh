@@ -1,0 +1,71 @@
+# The machines of the documentation, for bash. Each is a folder in $SITE, and its commands run in that folder.
+# ssh, scp and systemctl are stand-ins. raftctl, its nodes, TLS and the sockets are real.
+
+ssh() (
+  cd "$SITE/$1"
+  unset "${!RAFTCTL_@}"
+  eval "${*:2}"
+)
+
+scp() {
+  local path paths=()
+  for path; do
+    if [[ $path = *:* ]]; then paths+=("$SITE"/${path/://}); else paths+=("$path"); fi
+  done
+  cp "${paths[@]}"
+}
+
+# As in systemd, a start does not wait until the node is serving, and a stop waits until it has ended.
+systemctl() {
+  case $* in
+    'start raftnode' | 'enable --now raftnode')
+      local command
+      command=$(sed -n 's/^ExecStart=//p' etc/systemd/system/raftnode.service)
+      flock --no-fork running $command >>node.log 2>&1 &
+      echo $! >pid
+      ;;
+    'stop raftnode') flock -n running true || { kill "$(<pid)" && flock running true; } ;;
+    'restart raftnode') systemctl stop raftnode && systemctl start raftnode ;;
+    *) echo "machines.sh does not know: systemctl $*" && return 1 ;;
+  esac
+}
+
+# The remaining functions are for settings.ts.
+
+# machines HOST…: new machines. They get the unit file of docs/install.md, if that page has written it.
+machines() {
+  local host
+  for host; do
+    mkdir -p "$SITE/$host"/{etc/{raftctl,systemd/system},var/lib/raftctl}
+    if [ -f raftnode.service ]; then scp raftnode.service "$host:etc/systemd/system"; fi
+  done
+}
+
+# spares ID…: starts nodes that join the cluster, and are not members yet.
+spares() {
+  local id
+  for id; do
+    machines "n$id"
+    raftctl certs create --dir certs --node "$id=10.0.0.$id"
+    scp certs/{ca.pem,tokens,node-"$id"{,-key}.pem} "n$id:/etc/raftctl"
+    { ssh n1 cat /etc/raftctl/node.yaml | sed -E "s/(id: |node-)1/\1$id/; s/1:7400/$id:7400/"
+      echo join: 10.0.0.1:7400
+    } | ssh "n$id" 'cat >/etc/raftctl/node.yaml'
+    ssh "n$id" systemctl start raftnode
+  done
+}
+
+# nodes start|stop HOST…
+nodes() { for host in "${@:2}"; do ssh "$host" systemctl "$1" raftnode; done; }
+
+# crash HOST…
+crash() { for host; do ssh "$host" 'kill -9 "$(<pid)" && flock running true'; done; }
+
+# eventually COMMAND…: repeats a command until it succeeds.
+eventually() { until "$@"; do sleep 0.1; done; }
+
+# listening HOST:PORT…: waits until nodes accept connections.
+listening() { for address; do eventually bash -c ": </dev/tcp/${address/://}" 2>/dev/null; done; }
+
+# prints TEXT COMMAND…: checks the output of a command, with its lines joined by spaces.
+prints() { diff <(echo "$1") <("${@:2}" | xargs); }

@@ -1,0 +1,97 @@
+/** The setting of a page’s examples. Shell code runs in the page's shell, and can use the functions of machines.sh. */
+export interface Setting {
+  /** The page whose examples run first, or null for none. The default, docs/install.md, gives three nodes with TLS. */
+  readonly follows?: string | null;
+  /** Shell code that creates the situation that the page begins with. */
+  readonly given?: string;
+  /** Shell code for steps that the page gives in prose. It runs before the first example that contains the key. */
+  readonly before?: Readonly<Record<string, string>>;
+  /** Examples that contain a key are not run. The value says why. */
+  readonly excused?: Readonly<Record<string, string>>;
+  /** Shell code that fails unless the page has reached its goal. */
+  readonly check?: string;
+}
+
+const write = 'raftctl kv put answer 42';
+const read = 'prints 42 raftctl kv get answer';
+const members = (ids: string) => `prints '${ids}' raftctl member list -q`;
+const sparesJoined = 'eventually raftctl member change --learners 4,5 --dry-run';
+
+/** A page that is not listed runs with the defaults. */
+export const settings: Readonly<Record<string, Setting>> = {
+  'README.md': {
+    follows: null,
+    before: { bootstrap: 'listening 127.0.0.1:750{1,2,3}', '--dry-run': sparesJoined, 'kill ': members('1 2 3') },
+    excused: { 'npm start': 'playground.test.ts runs the playground', 'npm test': 'it would run the tests again' },
+  },
+  'docs/install.md': {
+    follows: null,
+    given: 'machines n1 n2 n3',
+    before: { bootstrap: 'listening 10.0.0.{1,2,3}:7400' },
+    excused: { 'npm install -g': 'it needs root and a registry; `npm run verify` checks the content of the package' },
+  },
+  'docs/members.md': { given: `spares 4 5; ${sparesJoined}`, check: members('1 3 4 5') },
+  'docs/replace-a-node.md': {
+    given: `${write}; raftctl leader transfer 1; crash n3; machines n4`,
+    check: `${members('1 2 4')}; ${read}`,
+  },
+  'docs/lost-quorum.md': {
+    // Node 2 misses the write, so that node 1 is the base.
+    given: `spares 4 5; ${sparesJoined}; raftctl member change --voters 1,2,3,4,5
+      raftctl leader transfer 1; crash n2; ${write}; raftctl wait node=1:caught-up; crash n3 n4 n5`,
+    before: { 'member add': 'spares 6' },
+    check: `${members('1 2 6')}; ${read}`,
+  },
+  'docs/restore-elsewhere.md': {
+    given: `${write}; raftctl snapshot save prod.snap; raftctl kv put answer 43; machines r1 r2 r3
+      prod=$(export -p | grep RAFTCTL_)`,
+    check: `${read}; eval "$prod"; prints 43 raftctl kv get answer`,
+  },
+  'docs/rolling-restart.md': {
+    given: 'cat ../n?/pid >old-pids',
+    before: { 'ssh n2': 'prints "" grep -xf old-pids ../n?/pid; raftctl node drain 2; crash n2' },
+    check: 'raftctl leader transfer 2',
+  },
+  'docs/fewer-rights.md': {
+    before: {
+      chmod: 'unset RAFTCTL_CERT RAFTCTL_KEY; cp certs/ca.pem .',
+      // SIGHUP saves the ten seconds.
+      whoami: 'kill -HUP $(cat ../n?/pid); for id in 1 2 3; do eventually raftctl auth whoami -e 10.0.0.$id:7400; done',
+    },
+    check: `kill -HUP $(cat ../n?/pid); while raftctl auth whoami; do :; done
+      unset RAFTCTL_TOKEN_FILE; raftctl auth whoami --cert certs/dana.pem --key certs/dana-key.pem`,
+  },
+  'docs/who-changed-this.md': {
+    given: 'raftctl member demote 3 --reason slow-disk; raftctl wait healthy',
+    check: 'grep slow-disk history.json',
+  },
+  'docs/backup.md': {
+    given: `${write}; machines backup`,
+    before: {
+      'snapshot diff': 'cp prod.snap monday.snap; raftctl kv put answer 43; raftctl snapshot save tuesday.snap',
+      'restore plan': 'nodes stop n1 n2 n3',
+    },
+    excused: { '# backup.sh': 'recipes.test.ts runs this script from the page' },
+    check: `nodes start n1 n2 n3; raftctl wait healthy; ${read}`,
+  },
+  'docs/recovery.md': {
+    given: `${write}; nodes stop n1 n2 n3`,
+    before: {
+      'node reset': `${read}; raftctl member remove 3; nodes stop n3; mv ../n3/var .`,
+    },
+    excused: {
+      'node unfence': 'it needs a node that a copy has fenced; offline-unfence.test.ts covers it',
+      '--lost none': 'it needs terms that are billions apart; test/recovery covers it',
+    },
+  },
+  'docs/status.md': {
+    excused: {
+      'raftctl status': 'status.test.ts creates each situation, and writes these screens',
+      'raftctl doctor': 'status.test.ts writes this screen too',
+    },
+  },
+  'docs/performance.md': {
+    excused: { 'check disk': 'its exit code depends on the speed of the disk; check-commands.test.ts runs it' },
+  },
+  'docs/overload.md': { excused: { 'npm run overload': 'a synopsis of a benchmark that takes minutes' } },
+};
