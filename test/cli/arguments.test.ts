@@ -22,7 +22,7 @@ describe('an empty proposal', () => {
     const run = await runCommand(Propose, 'propose', ['', ...nobody]);
     expect(run.exitCode).toBe(2);
     expect(run.stderr).toBe(
-      'error: there is nothing to propose: the data is empty\nhint: for an empty entry: raftctl propose --noop\ncode: E_USAGE (exit 2)\n',
+      'error: there is nothing to propose: the data is empty\nhint: for an empty entry: raftctl propose --noop -e 127.0.0.1:1\ncode: E_USAGE (exit 2)\n',
     );
   });
 

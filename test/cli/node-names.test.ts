@@ -51,7 +51,7 @@ describe('commands take names', () => {
     nodes[0].onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan, unchanged: true })));
     await run(MemberChange, '--voters db3,1 --learners n4 --peer n4=127.0.0.1:4 --dry-run');
     const request = { voters: { ids: [1, 3] }, learners: { ids: [4] }, peers: [{ id: 4 }] };
-    expect(nodes[0].requests('changeMembers')).toMatchObject([request]);
+    expect(nodes[0].requests('planChange')).toMatchObject([{ change: request }]);
   });
 
   test('in --node and in conditions', async () => {

@@ -1,9 +1,9 @@
 import type { Interfaces } from '@oclif/core';
-import { verbMethods } from '../access/permissions.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { commandPattern } from '../terminal/table.js';
 import { clusterVariables } from './flags.js';
+import { verbMethods } from './verb-methods.js';
 
 /** The typed flags that choose the cluster and identify the caller, quoted for a shell. Empty if there are none. */
 export function typedConnection(tokens: Interfaces.ParserOutput['raw']): string {
