@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
-import { allVerbs, checkVerbs, findVerb } from '../../src/cli/access/permissions.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { allVerbs, checkVerbs, findVerb } from '../../src/cli/command/verb-methods.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
 
 export default class AuthCanI extends ClusterCommand<typeof AuthCanI> {
