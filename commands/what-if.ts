@@ -10,7 +10,7 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     'Applies the assumed failures to the current state of the cluster. Shows whether writes continue, which nodes could lead, and which further losses would stop writes. Changes nothing. Exits with 5 if writes would stop or the tolerance is less than required. For a partition, the result is that of the side with a quorum.';
   static override examples = [
     'raftctl what-if --down 3',
-    'raftctl what-if --partition 1,2/3 --leader-lost',
+    'raftctl what-if --partition 1,2/3',
     'raftctl what-if --matrix --require-tolerance 1',
   ];
   static override baseFlags = wholeClusterFlags;

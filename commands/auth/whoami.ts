@@ -7,7 +7,7 @@ export default class AuthWhoami extends ClusterCommand<typeof AuthWhoami> {
     'Without TLS and tokens, every caller has the role breakglass, which allows everything.';
   static override examples = [
     'raftctl auth whoami',
-    'raftctl auth whoami --token-file ~/.config/raftctl/ci.token',
+    'raftctl auth whoami --token-file ci.token --cacert certs/ca.pem',
     "raftctl auth whoami --json | jq -r '.data.role'",
   ];
   static override kind = 'WhoAmI';

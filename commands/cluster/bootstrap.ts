@@ -10,7 +10,7 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     'Checks every node first, and writes nothing unless all can join. Running it again is safe, and finishes an interrupted bootstrap.';
   static override examples = [
     'raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --peer 2=127.0.0.1:7402 --peer 3=127.0.0.1:7403',
-    'raftctl cluster bootstrap --peer 1=10.0.0.1:7400 --name prod --cacert ca.pem',
+    'raftctl cluster bootstrap --peer 1=10.0.0.1:7400 --name prod --cacert certs/ca.pem --cert certs/ops.pem --key certs/ops-key.pem',
     "raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --json | jq -r '.data.clusterId'",
   ];
   static override baseFlags = wholeClusterFlags;

@@ -10,7 +10,7 @@ export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {
   static override summary = 'change the address, name, zone or priority of a member';
   static override description = 'Other fields stay the same. To change voters and learners, use raftctl member change.';
   static override examples = [
-    'raftctl member update 3 --address 10.0.0.33:7400',
+    'raftctl member update 3 --address 10.0.0.8:7400',
     'raftctl member update 3 --zone eu-west-1c --name n3',
     'raftctl member update 3 --priority 10',
   ];

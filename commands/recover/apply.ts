@@ -12,7 +12,7 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
     'Stop all nodes of the plan, and run this on each, the base first. It backs up the data directory first. On the base it also writes a snapshot: copy that file to the other nodes, and pass it with --snapshot. It lifts a drain and an election pause. If it is interrupted, run it again; the node does not start until then. Running it again after success changes nothing.';
   static override examples = [
     'raftctl recover apply rec.json --data-dir data/1 --confirm prod',
-    'raftctl recover apply rec.json --data-dir data/2 --snapshot 1.recovery-5f0a1c22e3b7.snap --confirm prod',
+    'raftctl recover apply rec.json --data-dir data/2 --snapshot base.snap --confirm prod',
   ];
   static override args = { plan: Args.string({ description: 'file from recover plan', required: true }) };
   static override flags = {

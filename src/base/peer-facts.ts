@@ -33,7 +33,7 @@ export function isInstance(text: string): boolean {
 /** The reason for refusing a node whose data directory is not the `known` one. */
 export function otherInstance(id: number, instance: string | undefined, known: string): string {
   const [now, before] = [instance ?? 'unknown', known].map((text) => text.slice(0, shownCharacters));
-  return `node ${id} has come with another data directory, ${now} instead of ${before}: remove it and add it under a new id`;
+  return `node ${id} has another data directory (${now}, not ${before}). Was it wiped? Remove it and add it under a new id`;
 }
 
 /** Log entries that were acknowledged or committed, and are now missing. */
@@ -47,7 +47,7 @@ export interface LostEntries {
 /** For example `n3 has lost entries 7 to 13`. @param node name of the node that noticed the loss */
 export function describeLoss(node: string, { first, last, byOthers }: LostEntries): string {
   const entries = first === last ? `entry ${first}` : `entries ${first} to ${last}`;
-  return byOthers ? `${node} alone has ${entries}, which the cluster has lost` : `${node} has lost ${entries}`;
+  return byOthers ? `only ${node} has ${entries}, which the cluster has lost` : `${node} has lost ${entries}`;
 }
 
 /** The command that replaces a member that must not continue. */

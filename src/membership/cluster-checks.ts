@@ -18,7 +18,8 @@ export function toleranceLoss({ safety }: CheckInput): Verdict {
   const drop = `failure tolerance drops ${before} -> ${Math.max(worst.tolerates, 0)}`;
   if (worst.tolerates === STOPPED) return warn(`${drop}: ${when}, too few voters are live, and writes stop`);
   const cuts = worst.minimalCuts.map(({ ids }) => ids);
-  const lost = cuts.every((cut) => cut.length === 1) ? `node ${cuts.join(' or node ')}` : describeCuts(cuts);
+  const single = cuts.filter((cut) => cut.length === 1);
+  const lost = single.length > 0 ? `node ${single.join(' or node ')}` : describeCuts(cuts);
   return warn(`${drop}: ${when}, losing ${lost} stops writes`);
 }
 

@@ -47,7 +47,7 @@ export function nodeIdentity(input: CheckInput): Verdict {
     if (clusterId === '') return [];
     if (clusterId !== facts.clusterId) return `${name} belongs to another cluster, ${clusterId}`;
     if (incarnation === facts.incarnation) return [];
-    return `${name} is of incarnation ${incarnation} of the cluster, which is at ${facts.incarnation}`;
+    return `${name} has incarnation ${incarnation}, but the cluster is at ${facts.incarnation}`;
   });
   if (problems.length > 0) return fail(problems.join('; '));
   return okIfReported(input, 'clusterId', 'of no other cluster');
@@ -75,7 +75,7 @@ export function zoneSpof({ facts, now, target }: CheckInput): Verdict {
       .find(({ ids }) => voters.length - ids.length < majority(voters.length));
   if (target.voters.every((id) => zoneOf(id) === undefined)) return ok('the zones of the new voters are not known');
   const after = fatalZone(target);
-  if (after === undefined) return ok(`no zone alone holds what the new voters ${braces(target.voters)} need`);
+  if (after === undefined) return ok(`no zone is a single point of failure for the new voters ${braces(target.voters)}`);
   const holds = `zone ${after.zone} has ${listIds(after.ids)} of the new voters ${braces(target.voters)}`;
   if (fatalZone(now) !== undefined) return ok(`${holds}; one zone is already a single point of failure`);
   return warn(`${holds}: it becomes a single point of failure`);

@@ -32,7 +32,7 @@ export function checkOneCluster(survivors: readonly CollectedNode[]): CollectedN
 export function recoveredWithout(nodeId: number, incarnation: number): RaftctlError {
   return new RaftctlError('E_REFUSED', `the cluster was recovered without node ${nodeId}`, {
     facts: [`node ${nodeId} has heard from a member of incarnation ${incarnation}`],
-    hint: `if a plan names node ${nodeId}, carry out that one; else raftctl node reset --data-dir DIR, and add it under a new id`,
+    hint: `if a plan names node ${nodeId}, apply that plan; otherwise raftctl node reset --data-dir DIR, and add it under a new id`,
   });
 }
 

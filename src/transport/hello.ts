@@ -103,7 +103,7 @@ function checkCertificate(hello: PeerHello, identity: PeerIdentity, { certificat
   if (certificate === 'anonymous') return denied(`node ${from} has presented no certificate with an identity`);
   if (certificate.kind !== 'node') return denied(`the certificate of ${certificate.name} is a client's, not a node's`);
   if (certificate.nodeId !== from) {
-    return denied(`the certificate is of node ${certificate.nodeId}, and its holder says that it is node ${from}`);
+    return denied(`the certificate is for node ${certificate.nodeId}, but the caller claims to be node ${from}`);
   }
   const nodes = [{ nodeId: from, clusterId: hello.clusterId }, identity];
   const other = nodes.find(({ clusterId }) => clusterId !== '' && clusterId !== certificate.clusterId);
@@ -136,8 +136,8 @@ function otherIncarnation(hello: PeerHello, identity: PeerIdentity): Refusal {
   const [speaker, hearer] = [hello.incarnation, identity.incarnation];
   const [id, old, current] = speaker < hearer ? [hello.from, speaker, hearer] : [identity.nodeId, hearer, speaker];
   const reason =
-    `node ${id} is of incarnation ${old} of the cluster, which is at ${current} now: ` +
-    'it was recovered without that node, or that node has not carried out the plan of the recovery or restore';
+    `node ${id} has incarnation ${old}, but the cluster is at ${current} now: ` +
+    'it was recovered without that node, or that node has not applied the recovery or restore plan';
   return { ...refused(reason), incarnations: { speaker, hearer } };
 }
 

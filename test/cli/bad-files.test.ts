@@ -137,7 +137,7 @@ describe('bad input 51: configuration', () => {
 
   test('is refused if world-writable or owned by another user; links and files of root are accepted', async () => {
     const good = 'contexts: {lab: {endpoints: ["127.0.0.1:1"]}}';
-    expectRefusal(await status(file('loose.yaml', good, 0o666)), /can be written by everybody\nhint: chmod o-w/);
+    expectRefusal(await status(file('loose.yaml', good, 0o666)), /is writable by every user\nhint: chmod o-w/);
     expect(() => refuseOthersFile('x', { uid: 1001, mode: 0o100644 }, 1000)).toThrow('x belongs to another user');
     expect(() => refuseOthersFile('x', { uid: 0, mode: 0o100644 }, 1000)).not.toThrow();
     expect(() => refuseOthersFile('x', { uid: 1000, mode: 0o100664 }, 1000)).not.toThrow();

@@ -175,7 +175,7 @@ describe('single nodes', () => {
   test('a wiped node, reported by itself or by its peers', () => {
     const stranger = { address: '10.0.0.3:7400', id: 3, clusterId: '', incarnation: 0 };
     expect(ids({ ...steady(), strangers: [stranger] })).toEqual([['wiped-node', 'acts-now']]);
-    const refused = link(3, { error: 'node 3 has come with another data directory, 12 instead of 34' });
+    const refused = link(3, { error: 'node 3 has another data directory, 12 instead of 34' });
     const view = saying(steady(), 1, { links: [link(2), refused, link(4)] });
     expect(ids(view)).toEqual([['wiped-node', 'acts-now']]);
   });

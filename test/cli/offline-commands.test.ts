@@ -74,7 +74,7 @@ describe('snapshot restore', () => {
       /^RESTORE PLAN {3}cluster prod 0123456789abcdef0123456789abcdef {2}incarnation 1 -> \d+\n/,
     );
     expect(dry.stdout).toMatch(/^ {2}dropped {6}n1, n2, n3, n4, n5$/m);
-    expect(dry.stdout).toMatch(/one voter alone survives no failure\nNothing was written\.\n$/);
+    expect(dry.stdout).toMatch(/a single voter tolerates no failure\nNothing was written\.\n$/);
 
     const out = join(temporaryFolder(), 'restore.json');
     expect((await plan('--out', out)).exitCode).toBe(11);

@@ -93,6 +93,6 @@ test('a node stays fenced off while a node of the later incarnation runs at the 
   const fenced = { nodeId: 1, clusterId: oldId, clusterName: 'prod', incarnation: 1, supersededBy: 7, members: [] };
   expect(() => checkSuperseded(fenced, [answer(2), answer(3, { clusterId: newId, incarnation: 7 })])).not.toThrow();
   expect(() => checkSuperseded(fenced, [answer(2), answer(3, { incarnation: 7 })])).toThrow(
-    expect.objectContaining({ code: 'E_REFUSED', facts: ['node 3 at 10.0.0.3:7400 is of incarnation 7'] }),
+    expect.objectContaining({ code: 'E_REFUSED', facts: ['node 3 at 10.0.0.3:7400 has incarnation 7'] }),
   );
 });

@@ -148,7 +148,7 @@ describe('with TLS', () => {
     );
     expect(frames).toMatchObject({
       code: status.PERMISSION_DENIED,
-      details: 'the certificate is of node 3, and its holder says that it is node 2',
+      details: 'the certificate is for node 3, but the caller claims to be node 2',
     });
     const asClient = await speak(first, admin, 2);
     expect(asClient).toMatchObject({

@@ -210,7 +210,7 @@ describe('a server enforces the table of permissions', () => {
     const ofOther = dial({ kind: 'client', clusterId: 'ff'.repeat(16), role: 'admin', name: 'a' });
     expect(await call(ofOther, get)).toBe(status.UNAUTHENTICATED);
     expect(logger.warnings.map(({ fields }) => fields['reason'])).toContain(
-      `the certificate is for cluster ${'ff'.repeat(16)}, and this node is of cluster ${testClusterId}`,
+      `the certificate is for cluster ${'ff'.repeat(16)}, and this node belongs to cluster ${testClusterId}`,
     );
     clock.mockReturnValue(performance.now() + 3_600_000);
     await call(bare, get, `Bearer ${stranger}`);

@@ -129,7 +129,7 @@ describe('a valid certificate of a member', () => {
     for (const instance of ['a'.repeat(32), undefined]) {
       expect(await speak(1, 3, { instance }).ended).toMatchObject({
         code: status.FAILED_PRECONDITION,
-        details: expect.stringContaining('node 3 has come with another data directory'),
+        details: expect.stringContaining('node 3 has another data directory'),
       });
     }
   });

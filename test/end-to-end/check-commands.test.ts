@@ -85,7 +85,7 @@ describe('the check commands', () => {
     await cluster.until('under load', keys, (count) => count > 0);
     load.kill('SIGINT');
     expect(await ending(load)).toEqual({ exitCode: 130, signal: null });
-    const [, prefix] = /^interrupted: what was written is below (raftctl-load\/\w+\/)$/m.exec(said) ?? [];
+    const [, prefix] = /^interrupted: the test data is still in (raftctl-load\/\w+\/)$/m.exec(said) ?? [];
     expect(prefix, said).toBeDefined();
     const { pairs } = await cluster.succeed<{ pairs: readonly unknown[] }>(['kv', 'list', '--prefix', prefix ?? '']);
     expect(pairs).not.toEqual([]);

@@ -104,7 +104,7 @@ const table: CheckRow[] = [
     { voters: [1, 2, 3], learners: [4, 5] },
     live(1, 2, 3, 4),
     { voters: [3, 4, 5] },
-    'warn: failure tolerance drops 1 -> 0: during the change, losing 3 alone, 4 alone, 1+2 stops writes',
+    'warn: failure tolerance drops 1 -> 0: during the change, losing node 3 or node 4 stops writes',
   ],
 
   ['even-voters', three, {}, { learners: [4], peers: [4] }, 'ok: 3 voters, an odd number'],

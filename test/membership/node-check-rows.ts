@@ -72,7 +72,7 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     { ...says(4, { clusterId: 'c', incarnation: 1 }), clusterId: 'c', incarnation: 2 },
     { learners: [4], peers: [4] },
-    'fail: n4 is of incarnation 1 of the cluster, which is at 2',
+    'fail: n4 has incarnation 1, but the cluster is at 2',
   ],
 
   [
@@ -104,7 +104,7 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     zones({ 1: 'a', 2: 'b', 3: 'c' }),
     { voters: [1, 2, 3], learners: [4], peers: [4] },
-    'ok: no zone alone holds what the new voters {1,2,3} need',
+    'ok: no zone is a single point of failure for the new voters {1,2,3}',
   ],
   [
     'zone-spof',

@@ -57,7 +57,7 @@ describe('a voter that has lost its disk', () => {
         const member = { ...MemoryCluster.member(2), instance };
         return node.announce({ member, version: '1', clusterId: '', incarnation: 1 });
       });
-    await expect(announce('f'.repeat(32))).rejects.toThrow('node 2 has come with another data directory');
+    await expect(announce('f'.repeat(32))).rejects.toThrow('node 2 has another data directory');
     expect((await announce(instanceOf(2))).isMember).toBe(true);
   });
 
@@ -71,7 +71,7 @@ describe('a voter that has lost its disk', () => {
     const members = spec.members.map((member) =>
       member.id === 3 ? { ...member, instance: node.status().instance } : member,
     );
-    expect(() => cluster.at(1).node.prepareBootstrap({ ...spec, members }, 1)).toThrow('node 3 has come with another');
+    expect(() => cluster.at(1).node.prepareBootstrap({ ...spec, members }, 1)).toThrow('node 3 has another');
     expect(await cluster.at(1).node.bootstrap(spec, 1)).toBe(false);
     // Another name, unlike another directory, passes the first phase. It is never written.
     const renamed = { ...spec, members: spec.members.map((member) => ({ ...member, name: `db${member.id}` })) };

@@ -21,7 +21,7 @@ test('a node that matches its certificate is accepted, even a fresh one', () => 
 });
 
 test.each([
-  ['another node’s certificate', node(3), 'the certificate is of node 3, and its holder says that it is node 2'],
+  ['another node’s certificate', node(3), 'the certificate is for node 3, but the caller claims to be node 2'],
   [
     'a client’s',
     { kind: 'client', clusterId: ours, role: 'breakglass', name: 'eve' } as const,

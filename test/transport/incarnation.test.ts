@@ -22,7 +22,7 @@ describe('nodes of two incarnations of a cluster', () => {
       });
       await lost.until(() => lost.link(newer).error.startsWith('refused'));
       expect(lost.link(newer).error).toContain(
-        `node ${older} is of incarnation 1 of the cluster, which is at 2 now: it was recovered without that node`,
+        `node ${older} has incarnation 1, but the cluster is at 2 now: it was recovered without that node`,
       );
       lost.transport.send([message(older, newer)]);
       await survivor.until(() => survivor.link(older).error.startsWith('refused'));

@@ -36,7 +36,7 @@ describe('a peer is refused with a reason', () => {
 
   it('because it comes from before the cluster was recovered', async () => {
     expect(await refusal({}, { identity: { incarnation: 2 } })).toContain(
-      'node 1 is of incarnation 1 of the cluster, which is at 2 now',
+      'node 1 has incarnation 1, but the cluster is at 2 now',
     );
   });
 
@@ -107,7 +107,7 @@ describe('a peer is refused with a reason', () => {
   it('because it has the wrong data directory, in both dial directions', async () => {
     const logger = new RecordingLogger();
     const reason =
-      'node 2 has come with another data directory, ffffffff instead of 22222222: remove it and add it under a new id';
+      'node 2 has another data directory (ffffffff, not 22222222). Was it wiped? Remove it and add it under a new id';
     const knows: NodeSetup = { logger, identity: { instanceOf: (id) => (id === 2 ? directory('2') : undefined) } };
     const wiped: NodeSetup = { logger, identity: { instance: directory('f') } };
     const [one, two] = [nodes.make(1, knows), nodes.make(2, wiped)];
@@ -137,7 +137,7 @@ describe('a peer is refused with a reason', () => {
       configIndex: 0,
       instance: directory('f'),
     };
-    const refused = { kind: 'refused', reason: expect.stringContaining('node 2 has come with another data directory') };
+    const refused = { kind: 'refused', reason: expect.stringContaining('node 2 has another data directory') };
     expect(checkHello(makeHello(knows, 2), wiped)).toMatchObject(refused);
     expect(checkHello(makeHello(wiped, 1), knows)).toMatchObject(refused);
     const { instance: _, ...silent } = makeHello(wiped, 1);

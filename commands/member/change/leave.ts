@@ -3,7 +3,7 @@ import { configText, toConfigData } from '../../../src/cli/cluster/configuration
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {
-  static override summary = 'leave a joint configuration that was entered with --explicit-leave';
+  static override summary = 'leave the joint configuration after --explicit-leave';
   static override description =
     'With an id, it acts only on that change. Without one, it also leaves a joint configuration that belongs to no change. To roll back instead, use raftctl member change abort.';
   static override examples = [

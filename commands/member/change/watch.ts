@@ -12,7 +12,7 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
   static override examples = [
     'raftctl member change watch',
     'raftctl member change watch 01HZX3P2QK7V',
-    "raftctl member change watch -o ndjson | jq -r '.phase'",
+    "raftctl member change watch -o ndjson | jq -r '.phase // .data.phase'",
   ];
   static override args = { id: Args.string({ description: 'id of the change' }) };
   static override flags = { 'wait-timeout': waitFlags['wait-timeout'] };

@@ -97,7 +97,7 @@ export function refuseOthersFile(
   }
   // /dev/null is world-writable, but always empty.
   if ((stats.mode & constants.S_IFMT) === constants.S_IFCHR) return;
-  if ((stats.mode & 0o002) !== 0) throw usageError(`${path} can be written by everybody`, `chmod o-w ${path}`);
+  if ((stats.mode & 0o002) !== 0) throw usageError(`${path} is writable by every user`, `chmod o-w ${path}`);
 }
 
 async function readConfig(path: string) {

@@ -181,6 +181,7 @@ The same command with the same --request-id is not applied twice. A different
 command counts as a new change. So you can retry a write whose result is
 unknown (exit 7):
 
+  job="job-$(date +%s)-$$"
   put() { raftctl kv put greeting hello --request-id "$job"; }
   put || { code=$?; [ "$code" -eq 7 ] && put; } || exit "$code"
 

@@ -118,9 +118,9 @@ function bySpelling(words: readonly string[], paths: readonly string[][]): Guess
 /** Whether the command has these flags, and takes this number of arguments. Those of another tool may differ. */
 function accepts(command: Command.Loadable, argv: readonly string[]): boolean {
   const [args, flags] = [Object.values(command.args), Object.values(command.flags)];
-  const typed = argv.filter((word) => word.startsWith('-')).map((word) => word.split('=')[0]);
-  const given = typed.map((word) => flags.find(({ name, char }) => word === `--${name}` || word === `-${char}`));
-  const count = leadingWords(argv).length;
+  const flagOf = (word?: string) => flags.find(({ name, char }) => word === `--${name}` || word === `-${char}`);
+  const given = argv.filter((word) => word.startsWith('-')).map((word) => flagOf(word.split('=')[0]));
+  const count = argv.filter((word, at) => !word.startsWith('-') && flagOf(argv[at - 1])?.type !== 'option').length;
   return (
     !given.includes(undefined) &&
     flags.every((flag) => !flag.required || given.includes(flag)) &&

@@ -78,7 +78,7 @@ function checkReplaced(
   if (leader !== undefined) {
     throw new RaftctlError('E_REFUSED', `cluster ${clusterName || clusterId} runs: node ${leader} leads it`, {
       facts: running.map(({ node, address }) => `node ${node} runs at ${address}`),
-      hint: 'stop all its nodes, then plan; or, to make a copy beside it, leave --same-cluster out',
+      hint: 'stop all its nodes, then plan; or, to make a separate copy, omit --same-cluster',
     });
   }
   const silent = found.filter(({ reason }) => reason !== null);

@@ -100,7 +100,7 @@ function baseText({ survivors, base }: RecoveryPlan): string {
   );
   return isFurthest
     ? 'highest (term, index)'
-    : 'has all that is known to be committed, though not the highest (term, index)';
+    : 'has every entry known to be committed, though not the highest (term, index)';
 }
 
 function entriesText({ first, last }: EntryRange): string {

@@ -56,7 +56,7 @@ export function checkSuperseded({ nodeId, clusterId, incarnation }: FencedNode, 
   const later = found.filter((one) => one.clusterId === clusterId && one.incarnation > incarnation);
   if (later.length === 0) return;
   throw new RaftctlError('E_REFUSED', `the cluster that was recovered or restored without node ${nodeId} runs`, {
-    facts: later.map(({ node, address, incarnation: at }) => `node ${node} at ${address} is of incarnation ${at}`),
+    facts: later.map(({ node, address, incarnation: at }) => `node ${node} at ${address} has incarnation ${at}`),
     hint: 'if it is only a copy, stop it first; otherwise raftctl node reset --data-dir DIR, and add this node under a new id',
   });
 }

@@ -80,7 +80,7 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   const rows = members.map(({ id, name, role, address }) => [String(id), name, role, address]);
   const table = await renderTable(['ID', 'NAME', 'ROLE', 'ADDRESS'], rows, { ...options, indent: '  ' });
   const warnings = [
-    ...(start.confState.voters.length === 1 ? ['one voter alone survives no failure'] : []),
+    ...(start.confState.voters.length === 1 ? ['a single voter tolerates no failure'] : []),
     ...(isReplaced && snapshot.incarnation === null
       ? ['the file does not record its incarnation: name the latest one with --latest-incarnation']
       : []),

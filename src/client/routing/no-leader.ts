@@ -55,7 +55,7 @@ function noMemberAnswers(probes: readonly Probe[]): RaftctlError {
   if (worst === undefined) {
     const answers = probes.filter(isAnswer);
     return new RaftctlError('E_WRONG_CLUSTER', 'all nodes that answer belong to another cluster than before', {
-      facts: answers.map(({ address, status }) => `node ${status.id} at ${address} is of ${status.clusterId}`),
+      facts: answers.map(({ address, status }) => `node ${status.id} at ${address} belongs to ${status.clusterId}`),
     });
   }
   const others = errors.filter((error) => error !== worst).map(({ message }) => message);

@@ -112,7 +112,7 @@ export class AuditTrail {
     this.#stopped = true;
     clearTimeout(this.#timer);
     for (const { text } of this.#pending.splice(0))
-      this.options.logger.warn('an audit record is in this log alone', { text });
+      this.options.logger.warn('an audit record is only in this log', { text });
   }
 
   /** Counts a repeated request in its pending record. The first record is skipped, because it may be in flight. */

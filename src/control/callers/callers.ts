@@ -92,7 +92,7 @@ export class Callers {
     }
     if (identity.clusterId !== this.clusterId) {
       throw refused(
-        `the certificate is for cluster ${identity.clusterId}, and this node is of cluster ${this.clusterId}`,
+        `the certificate is for cluster ${identity.clusterId}, and this node belongs to cluster ${this.clusterId}`,
       );
     }
     const common = { identity: formatIdentity(identity), from, expiresMs: Date.parse(valid_to) };

@@ -153,7 +153,7 @@ function checkPromotion({ when, voterDownMs }: Promotion): void {
   }
   const isForDown = when === PromoteWhen.VOTER_DOWN;
   if (isForDown && voterDownMs < 1) throw badField('promotion.voter_down_ms', 'must be 1 or more');
-  if (!isForDown && voterDownMs > 0) throw badField('promotion.voter_down_ms', 'is for VOTER_DOWN alone');
+  if (!isForDown && voterDownMs > 0) throw badField('promotion.voter_down_ms', 'is only for VOTER_DOWN');
 }
 
 /** Abilities come from nodes that are not members, and are shown to operators. */
