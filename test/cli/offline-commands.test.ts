@@ -78,7 +78,9 @@ describe('snapshot restore', () => {
 
     const out = join(temporaryFolder(), 'restore.json');
     expect((await plan('--out', out)).exitCode).toBe(11);
-    expect((await plan('--out', out, '--confirm', 'prod')).exitCode).toBe(0);
+    const planned = await plan('--out', out, '--confirm', 'prod');
+    const next = `next: on node 7: raftctl snapshot restore apply ${out} --snapshot ${snapshot} --id 7 --data-dir DIR`;
+    expect([planned.exitCode, planned.stdout.split('\n').at(-2)]).toEqual([0, next]);
     expect((await plan('--out', out, '--confirm', 'prod')).exitCode).toBe(10);
     const dataDir = join(temporaryFolder(), 'node-7');
     const apply = (...more: string[]) =>

@@ -141,7 +141,7 @@ describe('a peer is refused with a reason', () => {
     expect(checkHello(makeHello(knows, 2), wiped)).toMatchObject(refused);
     expect(checkHello(makeHello(wiped, 1), knows)).toMatchObject(refused);
     const { instance: _, ...silent } = makeHello(wiped, 1);
-    expect(checkHello(silent, knows)).toMatchObject({ reason: expect.stringContaining('unknown instead of') });
+    expect(checkHello(silent, knows)).toMatchObject({ reason: expect.stringContaining('(unknown, not') });
   });
 
   it('regardless of its configuration index, but an outdated sender cannot judge the receiver', () => {

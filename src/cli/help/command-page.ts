@@ -1,5 +1,5 @@
 import type { Command } from '@oclif/core';
-import { fitSentence } from '../terminal/table.js';
+import { fitParts, fitSentence } from '../terminal/table.js';
 import { aligned, columns, flagName, flagRow, type Row, shellLines } from './layout.js';
 
 /** A screen of 24 lines, less one for the prompt. */
@@ -80,11 +80,7 @@ function usageLine({ id, args, flags }: Command.Loadable): string {
     return required ? text : `[${text}]`;
   });
   const required = Object.values(flags).flatMap((flag) => (flag.required ? flagName(flag).replace(/^-\w, /, '') : []));
-  return fitSentence(
-    ['Usage: raftctl', ...id.split(':'), ...names, ...required, '[OPTIONS]'].join(' '),
-    columns,
-    '    ',
-  );
+  return fitParts(['Usage: raftctl', ...id.split(':'), ...names, ...required, '[OPTIONS]'], columns, ' ', '    ');
 }
 
 /** Names as many of the omitted flags as fit in one line. */
