@@ -37,7 +37,7 @@ const long = [
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
   'test/end-to-end/{benchmarks,check-commands,overload,overload-burst}.test.ts',
   'test/end-to-end/{change-survives-kills,joint-phase,member-replace,membership-abort,voter-never-arrives}.test.ts',
-  'test/end-to-end/{draining-rolling-restart,full-disk,recipes,watch}.test.ts',
+  'test/end-to-end/{draining-rolling-restart,full-disk,recipes,support-bundle,watch}.test.ts',
 ];
 
 const endToEnd = ['test/end-to-end/*.test.ts'];

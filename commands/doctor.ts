@@ -1,19 +1,38 @@
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
-import { wholeClusterFlags } from '../src/cli/command/flags.js';
+import { fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { refuseToOverwrite } from '../src/cli/files/write-file.js';
 import { clocksText, diagnose, doctorError, doctorText, examine } from '../src/cli/health/doctor.js';
+import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
+import { usualWidth } from '../src/cli/terminal/table.js';
 
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';
   static override description =
-    'Checks leader, quorum, membership changes, node identities, links, replication, disks, certificates and clocks. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. -o wide also lists all clocks.';
-  static override examples = ['raftctl doctor', 'raftctl doctor -o wide', 'raftctl doctor --json | jq .data.findings'];
+    'Checks leader, quorum, membership changes, node identities, links, replication, disks, certificates and clocks. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator.';
+  static override examples = [
+    'raftctl doctor',
+    'raftctl doctor --out case.tar.gz',
+    'raftctl doctor --json | jq .data.findings',
+  ];
   static override baseFlags = wholeClusterFlags;
+  static override flags = {
+    out: fileFlag({ description: 'also write a support bundle, as a .tar.gz file' }),
+    overwrite: overwriteFlag,
+  };
   static override kind = 'Doctor';
 
   async execute() {
-    const data = diagnose(await examine(await this.connect(), await this.view()));
+    const { out, overwrite } = this.flags;
+    if (out !== undefined) await refuseToOverwrite(out, overwrite);
+    const client = await this.connect();
+    const cluster = await examine(client, await this.view());
+    const data = diagnose(cluster);
+    const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);
     this.answer(doctorError(data));
-    const text = doctorText(data, this.style, this.tableOptions.width);
-    return { data, text: this.wide ? `${text}\n\n${await clocksText(data, this.tableOptions)}` : text };
+    const width = this.tableOptions.width ?? usualWidth;
+    const blocks = [doctorText(data, this.style, width)];
+    if (this.wide) blocks.push(await clocksText(data, this.tableOptions));
+    if (bundle) blocks.push(bundleText(bundle, width));
+    return { data: { ...data, bundle }, text: blocks.join('\n\n'), paths: bundle ? [bundle.file] : [] };
   }
 }

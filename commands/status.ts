@@ -1,3 +1,4 @@
+import { RaftctlError } from '../src/base/errors.js';
 import { nodeOutput } from '../src/cli/status/nodes.js';
 import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 
@@ -24,7 +25,10 @@ export default class Status extends WatchCommand<typeof Status> {
     const screen = this.renderStatus(view);
     // view() has already warned of nodes of another cluster.
     for (const warning of screen.warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);
-    this.fail(view.absence);
+    // The screen already says why there is no leader.
+const { absence, ledBy } = view;
+const isShown = absence && ledBy === undefined && (this.format === 'table' || this.wide);
+this.fail(isShown ? new RaftctlError(absence.code, 'the cluster is unavailable', { hint: absence.hint }) : absence);
     return screen;
   }
 }

@@ -2,6 +2,7 @@ import { Args } from '@oclif/core';
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { durationFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
 import { conditionLine, parseCondition, waitFor } from '../src/cli/health/wait.js';
+import { fitSentence, usualWidth } from '../src/cli/terminal/table.js';
 
 export default class Wait extends ClusterCommand<typeof Wait> {
   static override summary = 'wait for a condition: leader, healthy, …';
@@ -28,6 +29,7 @@ export default class Wait extends ClusterCommand<typeof Wait> {
     const log = this.verbose ? this.progress : undefined;
     const { data, error } = await waitFor(client, conditions, this.flags.timeout, log);
     this.fail(error);
-    return { data, text: data.conditions.map(conditionLine).join('\n') };
+    const width = this.tableOptions.width ?? usualWidth;
+    return { data, text: data.conditions.map((state) => fitSentence(conditionLine(state), width, '  ')).join('\n') };
   }
 }

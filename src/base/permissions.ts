@@ -40,7 +40,13 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     Announce: 'node',
   },
   'raftctl.v1.LeaderService': { TransferLeader: 'operator', StepDown: 'operator' },
-  'raftctl.v1.NodeService': { Drain: 'operator', Undrain: 'operator', SetElections: 'operator' },
+  'raftctl.v1.NodeService': {
+    Drain: 'operator',
+    Undrain: 'operator',
+    SetElections: 'operator',
+    // The log of a process names denied callers, and files of its machine.
+    GetDiagnostics: 'operator',
+  },
   'raftctl.v1.HistoryService': { ListEvents: 'viewer', WatchEvents: 'viewer', RecordAudit: 'node' },
   'raftctl.v1.LogService': { GetLogInfo: 'viewer', ListEntries: 'viewer' },
   // A snapshot contains all data of the cluster.

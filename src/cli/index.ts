@@ -5,7 +5,7 @@
  *                           └► client
  *
  * Each command is one file in `commands/`, and imports its helpers from the folder of its topic here.
- * gRPC, chalk, cli-table3 and yaml are loaded with `await import()`, so that a command only pays for what it uses.
+ * gRPC, chalk, cli-table3, modern-tar and yaml are loaded with `await import()`: a command pays only for what it uses.
  * No rule of the cluster is enforced here: the server decides.
  *
  * Read next: `command/base-command.ts`, `command/cluster-command.ts` and `member/change-command.ts`.

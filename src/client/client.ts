@@ -164,6 +164,11 @@ export class Client {
     return callNode(this.#context, id, attempt, { idempotent: true, hint });
   }
 
+  /** The settings of one node, and the end of the log of its process. Needs the role operator, but no quorum. */
+  diagnostics(id: number): Promise<nodes.GetDiagnosticsResponse> {
+    return callNode(this.#context, id, unary(nodes.NodeServiceService.getDiagnostics, { nodeId: id }));
+  }
+
   /** The history of the cluster, oldest event first. */
   listEvents(request: history.ListEventsRequest): Promise<history.ListEventsResponse> {
     return listEvents(this.#context, request);

@@ -6,7 +6,7 @@ import { HistoryServiceService } from '../gen/raftctl/v1/history.js';
 import { LeaderServiceService } from '../gen/raftctl/v1/leader.js';
 import { LogServiceService } from '../gen/raftctl/v1/log.js';
 import { MemberServiceService } from '../gen/raftctl/v1/member.js';
-import { NodeServiceService } from '../gen/raftctl/v1/node.js';
+import { type GetDiagnosticsResponse, NodeServiceService } from '../gen/raftctl/v1/node.js';
 import { ProposalServiceService } from '../gen/raftctl/v1/proposal.js';
 import { RegisterServiceService } from '../gen/raftctl/v1/register.js';
 import { SnapshotServiceService } from '../gen/raftctl/v1/snapshot.js';
@@ -36,12 +36,13 @@ export function addControlServices(
   dispatcher: Dispatcher,
   node: NodeApi,
   trail: AuditTrail,
+  diagnostics: () => GetDiagnosticsResponse,
   certifiedId?: string,
 ): ControlServices {
   dispatcher.add(ClusterServiceService, clusterService(node, trail, certifiedId));
   dispatcher.add(MemberServiceService, memberService(node, trail));
   dispatcher.add(LeaderServiceService, leaderService(node, trail));
-  dispatcher.add(NodeServiceService, nodeService(node, trail));
+  dispatcher.add(NodeServiceService, nodeService(node, trail, diagnostics));
   dispatcher.add(HistoryServiceService, historyService(node));
   dispatcher.add(LogServiceService, logService(node));
   dispatcher.add(SnapshotServiceService, snapshotService(node, trail));

@@ -13,6 +13,7 @@ import { GrpcServer } from './connections/grpc-server.js';
 import { listenOn } from './connections/listener.js';
 import { Credentials } from './credentials.js';
 import { type CheckedOptions, checkOptions, type DaemonOptions, programVersion, withPort } from './daemon-options.js';
+import { describeSettings, LogTail } from './diagnostics.js';
 import { IntervalTicker, monotonicClock, processMemoryBytes, processorTimeMs } from './host.js';
 import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
@@ -43,7 +44,8 @@ export interface Daemon {
  * Builds and starts a node. If a step fails, everything is closed again.
  * @throws RaftctlError if the options, files, data directory or address are unusable
  */
-export async function startDaemon(options: DaemonOptions, logger: Logger): Promise<Daemon> {
+export async function startDaemon(options: DaemonOptions, output: Logger): Promise<Daemon> {
+  const logger = new LogTail(output);
   const checked = checkOptions(options);
   if (checked.clientTokens !== undefined && checked.tls === undefined) {
     logger.warn('without TLS, tokens do not protect the data: every user of this machine can speak as a node', {
@@ -85,7 +87,7 @@ class RunningDaemon implements Daemon {
     private readonly options: CheckedOptions,
     private readonly store: LogStore,
     private readonly credentials: Credentials,
-    private readonly logger: Logger,
+    private readonly logger: LogTail,
   ) {
     // Awaiting `failed` is optional.
     this.failed.catch(() => {});
@@ -119,7 +121,8 @@ class RunningDaemon implements Daemon {
       forwardAudit(leader, event, this.store.identity.instance, this.#channelCredentials());
     const trail = new AuditTrail({ node, logger, wallClock: Date.now, forward });
     this.#transport.addTo(dispatcher);
-    this.#control = addControlServices(dispatcher, node, trail, credentials.tls?.identity.clusterId);
+    const diagnostics = () => ({ settings: describeSettings(this.options), logLines: logger.lines() });
+    this.#control = addControlServices(dispatcher, node, trail, diagnostics, credentials.tls?.identity.clusterId);
     if (metrics !== undefined && this.#prometheus !== undefined) {
       this.#prometheus.observe(() => node.status(), logger);
       this.#metricsServer = metricsServer(this.#prometheus.registry, logger);

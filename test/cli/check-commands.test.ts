@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import CheckDisk from '../../commands/check/disk.js';
 import CheckNet from '../../commands/check/net.js';
 import { checkDiskError, type DiskFacts, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
-import { checkNetError, toCheckNetData } from '../../src/cli/measure/net-check.js';
+import { checkNetError, netLinksText, toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { temporaryFolder } from '../daemon/offline-fixture.js';
@@ -90,26 +90,24 @@ describe('check net', () => {
     expect(checkNetError(data)).toBeUndefined();
   });
 
-  test('names every pair that is missing', () => {
+  test('reports a node that is down once', () => {
     const error = checkNetError(toCheckNetData([linked(oneDown())]));
     expect(error).toMatchObject({ exitCode: 5, message: 'no answer from n3' });
-    expect(error?.facts).toEqual(
-      expect.arrayContaining([
-        'here - n3: 10.0.0.3:7400 refused the connection',
-        'n1 - n3: connection refused',
-        'n2 - n3: connection refused',
-        'n3 - n4: connection refused',
-      ]),
-    );
+    expect(error?.facts.filter((fact) => fact.includes('n3'))).toEqual([
+      'n3 is unreachable: 10.0.0.3:7400 refused the connection',
+    ]);
   });
 
-  test('fails a link that only one end reports as connected', () => {
+  test('fails a link that only one end reports as connected', async () => {
     const view = linked(steady());
     const link = view.nodes[1]?.status?.links.find(({ id }) => id === 3);
     Object.assign(link ?? {}, { connected: false, error: 'no answer' });
     const error = checkNetError(toCheckNetData([view]));
     expect(error?.facts).toContain('n2 - n3: no answer');
     expect(error?.hint).toContain('raftctl member list');
+    const matrix = await netLinksText(toCheckNetData([view]), { headers: true, width: 80 });
+    expect(matrix).toMatch(/^FROM\/TO +n1 +n2 +n3 +n4$/m);
+    expect(matrix).toMatch(/^n2 +\S+s +- +DOWN +\S+s\nn3 +\S+s +\S+s +- +\S+s$/m);
   });
 
   test('counts a connection that was lost and came back', () => {

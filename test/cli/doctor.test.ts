@@ -65,18 +65,14 @@ describe('the doctor', () => {
         '1  CRITICAL  there is no leader: 1 of 3 voters is reachable, 2 are needed',
         '   n2  10.0.0.2:7400  refused the connection',
         '   n3  10.0.0.3:7400  refused the connection',
-        '   next: start n2 or n3 · raftctl recover --help',
+        '   next: start n2 or n3',
+        '         gone for good? raftctl recover --help',
         '',
-        '2  CRITICAL  n2 is unreachable (10.0.0.2:7400 refused the connection)',
-        '   next: start n2 · raftctl wait node=2:caught-up',
+        '2  CRITICAL  n4 is unreachable (10.0.0.4:7400 refused the connection)',
+        '   next: start n4',
+        '         raftctl wait node=4:caught-up',
         '',
-        '3  CRITICAL  n3 is unreachable (10.0.0.3:7400 refused the connection)',
-        '   next: start n3 · raftctl wait node=3:caught-up',
-        '',
-        '4  CRITICAL  n4 is unreachable (10.0.0.4:7400 refused the connection)',
-        '   next: start n4 · raftctl wait node=4:caught-up',
-        '',
-        '5  warning   n1 is drained: it does not lead',
+        '3  warning   n1 is drained: it does not lead',
         '   next: raftctl node undrain 1',
         '',
         '4 nodes checked, 1 reachable, no leader',
@@ -130,6 +126,7 @@ describe('single nodes', () => {
   test('an unreachable node that will need a snapshot', () => {
     expect(examined(oneDown()).findings[0]).toMatchObject({
       id: 'unreachable-node',
+      next: expect.arrayContaining(['gone for good? raftctl member replace 3 --with HOST:PORT']),
       evidence: expect.arrayContaining(['it is behind the compacted log and will need a snapshot']),
     });
   });
@@ -180,6 +177,26 @@ describe('single nodes', () => {
     expect(ids(view)).toEqual([['wiped-node', 'acts-now']]);
   });
 
+  test('a wiped node is one finding, although it is also refused and unreachable', () => {
+    const strangers = [{ address: '10.0.0.3:7400', id: 3, clusterId: '', incarnation: 0 }];
+    const view = saying({ ...oneDown(), strangers }, 2, { links: [link(3, { error: 'another data directory' })] });
+    expect(examined(view).findings).toMatchObject([{ what: 'n3 runs at 10.0.0.3:7400, but its data is gone' }]);
+  });
+
+  test('a wrong endpoint does not hide a node that is down', () => {
+    const strangers = [{ address: '10.9.9.9:7400', id: 3, clusterId: 'ffff', incarnation: 1 }];
+    expect(ids({ ...oneDown(), strangers }).map(([id]) => id)).toEqual(['other-cluster', 'unreachable-node']);
+  });
+
+  test('a node that is cut off is one finding, with its links as evidence', () => {
+    const off = (id: number) => link(id, { connected: false, error: 'no route' });
+    const progress = (steady().leader?.progress ?? []).map((peer) => ({ ...peer, recentActive: peer.id !== 3 }));
+    const view = saying(saying(steady(), 1, { progress, links: [off(3)] }), 3, { links: [1, 2, 4].map(off) });
+    expect(examined(view).findings).toMatchObject([
+      { id: 'silent-node', evidence: expect.arrayContaining(['n3 does not hear n2: no route']) },
+    ]);
+  });
+
   test('a node of another cluster or incarnation at a member’s address', () => {
     const at = { address: '10.0.0.3:7400', id: 3 };
     expect(ids({ ...steady(), strangers: [{ ...at, clusterId: 'ffff', incarnation: 1 }] })[0]?.[0]).toBe(
@@ -200,9 +217,11 @@ describe('a later incarnation', () => {
   });
 
   test('that has fenced nodes off is reported as the cause, with the command to undo it', () => {
-    const fenced = { supersededBy: 7, role: Role.NONE, leader: 0 };
-    let all: ClusterView = { ...steady(), leader: undefined };
+    const fenced = { supersededBy: 7, role: Role.NONE, leader: 0, laterNodes: [copy] };
+    let all: ClusterView = { ...steady(), leader: undefined, ledBy: undefined };
     for (const id of [1, 2, 3, 4]) all = saying(all, id, fenced);
+    expect(assess(all).data.quorum).toMatchObject({ available: false, sets: [{ live: 0 }] });
+    expect(examined(all).findings[0]?.evidence[0]).toContain('heard of 7 from n3 at 10.0.9.3:7400');
     expect(examined(all).findings).toMatchObject([
       {
         id: 'fenced-node',
@@ -257,6 +276,8 @@ describe('clocks', () => {
     const slow = withClocks([0, 700, 0, 0], 800);
     expect(examined(slow, { before: withClocks([0, 3, 0, 0]) }).clocks[1]?.aheadMs).toBe(3);
     expect(ids(slow)).toEqual([]);
+    const { nodes } = assess(withClocks([0, 390, 9000, 0], 800)).data;
+    expect(nodes.map(({ clockAheadMs }) => clockAheadMs)).toEqual([0, 0, 9000, 0]);
   });
 
   test('of unreachable nodes come from the leader, or are unknown', () => {

@@ -100,7 +100,7 @@ describe('commands that answer with an exit code', () => {
     expect(ill.exitCode).toBe(5);
     expect(documentOf(ill)).toMatchObject({
       kind: 'Doctor',
-      data: { findings: [{ rank: 1, id: 'no-quorum' }, {}, {}] },
+      data: { findings: [{ rank: 1, id: 'no-quorum' }] },
     });
   });
 });

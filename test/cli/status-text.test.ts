@@ -51,7 +51,6 @@ describe('status on a screen', () => {
         '',
         '! n3 is unreachable for 12m04s (10.0.0.3:7400 refused the connection).',
         '! one more voter failure (n1 or n2) stops writes.',
-        '! n3 is behind the compacted log and needs a snapshot.',
         '  next: raftctl doctor · raftctl what-if --down 1',
       ].join('\n'),
     );

@@ -80,7 +80,13 @@ export class ControlServer {
     const onDenied = (code: string) => void this.denied.push(code);
     this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, onDenied }, limits);
     const trail = new AuditTrail({ node, logger, wallClock: Date.now, ...(forward && { forward }) });
-    this.services = addControlServices(this.dispatcher, node, trail, callers.clusterId);
+    this.services = addControlServices(
+      this.dispatcher,
+      node,
+      trail,
+      () => ({ settings: {}, logLines: [] }),
+      callers.clusterId,
+    );
   }
 
   static async start(

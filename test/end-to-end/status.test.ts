@@ -82,7 +82,8 @@ describe('status', () => {
       () => cluster.run<ClusterStatus>(['status'], [1]),
       ({ json }) => json.data !== null && json.data.leader === null,
     );
-    const { pipe } = await look('leaderless', 6);
+    const { pipe, terminal } = await look('leaderless', 6);
+    expect(terminal.match(/no leader|refused/g)).toEqual(['no leader', 'refused', 'refused']);
     expect(pipe).toMatch(/HEALTH {2}unavailable {3}LEADER {2}none/);
     expect(pipe).toMatch(/live 1 -> no majority: writes have stopped/);
     expect(pipe).toMatch(/^! there is no leader/m);
@@ -123,7 +124,7 @@ describe('status', () => {
     );
     expect(words).toMatch(/It cannot finish or be aborted: no majority of incoming/);
     const doctor = await cluster.runText(['doctor'], [1]);
-    expect(doctor.stdout).toContain('1 of 3 voters of {1,4,5} is reachable, 2 are needed');
+    expect(doctor.stdout.replaceAll(/\s+/g, ' ')).toContain('1 of 3 voters of {1,4,5} is reachable, 2 are needed');
     saveExample('stuck, what the doctor says', 'raftctl doctor', doctor.stdout);
   });
 });

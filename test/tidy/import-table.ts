@@ -144,7 +144,7 @@ export const areas: readonly Area[] = [
       'src/recovery': any,
       'src/credentials': any,
     },
-    packages: ['@oclif/core', 'chalk', 'cli-table3', 'yaml', 'node:*'],
+    packages: ['@oclif/core', 'chalk', 'cli-table3', 'modern-tar', 'yaml', 'node:*'],
     forbiddenGlobals: ['console'],
   },
   {

@@ -72,7 +72,7 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
     progress: tracker && leader ? toProgressData(tracker, leader) : null,
     /** Time since the leader last heard from it. */
     lastSeenMs: link?.lastSeenMs ?? null,
-    rttMs: status === undefined || isLeader ? null : (link?.rttMs ?? node.rttMs ?? null),
+    rttMs: status === undefined || isLeader ? null : (link?.rttMs ?? null),
     dbBytes: status?.storage?.dbBytes ?? null,
     ...toLoadData(status),
     diskFreeBytes: status?.storage?.diskFreeBytes ?? null,
@@ -87,14 +87,20 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
     electionsPaused: status?.electionsPaused ?? null,
     /** Time until it may campaign again after a step-down. */
     cooldownMs: status?.cooldownMs ?? null,
-    /** Compared with the clock of this machine. */
-    clockAheadMs: node.clockAheadMs ?? null,
+    /** Compared with the clock of this machine. 0 if the delay of the answer explains the difference. */
+    clockAheadMs: provenSkewMs(node),
     credentialsProblem: status?.credentialsProblem ?? null,
     certificateEndsAt: isoTime(status?.certificateEndsMs),
     /** Acknowledged entries that it has lost. Such a node no longer votes or replicates. */
     lost: status?.lost ?? null,
     error: error === undefined ? null : { code: error.code, message: error.message },
   };
+}
+
+/** A reading is off by up to half of its round trip, which may include connecting and TLS. */
+function provenSkewMs({ clockAheadMs, rttMs = 0 }: NodeView): number | null {
+  if (clockAheadMs === undefined) return null;
+  return Math.abs(clockAheadMs) > Math.ceil(rttMs / 2) ? clockAheadMs : 0;
 }
 
 /** The role of a node other than the leader. The node may not know yet that it was deposed or removed. */

@@ -76,7 +76,9 @@ export function toQuorumData(view: ClusterView) {
 export function situationOf({ confState, leader, ledBy, nodes }: ClusterView): Situation {
   const live = leader
     ? [leader, ...leader.progress.filter((peer) => isActive(peer, leader))]
-    : nodes.filter(({ isRunning, status }) => isRunning && status?.lost === undefined);
+    : nodes.filter(
+        ({ isRunning, status }) => isRunning && status?.lost === undefined && status?.supersededBy === undefined,
+      );
   const logs = nodes.flatMap(({ id, status }) =>
     status?.log === undefined ? [] : [[id, { term: status.log.lastTerm, index: status.log.last }] as const],
   );

@@ -23,6 +23,8 @@ export const maxLagDefault = 1000;
 export interface Assessment extends Facts {
   /** The most severe first. */
   readonly findings: readonly Finding[];
+  /** The findings that no other finding explains. People are shown only these. */
+  readonly causes: readonly Finding[];
   readonly health: 'healthy' | 'degraded' | 'unavailable';
 }
 
@@ -35,7 +37,12 @@ export function assess(view: ClusterView, { now = new Date(), ...options }: Asse
   const facts = { view, data, members, now, maxLag: maxLagDefault, ...options };
   const found = rules.flatMap((rule) => [...rule(facts)]);
   const findings = severities.flatMap((severity) => found.filter((finding) => finding.severity === severity));
-  return { ...facts, findings, health: healthOf(findings, facts) };
+  const causes = findings.filter((effect) => !findings.some((cause) => explains(cause, effect)));
+  return { ...facts, findings, causes, health: healthOf(findings, facts) };
+}
+
+function explains(cause: Finding, { code, nodes = [] }: Finding): boolean {
+  return cause.explains?.includes(code) === true && nodes.some((id) => cause.nodes?.includes(id));
 }
 
 function healthOf(findings: readonly Finding[], { data: { quorum } }: Facts): Assessment['health'] {

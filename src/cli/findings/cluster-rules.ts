@@ -4,7 +4,7 @@ import { judgeSituation } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';
 import { counted, formatDuration, formatIds } from '../terminal/units.js';
-import { type Facts, type Finding, nodeLine, type Rules } from './finding.js';
+import { type Facts, type Finding, nodeLine, type Rules, shutOut } from './finding.js';
 
 /** A change that takes no step for this long is reported as stuck. */
 const changeIdleMsMax = 30_000;
@@ -124,6 +124,7 @@ function changedAddresses({ view, data }: Facts): Cause | undefined {
     evidence: moved.map(movedText),
     next: [joinHint(moved[0]), 'no restore is needed: all data is still on their disks'],
     nodes: moved.map(({ id }) => id),
+    explains: shutOut,
   };
 }
 
@@ -136,13 +137,20 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
     const set = config.joint ? ` of {${voters.toSorted((a, b) => a - b)}}` : '';
     return `${live} of ${voters.length} voters${set} ${live === 1 ? 'is' : 'are'} reachable, ${needed} are needed`;
   });
-  const startable = missing.filter(({ lost }) => lost === null).map(({ name }) => name);
+  const startable = missing.filter(({ error }) => error !== null).map(({ name }) => name);
+  // Recovering one side of a partition would make a second cluster.
+  const mayBeCut = missing.some(({ error }) => error?.code === 'E_CONN_TIMEOUT');
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
     what: counts.join('; '),
     evidence: [...joint, ...missing.map(nodeLine)],
-    next: [...(startable.length === 0 ? [] : [`start ${startable.join(' or ')}`]), 'raftctl recover --help'],
+    next: [
+      ...(mayBeCut ? ['the network may be cut: check first whether the other side has a leader'] : []),
+      ...(startable.length === 0 ? [] : [`start ${startable.join(' or ')}`]),
+      'gone for good? raftctl recover --help',
+    ],
+    explains: ['W_UNREACHABLE'],
     nodes: missing.map(({ id }) => id),
   };
 }
@@ -168,7 +176,13 @@ function failedElection({ view, members }: Facts): Cause {
   );
   if (brokenLinks.length > 0) {
     const what = 'the voters answer this client, but do not reach each other';
-    return { what, evidence: brokenLinks, next: ['repair the network between them', wait], nodes };
+    return {
+      what,
+      evidence: brokenLinks,
+      next: ['repair the network between them', wait],
+      nodes,
+      explains: ['W_LINK'],
+    };
   }
   const isSplit = voters.filter(({ role }) => role.endsWith('candidate')).length > 1;
   const what = isSplit ? 'candidates split the votes' : 'an election is running, or about to begin';

@@ -15,11 +15,16 @@ export interface Finding {
   /** Commands or actions that help, in order. */
   readonly next?: readonly string[];
   readonly nodes?: readonly number[];
+  /** The codes of its effects. Findings with such a code about one of its `nodes` are not shown separately. */
+  readonly explains?: readonly Finding['code'][];
   /** The checks of `cluster health` that do not pass because of this finding. */
   readonly checks?: Readonly<Partial<Record<CheckId, 'warn' | 'fail'>>>;
   /** How long this has been the case. */
   readonly forMs?: number | null;
 }
+
+/** The effects of a node that is shut out of its cluster. */
+export const shutOut = ['W_UNREACHABLE', 'W_SILENT', 'W_LINK', 'W_LAG', 'W_NEEDS_SNAPSHOT'] as const;
 
 /** A check of `cluster health`. */
 export type CheckId =
@@ -59,6 +64,6 @@ export type Rules = Readonly<Record<string, (facts: Facts) => Iterable<Finding>>
 
 /** A node as a line of evidence: `n2  10.0.0.2:7400  refused the connection`. */
 export function nodeLine({ name, address, reachable, role, term, error }: NodeData): string {
-  const state = reachable ? `up, term ${term ?? '?'}, ${role}` : (error?.message ?? 'no answer');
+  const state = reachable ? `up, term ${term ?? '?'}, ${role}` : (error?.message ?? 'does not answer as a member');
   return `${name}  ${address}  ${state.startsWith(`${address} `) ? state.slice(address.length + 1) : state}`;
 }

@@ -1,11 +1,11 @@
 import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
-import { nameOf } from '../cluster/cluster-data.js';
+import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
-import type { Rules } from './finding.js';
+import { type Rules, shutOut } from './finding.js';
 
 /** Findings about nodes that are not what the cluster expects: fenced, copied, foreign, wiped or removed. */
 export const identityRules: Rules = {
-  *fenced({ view }) {
+  *fenced({ view, data }) {
     const fenced = view.nodes.filter(({ status }) => status?.supersededBy !== undefined);
     if (fenced.length === 0) return;
     const names = fenced.map(({ name }) => name).join(', ');
@@ -14,9 +14,12 @@ export const identityRules: Rules = {
       code: 'W_FENCED',
       severity: 'acts-now',
       what: `${names} ${fenced.length === 1 ? 'is' : 'are'} fenced off by a later incarnation of the cluster`,
-      evidence: fenced.map(
-        ({ name, status }) => `${name} has ${status?.incarnation}, heard of ${status?.supersededBy}`,
-      ),
+      evidence: fenced.map(({ name, status }) => {
+        const source = data.copies.find(({ incarnation }) => incarnation === status?.supersededBy);
+        const from = source ? ` from ${nameOf(source.id, view)}${source.address && ` at ${source.address}`}` : '';
+        return `${name} has incarnation ${status?.incarnation}, and heard of ${status?.supersededBy}${from}`;
+      }),
+      explains: shutOut,
       next: [
         `if that is only a copy: stop the copy and ${names}, then on each: raftctl node unfence --data-dir DIR`,
         'if the cluster was recovered or restored without them: raftctl node reset --help',
@@ -29,11 +32,13 @@ export const identityRules: Rules = {
   *copies({ view, data: { copies, leader } }) {
     for (const { id, address, incarnation } of copies) {
       const node = `a node that says it is ${nameOf(id, view)}${address && `, at ${address},`}`;
+      // If it has already fenced nodes off, their finding names it.
+      const hasFenced = statusesOf(view).some(({ supersededBy }) => supersededBy === incarnation);
       const stop = `stop the node${address && ` at ${address}`}`;
       yield {
         id: 'copy-running',
         code: 'W_COPY',
-        severity: leader ? 'warning' : 'acts-now',
+        severity: hasFenced ? 'note' : leader ? 'warning' : 'acts-now',
         what: `${node} belongs to a restored or recovered copy of this cluster`,
         evidence: [`it has incarnation ${incarnation}, this cluster has ${view.incarnation}; it was refused`],
         next: leader
@@ -48,11 +53,13 @@ export const identityRules: Rules = {
     for (const { address, id, clusterId, incarnation } of view.strangers) {
       if (data.copies.some((copy) => copy.address === address)) continue;
       const member = data.nodes.find((node) => node.address === address || node.id === id);
-      const finding = { severity: 'acts-now', nodes: member ? [member.id] : [] } as const;
+      const explains = member?.address === address ? shutOut : [];
+      const finding = { severity: 'acts-now', nodes: member ? [member.id] : [], explains } as const;
       const belongs = `node ${id} at ${address} belongs to`;
       const correct = ['correct --endpoints, or stop that node'];
       if (clusterId === '') {
-        const what = `${belongs} no cluster${member ? ', but is a member of this one: its data is gone' : ''}`;
+        const what =
+          member?.id === id ? `${member.name} runs at ${address}, but its data is gone` : `${belongs} no cluster`;
         const evidence = ['it was started with an empty data directory'];
         const next = [member ? replaceCommand(member.id) : 'raftctl member add --help'];
         yield { ...finding, id: 'wiped-node', code: 'W_WIPED', what, evidence, next };
@@ -73,6 +80,7 @@ export const identityRules: Rules = {
 
   *otherDataDirectory({ view }) {
     for (const { id, name, member, status } of membersIn(view)) {
+      if (view.strangers.some((stranger) => stranger.id === id && stranger.clusterId === '')) continue;
       const evidence = view.nodes.flatMap((peer) =>
         (peer.status?.links ?? [])
           .filter((link) => link.id === id && link.error.includes('data directory'))
@@ -84,7 +92,16 @@ export const identityRules: Rules = {
       if (evidence.length === 0) continue;
       const what = `${name} has a different data directory than before`;
       const next = [replaceCommand(id), 'or start it with its old directory'];
-      yield { id: 'wiped-node', code: 'W_WIPED', severity: 'acts-now', what, evidence, next, nodes: [id] };
+      yield {
+        id: 'wiped-node',
+        code: 'W_WIPED',
+        severity: 'acts-now',
+        what,
+        evidence,
+        next,
+        nodes: [id],
+        explains: shutOut,
+      };
     }
   },
 

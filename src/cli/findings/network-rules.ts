@@ -3,7 +3,7 @@ import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { formatDuration } from '../terminal/units.js';
-import type { Rules } from './finding.js';
+import { type Rules, shutOut } from './finding.js';
 
 const electionsPerHourMax = 3;
 const hourMs = 3_600_000;
@@ -28,6 +28,7 @@ export const networkRules: Rules = {
         what: movedText({ id, name: nameOf(id, view), address, listed }),
         evidence: [isCutOff ? 'the other nodes do not find it' : 'the other nodes may not find it after a restart'],
         next: [`raftctl member update ${id} --address ${address}`],
+        explains: isCutOff ? shutOut : [],
         nodes: [id],
       };
     }
@@ -88,7 +89,7 @@ export const networkRules: Rules = {
 };
 
 /** Why a node does not hear a peer. Undefined if it does, or has no link to it. */
-function linkProblem(node: NodeStatus, peer: NodeStatus): string | undefined {
+export function linkProblem(node: NodeStatus, peer: NodeStatus): string | undefined {
   const link = node.links.find(({ id }) => id === peer.id);
   if (link === undefined) return undefined;
   const { connected, lastSeenMs, error } = link;

@@ -1,6 +1,9 @@
-import { type ProgressData, toStatusData } from '../cluster/cluster-data.js';
+import { replaceCommand } from '../../base/peer-facts.js';
+import type { ClusterView } from '../../client/index.js';
+import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { formatBytes, formatDuration, formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules } from './finding.js';
+import { linkProblem } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;
@@ -9,36 +12,52 @@ const certificateNoticeMs = 14 * 24 * 3_600_000;
 
 /** Findings about single members: down, lagging, disk full, drained, certificates. */
 export const nodeRules: Rules = {
-  *unreachable({ view, members }) {
+  *unreachable({ view, members, data }) {
     for (const { id, name, role, reachable, running, progress, lastSeenMs, error } of members) {
       if (reachable) continue;
       const checks: Finding['checks'] = { members: 'warn', ...(role === 'leader' && { leader: 'warn' }) };
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks, forMs: lastSeenMs } as const;
       const reason = error === null ? '' : ` (${error.message})`;
       if (running && progress?.recentActive !== false) {
-        const what = `${name} runs, but does not serve this client${reason}`;
+        const what = `${name} ${progress ? 'answers the leader' : 'runs'}, but does not serve this client${reason}`;
         const next = [view.nodes.find((node) => node.id === id)?.error?.hint ?? `raftctl node show ${id}`];
         yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
       } else {
-        const duration = lastSeenMs === null ? '' : ` for ${formatDuration(lastSeenMs)}`;
+        // A shorter silence is only the time since the last heartbeat.
+        const duration =
+          lastSeenMs === null || lastSeenMs < (data.electionTimeoutMs ?? 0) ? '' : ` for ${formatDuration(lastSeenMs)}`;
         const what = `${name} is unreachable${duration}${reason}`;
         const start = error?.code === 'E_CONN_TIMEOUT' ? `start ${name}, or resume it if it hangs` : `start ${name}`;
         const next = [start, `raftctl wait node=${id}:caught-up`];
+        if (data.quorum.available) next.push(`gone for good? ${replaceCommand(id)}`);
         const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
-        yield { ...finding, id: 'unreachable-node', severity: 'acts-now', what, evidence, next };
+        yield {
+          ...finding,
+          id: 'unreachable-node',
+          severity: 'acts-now',
+          what,
+          evidence,
+          next,
+          explains: ['W_LAG', 'W_NEEDS_SNAPSHOT'],
+        };
       }
     }
   },
 
-  *silent({ members }) {
+  *silent({ view, members }) {
     for (const node of members.filter(({ reachable, progress }) => reachable && progress?.recentActive === false)) {
       yield {
         id: 'silent-node',
         code: 'W_SILENT',
         severity: 'acts-now',
         what: `${node.name} answers this client, but not the leader`,
-        evidence: [nodeLine(node), `last seen by the leader: ${orUnknown(node.lastSeenMs, formatDuration)}`],
-        next: [`raftctl node show ${node.id}`],
+        evidence: [
+          nodeLine(node),
+          `last seen by the leader: ${orUnknown(node.lastSeenMs, formatDuration)}`,
+          ...linkProblems(node.id, view),
+        ],
+        next: ['raftctl check net', `raftctl node show ${node.id}`],
+        explains: ['W_LINK', 'W_LAG', 'W_NEEDS_SNAPSHOT'],
         nodes: [node.id],
         checks: { members: 'warn' },
         forMs: node.lastSeenMs,
@@ -138,6 +157,17 @@ export const nodeRules: Rules = {
     }
   },
 };
+
+/** The broken links from and to one node. */
+function* linkProblems(id: number, view: ClusterView): Iterable<string> {
+  const statuses = statusesOf(view);
+  for (const node of statuses) {
+    for (const peer of statuses.filter((other) => node.id === id || other.id === id)) {
+      const problem = linkProblem(node, peer);
+      if (problem !== undefined) yield `${nameOf(node.id, view)} does not hear ${nameOf(peer.id, view)}: ${problem}`;
+    }
+  }
+}
 
 /** Why a node is behind the leader. An `earlier` tracker shows whether it makes progress. */
 function replicationProblem(

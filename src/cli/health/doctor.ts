@@ -22,8 +22,10 @@ export async function examine(client: Client, first: ClusterView): Promise<Asses
     ({ progress }) => progress?.recentActive && (progress.state !== 'replicate' || progress.lag !== 0),
   );
   if (isCatchingUp) await pause(progressMs);
-  // A second view also reads the clocks more exactly, but that alone is not worth another dial timeout.
-  const view = isCatchingUp || nodes.every(({ reachable }) => reachable) ? await client.view() : first;
+  // A second view reads the clocks more exactly, and tells one late answer from a node that has just begun to hang.
+  // It is not worth another dial timeout for a node that is known to be down.
+  const isSlow = nodes.some(({ running, error }) => !running && error?.code === 'E_CONN_TIMEOUT');
+  const view = isCatchingUp || !isSlow ? await client.view() : first;
   const change = changeId === null ? undefined : await optional(client.changes.get(changeId));
   const history = await optional(client.listEvents({ since: 0, types: [], limit: eventsMax }));
   // A node that advertises a new address may still answer at the listed one.
@@ -39,10 +41,10 @@ function optional<Answer>(request: Promise<Answer>): Promise<Answer | undefined>
 }
 
 /** Ranks the findings that are causes. */
-export function diagnose({ view, data, findings, extra }: Assessment) {
+export function diagnose({ view, data, causes, extra }: Assessment) {
   return {
     looked: { nodes: data.nodes.length, reachable: statusesOf(view).length, leader: data.leader?.id ?? null },
-    findings: findings
+    findings: causes
       .filter(({ severity }) => severity !== 'note')
       .map(({ id, severity, what, evidence = [], next = [], nodes = [] }, at) => {
         return { rank: at + 1, id, severity, what, evidence, next, nodes };
@@ -65,14 +67,19 @@ export function doctorText({ looked, findings }: DoctorData, style: Style, width
   if (findings.length === 0) return `nothing found: ${summary}`;
   const blocks = findings.map(({ rank, severity, what, evidence, next }) => {
     const label = severity === 'acts-now' ? style.red('CRITICAL') : style.yellow('warning ');
-    const steps = next.map((step, at) => `${at === 0 ? '   next: ' : ''}${escapeControl(step)}`);
     return [
       fitSentence(`${rank}  ${label}  ${escapeControl(what)}`, width, ' '.repeat(13)),
       ...evidence.map((line) => fitSentence(`   ${escapeControl(line)}`, width, '     ')),
-      fitParts(steps, width, ' · ', '         '),
+      ...next.map((step, at) => stepText(`   ${at === 0 ? 'next:' : '     '} ${escapeControl(step)}`, width)),
     ].join('\n');
   });
   return [...blocks, summary].join('\n\n');
+}
+
+/** Wraps a step, but never the command at its end, so that it can be copied. */
+function stepText(step: string, width: number | undefined): string {
+  const [words = '', ...commands] = step.split(/ (?=raftctl )/);
+  return fitParts([...words.split(' '), ...commands], width, ' ', ' '.repeat(11));
 }
 
 /** All clocks as a table. */

@@ -58,11 +58,14 @@ export async function waitFor(
 }
 
 function unmetError(unmet: readonly (State & { text: string })[], timeoutMs: number, problem?: RaftctlError) {
-  const facts = [...unmet.map(({ text, detail }) => `${text}: ${detail}`), ...(problem?.facts ?? [])];
+  const facts = problem?.facts ?? [];
   const never = unmet.filter(({ impossible }) => impossible).map(({ text }) => text);
   if (never.length > 0) return new RaftctlError('E_UNHEALTHY', `can no longer be met: ${never.join(', ')}`, { facts });
   const within = timeoutMs === 0 ? '' : ` within ${formatDuration(timeoutMs)}`;
-  return new RaftctlError('E_PENDING', `not met${within}: ${unmet.map(({ text }) => text).join(', ')}`, { facts });
+  return new RaftctlError('E_PENDING', `not met${within}: ${unmet.map(({ text }) => text).join(', ')}`, {
+    facts,
+    hint: 'raftctl doctor',
+  });
 }
 
 /** `leader: node 3, term 2` or `not met: healthy: degraded`. */

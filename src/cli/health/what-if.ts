@@ -6,7 +6,7 @@ import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { counted } from '../terminal/units.js';
 import { type Assumption, applyAssumption, describeAssumption, requireNodes } from './assumption.js';
 
@@ -84,8 +84,9 @@ export async function whatIfText(
   data: WhatIfData,
   options: TableOptions & { style: Style; exitCode: number; seenAt: Date },
 ) {
-  const { style, exitCode, seenAt } = options;
-  const table = (heads: string[], rows: string[][]) => renderTable(heads, rows, { ...options, indent: '  ' });
+  const { style, exitCode, seenAt, width = usualWidth } = options;
+  const table = (heads: string[], rows: string[][]) =>
+    renderTable(heads, wrapLastColumn(heads, rows, width - 2), { ...options, indent: '  ' });
   const yesNo = (value: boolean) => (value ? 'yes' : 'NO');
   const phases = data.phases.map(({ name, sets, writes, election, tolerates, minimalCuts: cuts }) => [
     name,
@@ -105,12 +106,22 @@ export async function whatIfText(
   const paint = data.verdict === 'safe' ? String : data.tolerates === null ? style.red : style.yellow;
   const assumed = escapeControl(data.assume.join('; ') || 'nothing');
   return [
-    `ASSUME ${assumed}; everything else as seen at ${seenAt.toTimeString().slice(0, 8)}`,
+    fitSentence(`ASSUME ${assumed}; everything else as seen at ${seenAt.toTimeString().slice(0, 8)}`, width, '       '),
     await table(['', 'QUORUM', 'LIVE', 'WRITES', 'ELECTION', 'TOLERATES', 'STOPS IF LOST'], phases),
     ...(matrix.length > 0 ? ['', await table(['LOSS', 'WRITES', 'TOLERATES', 'OF'], matrix)] : []),
     ...(winners.length > 0 ? [`There is an election first; ${winners.join(' or ')} may win it.`] : []),
     `${paint(verdictText(data))} — exit ${exitCode}`,
   ].join('\n');
+}
+
+/** Continues a long last cell in further rows. */
+function wrapLastColumn(heads: string[], rows: string[][], width: number): string[][] {
+  const widths = heads.slice(0, -1).map((_, at) => Math.max(...[heads, ...rows].map((row) => row[at]?.length ?? 0)));
+  const left = widths.reduce((rest, used) => rest - used - 2, width);
+  return rows.flatMap((row) => {
+    const lines = fitSentence(row.at(-1) ?? '', Math.max(left, heads.at(-1)?.length ?? 0), '').split('\n');
+    return lines.map((line, at) => [...row.slice(0, -1).map((cell) => (at === 0 ? cell : '')), line]);
+  });
 }
 
 /**

@@ -4,7 +4,7 @@ import type { ClusterView, NodeView } from '../../client/index.js';
 import { membersIn } from '../cluster/configuration.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { formatLatency, orUnknown } from '../terminal/units.js';
+import { counted, formatLatency, orUnknown } from '../terminal/units.js';
 import { type CheckResult, checkError, judge, toThousandths } from './checks.js';
 
 /** `data` of `check net`. */
@@ -78,19 +78,26 @@ function toLink(from: NodeView | undefined, to: NodeView, views: readonly Cluste
     lost: failures.length,
     /** Null if neither end answers. */
     connected: latest.length === 0 ? null : latest.every(({ connected }) => connected),
+    /** The ends that do not hear the other one; null is this machine. */
+    unheardBy: latest.filter(({ connected }) => !connected).map(({ by }) => by),
     error: failures.at(-1)?.error ?? null,
   };
 }
 
 function seenFromHere(to: number, { nodes }: ClusterView) {
   const node = nodes.find(({ id }) => id === to);
-  return { connected: node?.status !== undefined, rttMs: node?.rttMs, error: node?.error?.message ?? 'no answer' };
+  return {
+    by: null,
+    connected: node?.status !== undefined,
+    rttMs: node?.rttMs,
+    error: node?.error?.message ?? 'no answer',
+  };
 }
 
 function seenBy(from: number, to: number, { nodes }: ClusterView) {
   const status = nodes.find(({ id }) => id === from)?.status;
   const { connected = false, rttMs, error } = status?.links.find(({ id }) => id === to) ?? {};
-  return status === undefined ? [] : [{ connected, rttMs, error: error || 'not connected' }];
+  return status === undefined ? [] : [{ by: from, connected, rttMs, error: error || 'not connected' }];
 }
 
 /** The error to exit with, unless the network is good enough. */
@@ -101,19 +108,34 @@ export function checkNetError({ results, links }: CheckNetData): RaftctlError | 
   return error?.with({ facts: [...error.facts, ...problemsOf(links)] });
 }
 
-/** The links as a table, followed by their problems. */
-export async function netLinksText({ links, looks }: CheckNetData, options: TableOptions): Promise<string> {
-  const rows = links.map(({ fromName, toName, rttMs, lost, connected }) => {
-    const state = orUnknown(connected, (isUp) => (isUp ? 'up' : 'DOWN'));
-    return [fromName, toName, orUnknown(rttMs, formatLatency), lost === 0 ? '-' : `${lost} of ${looks}`, state];
-  });
+/** A matrix of the round trips, as the node of each row sees them, followed by the problems. */
+export async function netLinksText({ links }: CheckNetData, options: TableOptions): Promise<string> {
+  const nodes = links.filter(({ from }) => from === null);
+  const cell = (row: number | null, column: number) => {
+    const link = links.find(({ from, to }) => (from === row && to === column) || (from === column && to === row));
+    if (link === undefined) return '-';
+    if (nodes.some(({ to, connected }) => to === row && !connected)) return '?';
+    return link.unheardBy.includes(row) ? 'DOWN' : orUnknown(link.rttMs, formatLatency);
+  };
+  const rows = [{ to: null, toName: 'here' }, ...nodes].map((row) => [
+    row.toName,
+    ...nodes.map(({ to }) => cell(row.to, to)),
+  ]);
   const width = options.width ?? usualWidth;
   const problems = problemsOf(links).map((problem) => fitSentence(`! ${escapeControl(problem)}`, width, '  '));
-  return [await renderTable(['FROM', 'TO', 'RTT', 'LOST', 'LINK'], rows, options), ...problems].join('\n');
+  return [
+    await renderTable(['FROM/TO', ...nodes.map(({ toName }) => escapeControl(toName))], rows, options),
+    ...problems,
+  ].join('\n');
 }
 
+/** A node without any working link is one problem, not one for each link. */
 function problemsOf(links: readonly Link[]): string[] {
-  return links
-    .filter(({ connected, lost }) => !connected || lost > 0)
-    .map(({ fromName, toName, error }) => `${fromName} - ${toName}: ${error ?? 'neither of them answers'}`);
+  const isDown = (id: number) => links.every(({ from, to, connected }) => (from !== id && to !== id) || !connected);
+  return links.flatMap(({ from, to, fromName, toName, connected, lost, error }) => {
+    if (from === null && isDown(to)) return `${toName} is unreachable: ${error}`;
+    if ((connected && lost === 0) || isDown(to) || (from !== null && isDown(from))) return [];
+    const reason = error ?? 'neither of them answers';
+    return `${fromName} - ${toName}: ${connected ? `up again after ${counted(lost, 'failed sample')}: ` : ''}${reason}`;
+  });
 }

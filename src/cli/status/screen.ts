@@ -26,7 +26,7 @@ export function statusScreen(cluster: Assessment, options: ScreenOptions) {
     names: cluster.data.nodes.map(({ id }) => `node/${id}`),
     text: async () => {
       const table = await nodeTable(cluster.data, options);
-      return [header(cluster, options), table, warningsText(cluster.findings, options)].filter(Boolean).join('\n\n');
+      return [header(cluster, options), table, warningsText(cluster.causes, options)].filter(Boolean).join('\n\n');
     },
   };
 }
@@ -64,17 +64,22 @@ function quorumText({ sets, available, tolerates, toleratesNominal, minimalCuts 
 
 function nodeTable({ nodes, config, log }: ClusterStatusData, options: ScreenOptions): Promise<string> {
   const leads = ({ reachable, role }: NodeData) => reachable && role === 'leader';
+  // Only the leader tracks replication. Without it, the table shows how far each node has come.
+  const isTracked = nodes.some(leads);
   const columns: Columns<NodeData> = {
     ID: ({ id }) => id,
     NAME: ({ name }) => name,
     ROLE: ({ role }) => role,
     ...(config.joint && { SET: ({ set }) => set }),
-    STATE: ({ progress }) => progress?.state ?? '-',
+    ...(isTracked && { STATE: ({ progress }) => progress?.state ?? '-' }),
     ADDRESS: ({ address }) => address,
-    MATCH: (node) => (leads(node) ? log.last : node.progress?.match),
-    LAG: (node) => (leads(node) ? 0 : node.progress?.lag),
-    'LAST-SEEN': (node) => (leads(node) ? '-' : orUnknown(node.lastSeenMs, formatDuration)),
-    RTT: (node) => (leads(node) || !node.reachable ? '-' : orUnknown(node.rttMs, formatDuration)),
+    ...(isTracked && {
+      MATCH: (node) => (leads(node) ? log.last : node.progress?.match),
+      LAG: (node) => (leads(node) ? 0 : node.progress?.lag),
+      'LAST-SEEN': (node) => (leads(node) ? '-' : orUnknown(node.lastSeenMs, formatDuration)),
+      RTT: (node) => (leads(node) || !node.reachable ? '-' : orUnknown(node.rttMs, formatDuration)),
+    }),
+    ...(!isTracked && { TERM: ({ term }) => term, COMMIT: ({ commit }) => commit }),
     DB: ({ dbBytes }) => orUnknown(dbBytes, formatBytes),
     VERSION: ({ version }) => version,
     ...(options.wide && {
@@ -88,11 +93,14 @@ function nodeTable({ nodes, config, log }: ClusterStatusData, options: ScreenOpt
       UPTIME: ({ uptimeMs }) => orUnknown(uptimeMs, formatDuration),
     }),
   };
-  return renderColumns(columns, nodes, options, ['STATE', 'MATCH', 'LAST-SEEN', 'RTT', 'DB', 'VERSION']);
+  return renderColumns(columns, nodes, options, ['STATE', 'MATCH', 'LAST-SEEN', 'RTT', 'COMMIT', 'DB', 'VERSION']);
 }
 
 function warningsText(findings: readonly Finding[], { style, width, hints }: ScreenOptions): string {
-  const lines = findings.map(({ what }) => fitSentence(`${style.yellow('!')} ${escapeControl(what)}.`, width, '  '));
+  const lines = findings.flatMap(({ code, what, evidence = [] }) => [
+    fitSentence(`${style.yellow('!')} ${escapeControl(what)}.`, width, '  '),
+    ...(code === 'W_NO_LEADER' ? evidence : []).map((line) => fitSentence(`  ${escapeControl(line)}`, width, '    ')),
+  ]);
   const [first, ...others] = hints ? nextCommands(findings).map(escapeControl) : [];
   if (first !== undefined) lines.push(fitParts([`  next: ${first}`, ...others], width, ' · ', '        '));
   return lines.join('\n');

@@ -6,7 +6,7 @@ import { toWhatIfData, verdictText } from '../health/what-if.js';
 import { eventLine } from '../status/events.js';
 import { loadText, logText } from '../status/nodes.js';
 import { escapeControl, type Style } from '../terminal/style.js';
-import type { Columns } from '../terminal/table.js';
+import { type Columns, fitParts, fitSentence } from '../terminal/table.js';
 import { formatBytes, formatDuration, formatShare, orUnknown } from '../terminal/units.js';
 import { commitRate, flagsOf, selectedNode, shownNodes, type TopState } from './state.js';
 
@@ -22,7 +22,6 @@ type Line = readonly [text: string, color?: keyof Style | undefined];
 const dayMs = 24 * 3_600_000;
 const eventLinesMax = 6;
 const panelLinesMax = 8;
-const keys = '[enter] node [w]hat-if [c]onfig [e]vents [p]ause [q]uit';
 const leftAligned = ['NAME', 'ROLE', 'STATE', '', 'FLAGS'];
 /** Columns are dropped in this order until the table fits. */
 const dropOrder = ['DB', 'INFL', 'CPU', 'APPLY', 'RTT', 'MATCH', 'FSYNC'];
@@ -31,14 +30,18 @@ const dropOrder = ['DB', 'INFL', 'CPU', 'APPLY', 'RTT', 'MATCH', 'FSYNC'];
 export function topScreen(state: TopState, now: Date, terminal: Terminal): string[] {
   const { width, height, style } = terminal;
   const { cluster, panel } = state;
-  const header = [...headerLines(state, now)];
-  const footer = `${state.paused ? 'PAUSED  ' : ''}[s]ort ${state.sort} [f]ilter ${state.filter} ${keys}`;
+  const header = [...headerLines(state, now, width)];
+  const footer = footerText(state, width);
   const bodyHeight = height - header.length - 1;
   const spare = Math.max(1, bodyHeight - (cluster?.data.nodes.length ?? 0) - 3);
   const lowerHeight = panel === 'events' ? bodyHeight : Math.min(spare, panel ? panelLinesMax : eventLinesMax);
   const table = cluster ? tableLines(state, terminal).slice(0, Math.max(0, bodyHeight - lowerHeight)) : [];
   const lower = panelLines(state).slice(0, lowerHeight);
-  const gap = Array.from({ length: bodyHeight - table.length - lower.length }, (): Line => ['']);
+  const warnings = warningLines(state, width);
+  const gap = Array.from(
+    { length: bodyHeight - table.length - lower.length },
+    (_, at): Line => warnings[at - 1] ?? [''],
+  );
   const lines: Line[] = [...header, ...table, ...gap, ...lower, [footer, 'dim']];
   return lines.slice(0, height).map(([text, color]) => {
     const visible = escapeControl(text).slice(0, width);
@@ -46,11 +49,11 @@ export function topScreen(state: TopState, now: Date, terminal: Terminal): strin
   });
 }
 
-function* headerLines(state: TopState, now: Date): Iterable<Line> {
+function* headerLines(state: TopState, now: Date, width: number): Iterable<Line> {
   const { cluster, problem, events } = state;
   const clock = now.toTimeString().slice(0, 8);
   if (cluster === undefined) return yield [`${problem?.message ?? 'looking for the cluster'}   ${clock}`, 'bold'];
-  const { view, health, findings } = cluster;
+  const { view, health, causes } = cluster;
   const { leader, config, quorum, nodes, change, changeState } = cluster.data;
   const name = `${view.name} ${view.clusterId.slice(0, 8)}`.trim();
   const leads =
@@ -62,15 +65,28 @@ function* headerLines(state: TopState, now: Date): Iterable<Line> {
   const snapshots = nodes.filter(({ progress }) => progress?.state === 'snapshot');
   const figures = [
     `${quorumText(quorum.sets)}  margin ${quorum.available ? quorum.tolerates : 'none'}`,
-    `warnings ${findings.length}`,
+    `warnings ${causes.length}`,
     `${orUnknown(commitRate(state), (rate) => rate.toFixed(rate < 10 ? 1 : 0))} entries/s`,
     `elections/24h ${elections.length}`,
     ...(snapshots.length > 0 ? [`snapshots ${snapshots.length}`] : []),
   ];
-  yield [figures.join('  ')];
+  // Figures that do not fit are left out whole.
+  yield [fitParts(figures, width, '  ', '').split('\n')[0] ?? ''];
   if (state.showConfig) yield [configText(config)];
   if (problem !== undefined) yield [`! ${problem.message}`, 'red'];
   else if (change) yield [`! change ${change} ${changeState?.phase ?? 'runs'}: ${changeState?.text ?? ''}`, 'yellow'];
+}
+
+/** The keys. If they do not fit, the least important ones are left out. */
+function footerText({ paused, sort, filter }: TopState, width: number): string {
+  const keys = [`[s]ort ${sort}`, `[f]ilter ${filter}`, '[enter] node', '[w]hat-if', '[c]onfig', '[e]vents'];
+  const last = ' [p]ause [q]uit';
+  return fitParts(paused ? ['PAUSED ', ...keys] : keys, width - last.length, ' ', '').split('\n')[0] + last;
+}
+
+function warningLines({ cluster }: TopState, width: number): Line[] {
+  const lines = cluster?.causes.flatMap(({ what }) => fitSentence(`! ${escapeControl(what)}`, width, '  ').split('\n'));
+  return lines?.map((text) => [text, 'yellow']) ?? [];
 }
 
 function quorumText(sets: readonly { size: number; needed: number; live: number }[]): string {
@@ -107,7 +123,8 @@ function columnsOf(state: TopState, unicode: boolean): Columns<NodeData> {
       if (progress.state !== 'snapshot' || progress.snapshotBytesTotal === null) return orUnknown(progress.lag);
       return `${Math.floor(((progress.snapshotBytesSent ?? 0) * 100) / progress.snapshotBytesTotal)}%`;
     },
-    '': ({ id }) => sparkline(state.lags.get(id) ?? [], unicode ? '▁▂▃▅▇' : '_.-=#'),
+    '': ({ id, progress }) =>
+      sparkline((progress?.recentActive && state.lags.get(id)) || [], unicode ? '▁▂▃▅▇' : '_.-=#'),
     MATCH: ({ role, progress, log }) => (role === 'leader' ? log?.last : progress && orUnknown(progress.match)),
     INFL: ({ progress }) => progress && `${progress.inflight}/${progress.inflightMax}`,
     RTT: ({ rttMs }) => formatted(rttMs, formatDuration),

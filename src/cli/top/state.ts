@@ -98,7 +98,10 @@ export function shownNodes(state: TopState): readonly NodeData[] {
 const flagsByFinding: Readonly<Record<string, string>> = {
   'removed-node-running': 'REMOVED',
   'unreachable-node': 'DOWN',
-  'unserved-here': 'DOWN',
+  'unserved-here': 'NO-ANSWER',
+  'wiped-node': 'WIPED',
+  'fenced-node': 'FENCED',
+  'lost-entries': 'LOST-ENTRIES',
   'silent-node': 'SILENT',
   'snapshot-running': 'CATCHING-UP',
   'needs-snapshot': 'NEED-SNAP',

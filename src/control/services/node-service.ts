@@ -3,7 +3,7 @@ import { isAllowed, permissionOf } from '../../base/permissions.js';
 import type { AuthServiceService } from '../../gen/raftctl/v1/auth.js';
 import type { LeaderServiceService } from '../../gen/raftctl/v1/leader.js';
 import type { ListEntriesRequest, ListEntriesResponse, LogServiceService } from '../../gen/raftctl/v1/log.js';
-import type { NodeServiceService } from '../../gen/raftctl/v1/node.js';
+import type { GetDiagnosticsResponse, NodeServiceService } from '../../gen/raftctl/v1/node.js';
 import type { SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
 import { type DescribedEntry, type NodeApi, type TransferResult, turnOf } from '../../node/api.js';
 import type { AuditedRequest, AuditTrail } from '../callers/audit-trail.js';
@@ -14,14 +14,17 @@ import { type Handlers, read, stream, unary } from '../server/handler.js';
 /** The names of a node's switches, off and on. */
 const switchStates = { drained: ['serving', 'drained'], electionsPaused: ['electable', 'paused'] } as const;
 
-/** Draining this node, and pausing its elections. */
-export function nodeService(node: NodeApi, trail: AuditTrail): Handlers<NodeServiceService> {
+/** Draining this node, pausing its elections, and its diagnostics. */
+export function nodeService(node: NodeApi, trail: AuditTrail, diagnostics: () => GetDiagnosticsResponse): Handlers<NodeServiceService> {
   const begin = (call: Call, verb: string, nodeId: number, setting: keyof typeof switchStates, isOn: boolean) => {
     const [before, after] = [node.status()[setting], isOn].map((value) => switchStates[setting][value ? 1 : 0]);
     const target = `node ${nodeId} ${before === after ? `already ${after}` : `${before} -> ${after}`}`;
     // E_PENDING: the node is drained, but the caller did not wait for the calls in flight.
     trail.record(call, { verb, target, outcome: (result) => (result === 'E_PENDING' ? { result: 'ok' } : {}) });
-    if (nodeId === node.id) return;
+requireSelf(nodeId);
+};
+const requireSelf = (nodeId: number) => {
+if (nodeId === node.id) return;
     throw new RaftctlError('E_WRONG_NODE', `node ${node.id} answers here, not node ${nodeId}`, {
       hint: 'raftctl member list',
     });
@@ -38,6 +41,10 @@ export function nodeService(node: NodeApi, trail: AuditTrail): Handlers<NodeServ
     setElections: unary('changes', ({ nodeId, paused }, call) => {
       begin(call, `node election ${paused ? 'pause' : 'resume'}`, nodeId, 'electionsPaused', paused);
       return node.setElections(paused, call);
+    }),
+    getDiagnostics: read(({ nodeId }) => {
+      requireSelf(nodeId);
+      return diagnostics();
     }),
   };
 }

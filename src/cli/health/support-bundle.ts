@@ -1,0 +1,103 @@
+/** `doctor --out`: one archive with everything that is needed to look into an incident later. */
+import { RaftctlError } from '../../base/errors.js';
+import type { Client, NodeView } from '../../client/index.js';
+import { toAuditData } from '../access/audit.js';
+import { writeWholeFile } from '../files/write-file.js';
+import type { Assessment } from '../findings/assess.js';
+import { parseEventTypes, toHistory } from '../status/events.js';
+import { statusScreen } from '../status/screen.js';
+import { escapeControl, plainStyle } from '../terminal/style.js';
+import { fitSentence, usualWidth } from '../terminal/table.js';
+import { counted, formatBytes } from '../terminal/units.js';
+import { diagnose, doctorText } from './doctor.js';
+
+/** Contents by file name. An object is written as JSON. */
+type Files = Record<string, string | object>;
+
+/** A part of a bundle: its files, or why they are missing. */
+interface Part {
+  readonly files?: Files;
+  readonly missing?: { readonly what: string; readonly reason: string };
+}
+
+/**
+ * Collects a bundle, and writes it as a gzipped tar file that only its owner can read. Parts that cannot be fetched
+ * are listed in the result and in `manifest.json`.
+ * @throws RaftctlError E_USAGE if the file cannot be created
+ */
+export async function writeBundle(file: string, client: Client, cluster: Assessment, clientVersion: string) {
+  const { view, now } = cluster;
+  const eventsOf = async (type?: string) =>
+    (await client.listEvents({ since: 0, types: parseEventTypes(type), limit: 0 })).events;
+  const parts = await Promise.all([
+    reports(cluster),
+    fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf(), now.getTime()) })),
+    fetchPart('the audit trail', async () => ({
+      'audit.json': (await eventsOf('audit')).flatMap((event) => toAuditData(event) ?? []),
+    })),
+    ...view.nodes.map((node) => nodePart(node, client)),
+  ]);
+  const missing = parts.flatMap((part) => part.missing ?? []);
+  const files: Files = { 'manifest.json': { createdAt: now, clusterId: view.clusterId, clientVersion, missing } };
+  for (const part of parts) Object.assign(files, part.files);
+  const archive = await pack(files, now);
+  await writeWholeFile(file, 0o600, (handle) => handle.writeFile(archive));
+  return { file, bytes: archive.length, files: Object.keys(files), missing };
+}
+
+async function reports(cluster: Assessment): Promise<Part> {
+  const doctor = diagnose(cluster);
+  const status = statusScreen(cluster, {
+    style: plainStyle,
+    wide: true,
+    hints: false,
+    headers: true,
+    width: undefined,
+  });
+  const files = {
+    'doctor.txt': doctorText(doctor, plainStyle, usualWidth),
+    'doctor.json': doctor,
+    'status.txt': await status.text(),
+    'status.json': status.data,
+  };
+  return { files };
+}
+
+async function nodePart({ id, name, address, status, error }: NodeView, client: Client): Promise<Part> {
+  const what = `the settings and log of ${name}`;
+  if (status === undefined) return { missing: { what, reason: error?.message ?? `no member answered at ${address}` } };
+  const part = await fetchPart(what, async () => {
+    const { settings, logLines } = await client.diagnostics(id);
+    return { [`node-${id}/settings.json`]: settings, [`node-${id}/log.txt`]: logLines.map(escapeControl).join('\n') };
+  });
+  return { ...part, files: { [`node-${id}/status.json`]: status, ...part.files } };
+}
+
+async function fetchPart(what: string, fetch: () => Promise<Files>): Promise<Part> {
+  try {
+    return { files: await fetch() };
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError)) throw thrown;
+    return { missing: { what, reason: thrown.message } };
+  }
+}
+
+/** All files are in one folder, such as `raftctl-20260915T102231Z`. */
+async function pack(files: Files, mtime: Date): Promise<Buffer> {
+  const [{ packTar }, { gzipSync }] = await Promise.all([import('modern-tar'), import('node:zlib')]);
+  const folder = `raftctl-${mtime.toISOString().replaceAll(/[-:]|\.\d+/g, '')}`;
+  const entries = Object.entries(files).map(([name, content]) => {
+    const body = Buffer.from(`${typeof content === 'string' ? content : JSON.stringify(content, null, 2)}\n`);
+    return { header: { name: `${folder}/${name}`, size: body.length, mode: 0o600, mtime }, body };
+  });
+  return gzipSync(await packTar(entries));
+}
+
+/** What was written, and what is missing. */
+export function bundleText({ file, bytes, files, missing }: Awaited<ReturnType<typeof writeBundle>>, width: number) {
+  const lines = [
+    `wrote ${file}: ${counted(files.length, 'file')}, ${formatBytes(bytes)}`,
+    ...missing.map(({ what, reason }) => `  without ${what}: ${reason}`),
+  ];
+  return lines.map((line) => fitSentence(escapeControl(line), width, '    ')).join('\n');
+}
