@@ -1,4 +1,4 @@
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { unpackTar } from 'modern-tar';
@@ -14,12 +14,12 @@ describe('doctor --out', () => {
     cluster.runText([...args, '--token-file', path(user), '--insecure'], [1]);
 
   async function bundle(user: keyof typeof tokens) {
-    const result = await run(user, 'doctor', '--out', path('case.tar.gz'), '--overwrite');
+    const { stdout, exitCode } = await run(user, 'doctor', '--out', path('case.tar.gz'), '--overwrite');
     const entries = await unpackTar(gunzipSync(readFileSync(path('case.tar.gz'))));
     const files = new Map(
       entries.map(({ header, data }) => [header.name.replace(/^raftctl-\w+\//, ''), new TextDecoder().decode(data)]),
     );
-    return { ...result, files, json: (name: string) => JSON.parse(files.get(name) ?? '') };
+    return { stdout, exitCode, files, json: (name: string) => JSON.parse(files.get(name) ?? '') };
   }
 
   beforeAll(async () => {
@@ -29,7 +29,7 @@ describe('doctor --out', () => {
     const lines = (['admin', 'operator', 'viewer'] as const).map((role) => tokenLine(role, role, tokens[role]));
     writeFileSync(path('tokens'), lines.join('\n'), { mode: 0o600 });
     await Promise.all([1, 2].map((id) => cluster.startNode(id, { clientTokens: path('tokens') })));
-    expect((await run('admin', 'wait', 'healthy'))).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(await run('admin', 'wait', 'healthy')).toMatchObject({ exitCode: 0, stderr: '' });
   });
   afterAll(() => cluster.close());
 
@@ -75,5 +75,12 @@ describe('doctor --out', () => {
     expect(json('doctor.json').findings[0]).toMatchObject({ id: 'no-quorum' });
     expect(json('manifest.json').missing).toMatchObject([{ what: 'the settings and log of n2' }]);
     expect(files.get('node-1/log.txt')).toContain('serving');
+  });
+
+  test('does not count a wiped node as a live voter', async () => {
+    rmSync(cluster.dataDir(2), { recursive: true });
+    await cluster.startNode(2, { clientTokens: path('tokens') });
+    const { json } = await bundle('operator');
+    expect(json('doctor.json').findings.slice(0, 2)).toMatchObject([{ id: 'no-quorum' }, { id: 'wiped-node' }]);
   });
 });

@@ -23,7 +23,7 @@ export async function examine(client: Client, first: ClusterView): Promise<Asses
   );
   if (isCatchingUp) await pause(progressMs);
   // A second view reads the clocks more exactly, and tells one late answer from a node that has just begun to hang.
-  // It is not worth another dial timeout for a node that is known to be down.
+  // A node that is known to be down is not worth another dial timeout.
   const isSlow = nodes.some(({ running, error }) => !running && error?.code === 'E_CONN_TIMEOUT');
   const view = isCatchingUp || !isSlow ? await client.view() : first;
   const change = changeId === null ? undefined : await optional(client.changes.get(changeId));

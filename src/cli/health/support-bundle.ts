@@ -1,6 +1,6 @@
 /** `doctor --out`: one archive with everything that is needed to look into an incident later. */
 import { RaftctlError } from '../../base/errors.js';
-import type { Client, NodeView } from '../../client/index.js';
+import type { Client, EventType, NodeView } from '../../client/index.js';
 import { toAuditData } from '../access/audit.js';
 import { writeWholeFile } from '../files/write-file.js';
 import type { Assessment } from '../findings/assess.js';
@@ -27,13 +27,12 @@ interface Part {
  */
 export async function writeBundle(file: string, client: Client, cluster: Assessment, clientVersion: string) {
   const { view, now } = cluster;
-  const eventsOf = async (type?: string) =>
-    (await client.listEvents({ since: 0, types: parseEventTypes(type), limit: 0 })).events;
+  const eventsOf = async (types: EventType[]) => (await client.listEvents({ since: 0, types, limit: 0 })).events;
   const parts = await Promise.all([
     reports(cluster),
-    fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf(), now.getTime()) })),
+    fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf([]), now.getTime()) })),
     fetchPart('the audit trail', async () => ({
-      'audit.json': (await eventsOf('audit')).flatMap((event) => toAuditData(event) ?? []),
+      'audit.json': (await eventsOf(parseEventTypes('audit'))).flatMap((event) => toAuditData(event) ?? []),
     })),
     ...view.nodes.map((node) => nodePart(node, client)),
   ]);
@@ -93,7 +92,7 @@ async function pack(files: Files, mtime: Date): Promise<Buffer> {
   return gzipSync(await packTar(entries));
 }
 
-/** What was written, and what is missing. */
+/** The size of a bundle, and its missing parts. */
 export function bundleText({ file, bytes, files, missing }: Awaited<ReturnType<typeof writeBundle>>, width: number) {
   const lines = [
     `wrote ${file}: ${counted(files.length, 'file')}, ${formatBytes(bytes)}`,

@@ -36,7 +36,7 @@ export function topScreen(state: TopState, now: Date, terminal: Terminal): strin
   const spare = Math.max(1, bodyHeight - (cluster?.data.nodes.length ?? 0) - 3);
   const lowerHeight = panel === 'events' ? bodyHeight : Math.min(spare, panel ? panelLinesMax : eventLinesMax);
   const table = cluster ? tableLines(state, terminal).slice(0, Math.max(0, bodyHeight - lowerHeight)) : [];
-  const lower = panelLines(state).slice(0, lowerHeight);
+  const lower = panelLines(state, width).slice(0, lowerHeight);
   const warnings = warningLines(state, width);
   const gap = Array.from(
     { length: bodyHeight - table.length - lower.length },
@@ -141,13 +141,16 @@ function sparkline(samples: readonly number[], bars: string): string {
   return samples.map((value) => bars[Math.ceil((value / highest) * (bars.length - 1))]).join('');
 }
 
-function eventLines({ events }: TopState): Line[] {
+function eventLines({ events }: TopState, width: number): Line[] {
   if (events.length === 0) return [['events  none yet', 'dim']];
-  return events.toReversed().map((event, at) => [`${at === 0 ? 'events  ' : '        '}${eventLine(event)}`]);
+  return events.toReversed().flatMap((event, at) => {
+    const text = fitSentence(`${at === 0 ? 'events  ' : '        '}${eventLine(event)}`, width, ' '.repeat(10));
+    return text.split('\n').map((line): Line => [line]);
+  });
 }
 
-function panelLines(state: TopState): Line[] {
-  if (state.panel === undefined || state.panel === 'events') return eventLines(state);
+function panelLines(state: TopState, width: number): Line[] {
+  if (state.panel === undefined || state.panel === 'events') return eventLines(state, width);
   const node = selectedNode(state);
   if (state.cluster === undefined || node === undefined) return [['no node is shown', 'dim']];
   const lines = state.panel === 'what-if' ? whatIfPanel(node, state.cluster) : nodePanel(node);

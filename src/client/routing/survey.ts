@@ -163,8 +163,12 @@ const refusals: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_OVERLOADED', '
 
 /** Whether a node answers or refuses this client, or is connected to a node that answers. */
 export function isRunning(id: number, address: string | undefined, probes: readonly Probe[]): boolean {
+  // A node that has lost its data directory is no longer the member, and cannot vote.
+  const instance = newestFirst(probes)[0]?.status.members.find((member) => member.id === id)?.instance;
+  const isMember = (status: NodeStatus) =>
+    status.id === id && (status.clusterId !== '' || !instance || status.instance === instance);
   const isSeen = answersOf(probes).some(
-    ({ status }) => status.id === id || status.links.some((link) => link.id === id && link.connected),
+    ({ status }) => isMember(status) || status.links.some((link) => link.id === id && link.connected),
   );
   return isSeen || refusals.has(errorAt(address, probes)?.code ?? '');
 }
