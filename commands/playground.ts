@@ -49,8 +49,8 @@ export default class Playground extends BaseCommand<typeof Playground> {
       const endpoints = nodes.map(({ address }) => address);
       const first = nodes.slice(0, count);
       const made = this.format === 'table' ? takeTour(this.config, first, endpoints) : makeCluster(first, endpoints);
-      await Promise.race([made, interrupted]);
-      if (process.stdin.isTTY && this.format === 'table') {
+      const outcome = await Promise.race([made, interrupted]);
+      if (outcome !== 'interrupted' && process.stdin.isTTY && this.format === 'table') {
         this.progress(nextSteps(cluster, nodes));
         await interrupted;
       }

@@ -5,6 +5,7 @@ import { afterThisTest } from '../clean-up.js';
 import { binary, ending, temporaryFolder } from '../end-to-end/binary.js';
 import { freePorts } from '../end-to-end/ports.js';
 import { runShell } from '../end-to-end/shell.js';
+import { onTerminal } from '../end-to-end/terminal.js';
 
 test('each screen of the tour fits 80 by 24, and each suggested command does something', async () => {
   const folder = temporaryFolder();
@@ -33,4 +34,13 @@ test('each screen of the tour fits 80 by 24, and each suggested command does som
   expect(tried.stdout + tried.stderr).not.toContain('already');
   terminal.stdin.write('\u0003');
   expect((await ending(terminal)).exitCode).toBe(0);
+});
+
+test('Ctrl-C between two screens stops the playground, and suggests nothing', async () => {
+  const folder = temporaryFolder();
+  afterThisTest(folder.remove);
+  const [port = 0] = await freePorts(1);
+  const args = ['playground', '--nodes', '1', '--port', String(port - 1)];
+  const shown = await onTerminal(args, folder.path, [{ once: /Press Enter/, keys: '\u0003' }]);
+  expect(shown).toMatch(/continue\. \S*stopping the nodes\S*\n$/);
 });
