@@ -14,6 +14,12 @@ process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL');
 });
 
+/** Makes sure that a process does not outlive the tests. */
+export function killAtExit(child: ChildProcess): void {
+  running.add(child);
+  child.once('exit', () => running.delete(child));
+}
+
 /** Creates a temporary folder. */
 export function temporaryFolder(): { path: string; remove(): void } {
   const path = mkdtempSync(join(tmpdir(), 'raftctl-test-'));
@@ -33,8 +39,7 @@ export function startBinary(args: readonly string[], home: string, input = '', s
     stdio: 'pipe',
   });
   child.stdin.end(input);
-  running.add(child);
-  child.once('exit', () => running.delete(child));
+  killAtExit(child);
   return child;
 }
 
