@@ -9,6 +9,7 @@ plugins:
       - esModuleInterop=true
       - importSuffix=.js
       - forceLong=number
+      - useJsTypeOverride=true
       - oneof=unions-value
       - env=both
       - useOptionals=messages

@@ -3,8 +3,8 @@ modules:
   - path: proto
 lint:
   use: [STANDARD]
-  # The standard health service, as gRPC gives it.
-  ignore: [proto/grpc]
+  # The standard health service, as gRPC gives it, and etcd's API, whose names are fixed.
+  ignore: [proto/grpc, proto/etcdserverpb]
   ignore_only:
     # The numbers of these enums are fixed by eraftpb, whose first value means something.
     ENUM_ZERO_VALUE_SUFFIX: [proto/raft/v1/raft.proto]

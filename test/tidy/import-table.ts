@@ -132,11 +132,18 @@ export const areas: readonly Area[] = [
     packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
     forbiddenGlobals: ['console'],
   },
+  {
+    path: 'src/etcd',
+    areas: { 'src/base': any, 'src/gen': any, 'src/client': any, 'src/membership': any },
+    packages: ['@grpc/grpc-js', 'node:*'],
+    forbiddenGlobals: ['console'],
+  },
   { path: 'src/load', areas: { 'src/base': any }, packages: [], forbiddenGlobals: ['console'] },
   {
     path: 'src/cli',
     areas: {
       'src/daemon': types,
+      'src/etcd': 'dynamic',
       'src/base': any,
       'src/client': any,
       'src/load': any,
@@ -232,7 +239,7 @@ function everything(): Record<string, ImportForm> {
     'control',
     'daemon',
   ];
-  const inside = [...names, 'client', 'load', 'cli'].map((name) => `src/${name}`);
+  const inside = [...names, 'client', 'etcd', 'load', 'cli'].map((name) => `src/${name}`);
   return Object.fromEntries(
     [
       ...inside,

@@ -1,6 +1,7 @@
 import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import type { RaftctlError } from '../../base/errors.js';
+import { withShownIds } from '../../base/wide-ids.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage, type TableOptions } from '../terminal/table.js';
 import {
@@ -134,7 +135,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   };
 
   /** Adds the typed connection flags to the commands in a piece of advice. */
-  protected readonly suggest = (advice: string): string => withConnection(advice, typedConnection(this.raw));
+  protected readonly suggest = (advice: string): string =>
+    withConnection(withShownIds(advice), typedConnection(this.raw));
 
   /** Prints an intermediate document, if the format is `ndjson`. */
   protected readonly emit = async (document: unknown): Promise<void> => {
@@ -189,7 +191,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     } else if (output.content !== undefined && this.format !== 'name') {
       this.resultStream.write(output.content);
     } else {
-      const text = await this.#textOf(output);
+      const text = withShownIds(await this.#textOf(output));
       if (text !== '') this.resultStream.write(`${text}\n`);
       this.hasShownCommands ||= lacksConnection(text);
     }
@@ -217,10 +219,9 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
       this.#errorStyle,
       this.mutating,
     );
+    const firstLine = `${this.#errorStyle.red('error:')} ${escapeControl(error.message)}`;
     this.hasShownCommands ||= lacksConnection(whole) && !isDocument(this.format);
-    process.stderr.write(
-      `${isDocument(this.format) ? `${this.#errorStyle.red('error:')} ${escapeControl(error.message)}` : whole}\n`,
-    );
+    process.stderr.write(`${withShownIds(isDocument(this.format) ? firstLine : whole)}\n`);
   }
 }
 

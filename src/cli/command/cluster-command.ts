@@ -4,6 +4,7 @@ import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../clien
 import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
+import { type Adapter, notForEtcd } from './adapter.js';
 import { BaseCommand } from './base-command.js';
 import { type ChosenCluster, type ConnectionFlags, chooseCluster, localUser, toClientOptions } from './connection.js';
 import type { Context } from './contexts.js';
@@ -22,6 +23,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   #cluster: ChosenCluster | undefined;
   #client: Client | undefined;
+  #etcd: Adapter | undefined;
   readonly #cleanUps: (() => void)[] = [];
   /** Addresses of other clusters that already got a warning. */
   readonly #named = new Set<string>();
@@ -42,10 +44,26 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     throw usageError(`context ${this.context.name} is protected: a change needs --reason TEXT`);
   }
 
-  /** The client of this run, created on the first call. */
+  /** The cluster of this run, of any kind. */
+  protected async adapter(options: Partial<ClientOptions> = {}): Promise<Adapter> {
+    return (await this.#openEtcd(options)) ?? this.connect(options);
+  }
+
+  async #openEtcd(options: Partial<ClientOptions> = {}): Promise<Adapter | undefined> {
+    const cluster = await this.chosenCluster();
+    if (this.#etcd !== undefined || cluster.kind !== 'etcd') return this.#etcd;
+    const { EtcdCluster } = await import('../../etcd/index.js');
+    const given = await toClientOptions(this.#connectionFlags, cluster);
+    this.#etcd = new EtcdCluster({ timeoutMs: 10_000, dialTimeoutMs: 2000, discover: true, ...given, ...options });
+    this.#cleanUps.push(() => this.#etcd?.close());
+    return this.#etcd;
+  }
+
+  /** The client of this run, for what only raftctl's own nodes can do. @throws RaftctlError E_USAGE for etcd */
   protected async connect(options: Partial<ClientOptions> = {}): Promise<Client> {
     if (this.#client !== undefined) return this.#client;
     const cluster = await this.chosenCluster();
+    if (await this.#openEtcd()) throw notForEtcd(this.id?.replaceAll(':', ' ') ?? '');
     if (this.verbose) this.#explain(cluster);
     const onRetry = ({ message }: Error) => {
       if (this.verbose) this.progress(`again: ${escapeControl(message)}`);
@@ -79,6 +97,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Asks the leader, or any node if there is none. It needs its own client, because `--node` may be a name too. */
   protected override async knownNodes(): Promise<KnownNodes> {
+    const etcd = await this.#openEtcd();
+    if (etcd !== undefined) return etcd.listMembers();
     const { node: _, ...options } = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
     const client = await openClient(options);
     this.#cleanUps.push(() => client.close());
@@ -126,7 +146,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Asks all nodes, and records the source and the cluster for the document. */
   protected async view(): Promise<ClusterView> {
-    const view = await (await this.connect()).view();
+    const view = await (await this.adapter()).view();
     this.#nameOthers(view);
     this.source = sourceOf(view);
     this.cluster = identityOf(view);

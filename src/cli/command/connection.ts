@@ -35,6 +35,10 @@ export interface ConnectionFlags extends ClusterName, Credentials {
 /** The cluster of a command. Endpoints and credentials are chosen together, so no token reaches another cluster. */
 export interface ChosenCluster {
   readonly endpoints: readonly string[];
+  /** Where the endpoints came from: `--endpoints`, a variable, or `context NAME`. */
+  readonly source: string;
+  /** Undefined if the endpoints must be asked. */
+  readonly kind: 'etcd' | undefined;
   readonly context: Context | undefined;
   readonly credentials: Credentials;
   /** Whether a flag or a variable asks for TLS. That overrides `tls: off` in the context. */
@@ -54,6 +58,19 @@ export async function chooseCluster(
   files: ConfigFiles = configFiles(env, currentFolder()),
 ): Promise<ChosenCluster> {
   const isTyped = typed.context !== undefined || typed.endpoints !== undefined;
+  const urls = env['ETCDCTL_ENDPOINTS'];
+  if (urls && !isClusterNamed(typed, env)) {
+    const credentials = { cacert: env['ETCDCTL_CACERT'], cert: env['ETCDCTL_CERT'], key: env['ETCDCTL_KEY'] };
+    return {
+      endpoints: urls.split(','),
+      source: 'ETCDCTL_ENDPOINTS',
+      kind: 'etcd',
+      context: undefined,
+      credentials,
+      asksForTls: false,
+      unused: [],
+    };
+  }
   const named = isTyped ? typed : exportedCluster(env);
   const isContextMeant = named.endpoints === undefined || named.context !== undefined;
   const source = isTyped ? undefined : clusterVariables.context;
@@ -75,6 +92,8 @@ export async function chooseCluster(
   const before = typed.context === undefined ? [typed, usable] : [typed];
   return {
     endpoints,
+    source: context ? `context ${context.name}` : isTyped ? '--endpoints' : clusterVariables.endpoints,
+    kind: undefined,
     context,
     credentials: firstOf([...before, credentialsOf(context), usable]),
     asksForTls: before.some((source) => tlsFlags.some((name) => source[name] !== undefined)),

@@ -1,4 +1,5 @@
 import { type RaftctlError, usageError } from '../../base/errors.js';
+import { shownId, withShownIds } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
 import { type ColorChoice, colorChoices } from '../terminal/style.js';
 import { type OutputFormat, outputFormats, outputVariable } from './flags.js';
@@ -163,7 +164,9 @@ type Stringify = (document: unknown, replacer: (key: string, value: unknown) => 
 export function stringifyWithRaw(document: unknown, stringify: Stringify): string {
   let mark = '';
   const lines: string[] = [];
-  const text = stringify(document, (_key, value) => {
+  const text = stringify(document, (_key, given) => {
+    if (typeof given === 'number') return shownId(given);
+    const value = typeof given === 'string' ? withShownIds(given) : given;
     const line = rawLineOf(value);
     if (line === undefined) return value;
     mark ||= `raw-${crypto.randomUUID()}-`;

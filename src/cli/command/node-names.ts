@@ -1,4 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { shownId } from '../../base/wide-ids.js';
 import { parseId } from './flag-values.js';
 
 /** A node that the command line can refer to. A node with an empty name is called `n3`, after its id. */
@@ -27,7 +28,9 @@ const nameOf = ({ id, name }: NamedNode) => name || `n${id}`;
 export function resolveNode(word: string, { members, others = [] }: KnownNodes): number {
   if (!isNodeName(word)) return parseId(word);
   for (const nodes of [members, others]) {
-    const ids = [...new Set(nodes.filter((node) => nameOf(node) === word).map(({ id }) => id))];
+    const ids = [
+      ...new Set(nodes.filter((node) => nameOf(node) === word || shownId(node.id) === word).map(({ id }) => id)),
+    ];
     if (ids.length > 1) throw usageError(`nodes ${ids.join(', ')} have the same name, "${word}"`, 'give the id');
     if (ids[0] !== undefined) return ids[0];
   }

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
+import { withShownIds } from '../../base/wide-ids.js';
 import { escapeControl } from './style.js';
 
 /** A column of a table. */
@@ -25,7 +26,7 @@ export async function renderTable(
   { headers, width, indent = '' }: TableOptions,
 ): Promise<string> {
   const columns = heads.map((head) => (typeof head === 'string' ? { head } : head));
-  const cells = rows.map((row) => row.map(escapeControl));
+  const cells = rows.map((row) => row.map(withShownIds).map(escapeControl));
   const kept = columnsThatFit(columns, cells, (width ?? Number.POSITIVE_INFINITY) - indent.length);
   const { default: Table } = await import('cli-table3');
   const none = ['top', 'top-mid', 'top-left', 'top-right', 'bottom', 'bottom-mid', 'bottom-left', 'bottom-right'];

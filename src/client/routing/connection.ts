@@ -22,7 +22,7 @@ const messageBytesMax = 16 * 1024 * 1024;
 const timeoutMaxMs = 24 * 86_400_000;
 
 /** Reconnects within 0.5 s after a node restarts, and detects a hung node within 6 s. */
-const channelOptions: ChannelOptions = {
+export const channelOptions: ChannelOptions = {
   'grpc.keepalive_time_ms': 2000,
   'grpc.keepalive_timeout_ms': 4000,
   'grpc.initial_reconnect_backoff_ms': 100,
@@ -140,7 +140,8 @@ export class Connection {
   }
 }
 
-function codecOf<Request, Response>(method: Method<Request, Response>) {
+/** The first arguments of a grpc-js request. */
+export function codecOf<Request, Response>(method: Method<Request, Response>) {
   return [method.path, method.requestSerialize, method.responseDeserialize] as const;
 }
 

@@ -1,0 +1,78 @@
+import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { normalizeAddress } from '../base/address.js';
+import type { TlsOptions } from '../client/index.js';
+import { channelOptions, codecOf, type Method } from '../client/routing/connection.js';
+import { fromEtcdStatus } from './errors.js';
+
+/** How to reach an etcd cluster. */
+export interface EtcdOptions {
+  /** Client URLs: `http://HOST:PORT`, `https://HOST:PORT` or `unix:PATH`. */
+  readonly endpoints: readonly string[];
+  /** The default timeout of a call. */
+  readonly timeoutMs: number;
+  /** The timeout for asking one member for its status. */
+  readonly dialTimeoutMs: number;
+  /** Whether to also use the client URLs that the members advertise. */
+  readonly discover: boolean;
+  /** For `https` URLs. */
+  readonly tls?: TlsOptions | undefined;
+  /** Accept any server certificate. */
+  readonly skipVerify?: boolean | undefined;
+  readonly login?: { readonly name: string; readonly password: string } | undefined;
+  /** Refuse to talk to a cluster with another id. Hexadecimal. */
+  readonly clusterId?: string | undefined;
+}
+
+/** The gRPC channel to one URL. Converts every failure to a `RaftctlError`. */
+export class Channel {
+  readonly #client: Client;
+
+  constructor(
+    readonly url: string,
+    { tls, skipVerify }: EtcdOptions,
+  ) {
+    const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
+    const security = url.startsWith('https:')
+      ? credentials.createSsl(ca, key, cert, { rejectUnauthorized: !skipVerify })
+      : credentials.createInsecure();
+    const name = tls?.serverName;
+    this.#client = new Client(normalizeAddress(url), security, {
+      ...channelOptions,
+      // etcd disconnects a client that pings more often than every 5 s.
+      'grpc.keepalive_time_ms': 10_000,
+      'grpc.keepalive_timeout_ms': 20_000,
+      ...(name === undefined ? {} : { 'grpc.ssl_target_name_override': name, 'grpc.default_authority': name }),
+    });
+  }
+
+  unary<Request, Response>(method: Method<Request, Response>, request: Request, timeoutMs: number, token?: string) {
+    const options = { deadline: Date.now() + timeoutMs };
+    return new Promise<Response>((resolve, reject) => {
+      this.#client.makeUnaryRequest(...codecOf(method), request, metadataOf(token), options, (error, response) => {
+        if (error === null) resolve(response as Response);
+        else reject(fromEtcdStatus(error, this.url, method.path));
+      });
+    });
+  }
+
+  async *stream<Request, Response>(method: Method<Request, Response>, request: Request, token?: string) {
+    const call = this.#client.makeServerStreamRequest(...codecOf(method), request, metadataOf(token));
+    try {
+      for await (const response of call) yield response as Response;
+    } catch (error) {
+      throw fromEtcdStatus(error as ServiceError, this.url, method.path);
+    } finally {
+      call.cancel();
+    }
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+}
+
+function metadataOf(token: string | undefined): Metadata {
+  const metadata = new Metadata();
+  if (token !== undefined) metadata.set('token', token);
+  return metadata;
+}

@@ -1,0 +1,144 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RaftctlError } from '../base/errors.js';
+import type { Method } from '../client/routing/connection.js';
+import { AuthService } from '../gen/etcdserverpb/etcd.js';
+import { Channel, type EtcdOptions } from './channel.js';
+import { orError } from './errors.js';
+import { type Survey, type SurveyedMember, survey } from './survey.js';
+
+/** Who gets a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
+export type Receiver = number | 'leader' | 'voter';
+
+const electionPollMs = 200;
+
+/**
+ * Calls to the members of one etcd cluster. All methods throw `RaftctlError`. A call is never sent again if it may
+ * have had an effect: then its error has `changed: 'unknown'`.
+ */
+export class EtcdConnection {
+  readonly #channels = new Map<string, Channel>();
+  #last: Survey | undefined;
+  #token: string | undefined;
+  #login: Promise<void> | undefined;
+
+  constructor(readonly options: EtcdOptions) {}
+
+  /** Asks all members for their status. Needs no quorum. */
+  async survey(): Promise<Survey> {
+    const { dialTimeoutMs, clusterId = this.#last?.clusterId } = this.options;
+    this.#last = await survey(
+      (url, method, request) => this.callAt(url, method, request, dialTimeoutMs),
+      { ...this.options, clusterId },
+      this.#last?.members.flatMap(({ url }) => url ?? []) ?? [],
+    );
+    return this.#last;
+  }
+
+  /** Sends a request. If the leader or the voter is gone and nothing was changed, it tries the next one. */
+  async call<Request, Response>(
+    to: Receiver,
+    method: Method<Request, Response>,
+    request: Request,
+    timeoutMs = this.options.timeoutMs,
+  ): Promise<Response> {
+    const deadlineMs = performance.now() + this.options.timeoutMs;
+    for (;;) {
+      const result = await orError(this.#urlOf(to).then((url) => this.callAt(url, method, request, timeoutMs)));
+      if (!(result instanceof RaftctlError)) return result;
+      const isGone = ['E_NOT_LEADER', 'E_NO_LEADER', 'E_CONN_REFUSED', 'E_CONN_TIMEOUT'].includes(result.code);
+      if (!isGone || result.changed !== 'no' || typeof to === 'number' || performance.now() > deadlineMs) throw result;
+      await sleep(electionPollMs);
+      await this.survey();
+    }
+  }
+
+  /** Streams the responses to a request. There is no timeout. */
+  async *stream<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request) {
+    const url = await this.#urlOf(to);
+    const { first, rest } = await this.#loggedIn(url, async (token) => {
+      const responses = this.#channel(url).stream(method, request, token);
+      return { first: await responses.next(), rest: responses };
+    });
+    try {
+      if (!first.done) yield first.value;
+      yield* rest;
+    } finally {
+      await rest.return();
+    }
+  }
+
+  /** Sends a request to a URL. */
+  callAt<Request, Response>(url: string, method: Method<Request, Response>, request: Request, timeoutMs: number) {
+    return this.#loggedIn(url, async (token) => this.#channel(url).unary(method, request, timeoutMs, token));
+  }
+
+  close(): void {
+    for (const channel of this.#channels.values()) channel.close();
+    this.#channels.clear();
+  }
+
+  async #urlOf(to: Receiver): Promise<string> {
+    const known = this.#last && receiverIn(this.#last, to);
+    const member = known?.url === undefined ? receiverIn(await this.survey(), to) : known;
+    if (member?.url !== undefined) return member.url;
+    if (member !== undefined) throw unreachable(member);
+    if (typeof to === 'number') throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);
+    throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
+  }
+
+  #channel(url: string): Channel {
+    const channel = this.#channels.get(url) ?? new Channel(url, this.options);
+    this.#channels.set(url, channel);
+    return channel;
+  }
+
+  /** Logs in only if etcd asks for it, because a login needs a quorum. This also replaces an expired token. */
+  async #loggedIn<Result>(url: string, send: (token?: string) => Promise<Result>): Promise<Result> {
+    const { login, endpoints } = this.options;
+    const isDowngrade = !url.startsWith('https:') && !endpoints.some((endpoint) => !endpoint.startsWith('https:'));
+    if (login === undefined || isDowngrade) return send();
+    const token = this.#token;
+    const result = await orError(send(token));
+    if (!(result instanceof RaftctlError)) return result;
+    if (result.code !== 'E_PERMISSION') throw result;
+    if (token === this.#token) {
+      this.#login ??= this.#authenticate(login).finally(() => {
+        this.#login = undefined;
+      });
+      await this.#login;
+    }
+    return send(this.#token);
+  }
+
+  /** The password goes only to the endpoints, and to members that have answered. */
+  async #authenticate(login: NonNullable<EtcdOptions['login']>): Promise<void> {
+    const { endpoints, timeoutMs } = this.options;
+    const attempts = endpoints.map((url) => this.#channel(url).unary(AuthService.authenticate, login, timeoutMs));
+    try {
+      this.#token = (await Promise.any(attempts)).token;
+    } catch (thrown) {
+      const errors: RaftctlError[] = (thrown as AggregateError).errors;
+      const facts = errors.map(({ message }) => message);
+      const hint = 'etcd checks passwords only with a quorum; a client certificate needs none';
+      const refusal = errors.find(({ code }) => code === 'E_PERMISSION');
+      throw (
+        refusal ?? new RaftctlError('E_NO_QUORUM', `cannot log in as ${login.name}`, { facts, hint, retryable: true })
+      );
+    }
+  }
+}
+
+function receiverIn({ members, leader }: Survey, to: Receiver): SurveyedMember | undefined {
+  if (typeof to === 'number') return members.find(({ id }) => id === to);
+  if (to === 'leader' || leader?.url !== undefined) return leader;
+  return members.find(({ status, isLearner }) => status !== undefined && status.leader !== '0' && !isLearner);
+}
+
+/** The error for a member that does not answer this client. */
+export function unreachable({ id, name, error }: SurveyedMember): RaftctlError {
+  return new RaftctlError(error?.code ?? 'E_CONN_REFUSED', `${name || id} does not answer this client`, {
+    facts: error === undefined ? [] : [error.message],
+    retryable: true,
+    hint: 'if it runs, add a URL that reaches it to the endpoints',
+  });
+}

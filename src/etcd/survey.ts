@@ -1,0 +1,115 @@
+import { RaftctlError } from '../base/errors.js';
+import { standInFor } from '../base/wide-ids.js';
+import type { Method } from '../client/routing/connection.js';
+import { ClusterService, MaintenanceService, type Member, type StatusResponse } from '../gen/etcdserverpb/etcd.js';
+import type { EtcdOptions } from './channel.js';
+import { orError } from './errors.js';
+
+/** A member with its own status, or the reason why there is none. */
+export interface SurveyedMember extends Omit<Member, 'id'> {
+  /** The stand-in of its id. */
+  readonly id: number;
+  /** Where it answers this client. */
+  readonly url: string | undefined;
+  readonly status: StatusResponse | undefined;
+  /** Undefined if it answers, or was not asked. */
+  readonly error: RaftctlError | undefined;
+}
+
+/** What the members of a cluster say, with or without a quorum. */
+export interface Survey {
+  /** Hexadecimal. */
+  readonly clusterId: string;
+  /** Sorted by name. Those that have never started come last. */
+  readonly members: readonly SurveyedMember[];
+  /** The leader in the highest term, as the members name it. It may not answer this client. */
+  readonly leader: SurveyedMember | undefined;
+  /** The result for each URL that was asked. */
+  readonly probes: ReadonlyMap<string, Answer | RaftctlError>;
+}
+
+interface Answer {
+  readonly url: string;
+  readonly id: number;
+  readonly clusterId: string;
+  readonly status: StatusResponse;
+  /** A learner does not list the members. */
+  readonly members: readonly Member[] | RaftctlError;
+}
+
+type Ask = <Request, Response>(url: string, method: Method<Request, Response>, request: Request) => Promise<Response>;
+
+/**
+ * Asks the endpoints and the advertised URLs in parallel. Members are recognized by the id in their answers, so an
+ * endpoint may be a tunnel.
+ * @param known more URLs, from an earlier survey
+ * @throws RaftctlError if no voter of the cluster answers
+ */
+export async function survey(ask: Ask, options: EtcdOptions, known: readonly string[]): Promise<Survey> {
+  const asked = new Map<string, Promise<Answer | RaftctlError>>();
+  const visit = (url: string) => asked.has(url) || asked.set(url, orError(probe(ask, url).then(discover)));
+  const discover = (answer: Answer) => {
+    if (!options.discover || answer.members instanceof RaftctlError) return answer;
+    for (const url of answer.members.flatMap(({ clientUrls }) => clientUrls)) visit(url);
+    return answer;
+  };
+  for (const url of [...options.endpoints, ...known]) visit(url);
+  const probes = new Map<string, Answer | RaftctlError>();
+  // The loop also sees the URLs that are added while it waits.
+  for (const [url, result] of asked) probes.set(url, await result);
+
+  const all = [...probes.values()].flatMap((result) => (result instanceof RaftctlError ? [] : result));
+  const clusterId = options.clusterId ?? all[0]?.clusterId ?? '';
+  const answers = all.filter((answer) => answer.clusterId === clusterId);
+  const [listed] = answers
+    .toSorted((a, b) => b.status.raftAppliedIndex - a.status.raftAppliedIndex)
+    .flatMap(({ members }) => (members instanceof RaftctlError ? [] : [members]));
+  if (listed === undefined) throw noAnswer(probes, clusterId);
+  const members = listed
+    .map((member) => toSurveyed(member, answers, probes))
+    .sort((a, b) => Number(!a.name) - Number(!b.name) || a.name.localeCompare(b.name, 'en', { numeric: true }));
+  return { clusterId, members, leader: leaderAmong(members), probes };
+}
+
+async function probe(ask: Ask, url: string): Promise<Answer> {
+  const [status, list] = await Promise.all([
+    ask(url, MaintenanceService.status, {}),
+    orError(ask(url, ClusterService.memberList, { linearizable: false })),
+  ]);
+  const { memberId = '0', clusterId = '0' } = status.header ?? {};
+  const members = list instanceof RaftctlError ? list : list.members;
+  return { url, id: standInFor(memberId), clusterId: BigInt(clusterId).toString(16), status, members };
+}
+
+function toSurveyed(member: Member, answers: readonly Answer[], probes: Survey['probes']): SurveyedMember {
+  const id = standInFor(member.id);
+  const own = answers.filter((answer) => answer.id === id);
+  // An endpoint may be a load balancer, which sends the next call elsewhere.
+  const { url, status } = own.find((answer) => member.clientUrls.includes(answer.url)) ?? own[0] ?? {};
+  const [result] = status === undefined ? member.clientUrls.flatMap((other) => probes.get(other) ?? []) : [];
+  if (result === undefined || result instanceof RaftctlError) return { ...member, id, url, status, error: result };
+  const error = new RaftctlError('E_WRONG_NODE', `another member answers at ${result.url}`);
+  return { ...member, id, url, status, error };
+}
+
+/** A leader that answers must agree, because followers name a deposed one for a while. */
+function leaderAmong(members: readonly SurveyedMember[]): SurveyedMember | undefined {
+  return members
+    .flatMap(({ status }) => status ?? [])
+    .sort((a, b) => b.raftTerm - a.raftTerm)
+    .flatMap(({ leader }) => members.filter(({ id }) => id === standInFor(leader)))
+    .find(({ id, status }) => status === undefined || standInFor(status.leader) === id);
+}
+
+function noAnswer(probes: Survey['probes'], clusterId: string): RaftctlError {
+  const errors = [...probes].map(([url, result]) => {
+    if (result instanceof RaftctlError) return result;
+    if (result.clusterId === clusterId && result.members instanceof RaftctlError) {
+      return result.status.isLearner ? result.members.with({ hint: 'give the client URL of a voter' }) : result.members;
+    }
+    return new RaftctlError('E_WRONG_CLUSTER', `${url} belongs to cluster ${result.clusterId}, not to ${clusterId}`);
+  });
+  // A refusal explains more than a member that is down.
+  const worst = errors.reduce((first, next) => (first.retryable && !next.retryable ? next : first));
+  return worst.with({ changed: 'no', facts: errors.filter((error) => error !== worst).map(({ message }) => message) });
+}
