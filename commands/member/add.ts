@@ -1,5 +1,5 @@
-import { Args, Flags } from '@oclif/core';
-import { normalizeAddress } from '../../src/base/address.js';
+import { Flags } from '@oclif/core';
+import { joinerArg } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
 import { joinerFlags, promotionFlags, spareFlag } from '../../src/cli/member/change-flags.js';
 import { addition } from '../../src/cli/member/target.js';
@@ -14,7 +14,9 @@ export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {
     "raftctl member add 10.0.0.4:7400 --voter --promote-when 'voter-down>30s'",
     'raftctl member add 10.0.0.4:7400 --keep-spare --max-rounds 10',
   ];
-  static override args = { address: Args.string({ description: 'address of the node', required: true }) };
+  static override args = {
+    address: joinerArg({ description: 'address of the node; on etcd, NAME=PEER_URL', required: true }),
+  };
   static override flags = {
     ...joinerFlags,
     voter: Flags.boolean({ description: 'add it as a voter', exclusive: ['learner'] }),
@@ -24,8 +26,10 @@ export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {
   };
 
   async execute() {
-    const { id, name, zone, voter, 'keep-spare': isSpare } = this.flags;
-    const joiner = await this.joiner({ address: normalizeAddress(this.args.address), id, name, zone });
+    const steps = await this.singleSteps();
+    if (steps !== undefined) return this.changeInSteps(steps, 'add');
+    const { id = this.args.address.id, name, zone, voter, 'keep-spare': isSpare } = this.flags;
+    const joiner = await this.joiner({ address: this.args.address.address, id, name, zone });
     return this.changeFrom((members) => addition(members, joiner, voter && !isSpare));
   }
 }

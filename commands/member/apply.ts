@@ -24,8 +24,9 @@ export default class MemberApply extends ChangeCommand<typeof MemberApply> {
   async execute() {
     refusePlanFlags(this.flags);
     const file = parsePlanFile(this.args.file, await readInputText(this.args.file));
+    await requireCluster(await this.adapter(), file, this.args.file);
+    if (file.kind === 'StepPlanFile') return this.applyInSteps(file);
     const client = await this.connect();
-    await requireCluster(client, file, this.args.file);
     const { 'dry-run': dryRun, reason } = this.flags;
     const before = dryRun ? undefined : await earlierResult(client, file.request.requestId);
     if (before !== undefined) {

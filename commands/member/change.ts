@@ -5,7 +5,7 @@ import { setFlags, targetOf } from '../../src/cli/member/target.js';
 export default class MemberChange extends ChangeCommand<typeof MemberChange> {
   static override summary = 'set the voters and learners';
   static override description =
-    '--voters and --learners are complete lists: members that you leave out are removed. If you give only one list, the other stays the same, except for nodes that move. If a change with the same target is running, the command follows it. If another change is running, it exits with 10.';
+    '--voters and --learners are complete lists: members that you leave out are removed. If you give only one list, the other stays the same, except for nodes that move. If a change with the same target is running, the command follows it. If another change is running, it exits with 10. On etcd, give names, and --peer NAME=PEER_URL for each new member.';
   static override examples = [
     'raftctl member change --voters 1,3 --learners 4,5 --dry-run',
     'raftctl member change --learners 4 --peer 4=10.0.0.4:7400',
@@ -14,6 +14,9 @@ export default class MemberChange extends ChangeCommand<typeof MemberChange> {
   static override flags = { ...setFlags, ...promotionFlags, ...spareFlag };
 
   async execute() {
-    return this.change(targetOf(this.flags));
+    const target = targetOf(this.flags);
+    const steps = await this.singleSteps();
+    if (steps !== undefined) return this.changeInSteps(steps, 'change');
+    return this.change(target);
   }
 }

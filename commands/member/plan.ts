@@ -1,16 +1,16 @@
 import { Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileFlag, overwriteFlag } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { planRefusal } from '../../src/cli/member/change-data.js';
 import { planFlags, promotionFlags, spareFlag, toRequest } from '../../src/cli/member/change-flags.js';
 import { makePlan } from '../../src/cli/member/plan.js';
 import { planText } from '../../src/cli/member/plan-text.js';
-import { plannedTarget, targetFlags } from '../../src/cli/member/target.js';
+import { MemberCommand } from '../../src/cli/member/single-steps/member-command.js';
+import { plannedTarget, plannedVerb, targetFlags } from '../../src/cli/member/target.js';
 import { shellWord } from '../../src/cli/terminal/shell.js';
 
-export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
+export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
   static override summary = 'plan a membership change, and save the plan';
   static override description =
     'The leader plans and checks the change, but does not start it. raftctl member apply runs exactly the saved plan, and only if the configuration has not changed.';
@@ -33,13 +33,9 @@ export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
   async execute() {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
-    const client = await this.connect();
-    const target = await plannedTarget(client, this.flags, this.progress);
-    const { data, file } = await makePlan(
-      client,
-      toRequest({ ...target, explicitLeave: this.flags['explicit-leave'] }, this.flags, true),
-    );
-    const refusal = planRefusal(data);
+    const verb = plannedVerb(this.flags);
+    const steps = await this.singleSteps();
+    const { data, file, refusal, text, names } = await (steps ? this.planInSteps(steps, verb) : this.#askLeader());
     this.fail(refusal);
     if (this.flags['detailed-exitcode'] && !data.unchanged) {
       this.answer(new RaftctlError('E_DIFFERS', 'the plan changes something'));
@@ -48,8 +44,17 @@ export default class MemberPlan extends ClusterCommand<typeof MemberPlan> {
       await writeDocumentFile(out, file, 0o644);
       this.progress(`written to ${out}. Apply it with: raftctl member apply ${shellWord(out)}`);
     }
-    const plan = await planText(data, { ...this.tableOptions, style: this.style });
-    const text = data.unchanged ? 'nothing to change' : `${plan}\nA plan: nothing was changed.`;
-    return { data, text, names: [`change/${data.id}`] };
+    return { data, text: data.unchanged ? 'nothing to change' : `${text}\nA plan: nothing was changed.`, names };
+  }
+
+  async #askLeader() {
+    const client = await this.connect();
+    const target = await plannedTarget(client, this.flags, this.progress);
+    const { data, file } = await makePlan(
+      client,
+      toRequest({ ...target, explicitLeave: this.flags['explicit-leave'] }, this.flags, true),
+    );
+    const text = await planText(data, { ...this.tableOptions, style: this.style });
+    return { data, file, refusal: planRefusal(data), text, names: [`change/${data.id}`] };
   }
 }

@@ -8,7 +8,7 @@ import { promotion, waitingChange } from '../../src/cli/member/target.js';
 export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override summary = 'turn learners into voters';
   static override description =
-    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue.';
+    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue. On etcd, the command always waits for the learner.';
   static override examples = [
     'raftctl member promote 4',
     'raftctl member promote 4 5 --dry-run',
@@ -20,6 +20,8 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override flags = promotionFlags;
 
   async execute() {
+    const steps = await this.singleSteps();
+    if (steps !== undefined) return this.changeInSteps(steps, 'promote');
     const client = await this.connect();
     const { ids } = this.args;
     const waiting = await waitingChange(client, ids);

@@ -16,6 +16,8 @@ export default class MemberRemove extends ChangeCommand<typeof MemberRemove> {
   static override flags = { 'ignore-missing': Flags.boolean({ description: 'skip ids that are not members' }) };
 
   async execute() {
+    const steps = await this.singleSteps();
+    if (steps !== undefined) return this.changeInSteps(steps, 'remove');
     return this.changeFrom((members) => removal(members, this.args.ids, this.flags['ignore-missing']));
   }
 }

@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { localUser } from '../../src/cli/command/connection.js';
 import { addressFlag, idArg, nameFlag, numberFlag, reasonFlag } from '../../src/cli/command/flags.js';
 import { planFlags } from '../../src/cli/member/change-flags.js';
 import { updateMember } from '../../src/cli/member/members.js';
+import { MemberCommand } from '../../src/cli/member/single-steps/member-command.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 
-export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {
+export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
   static override summary = 'change the address, name, zone or priority of a member';
   static override description = 'Other fields stay the same. To change voters and learners, use raftctl member change.';
   static override examples = [
@@ -16,18 +16,20 @@ export default class MemberUpdate extends ClusterCommand<typeof MemberUpdate> {
   ];
   static override args = { id: idArg({ description: 'id or name of the member', required: true }) };
   static override flags = {
-    address: addressFlag({ description: 'new address' }),
+    address: addressFlag({ description: 'new address; on etcd, the peer URL' }),
     name: nameFlag({ description: 'new name' }),
     zone: Flags.string({ description: 'new failure zone', helpValue: 'ZONE' }),
     priority: numberFlag({ min: -(2 ** 31), max: 2 ** 31 - 1, description: 'a higher priority is elected sooner' }),
     'if-config-index': planFlags['if-config-index'],
-    yes: Flags.boolean({ char: 'y', description: 'do not ask if the new address is unreachable' }),
+    yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
     reason: reasonFlag,
   };
   static override kind = 'Member';
   static override mutating = true;
 
   async execute() {
+    const steps = await this.singleSteps();
+    if (steps !== undefined) return this.updatePeerUrl(steps);
     const { address, name, zone, priority, 'if-config-index': ifConfigIndex = 0, reason } = this.flags;
     const request = { id: this.args.id, address, name, zone, priority, ifConfigIndex, by: localUser(), reason };
     const client = await this.connect();

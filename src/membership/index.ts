@@ -17,7 +17,7 @@
  * that, for a dry run and a real one alike.
  *
  * This folder has no I/O, clock or state. `src/node/changes` executes the plan, asking `next-step.ts` what to do.
- * Start reading at `plan-change.ts`.
+ * Start reading at `plan-change.ts`. `single-steps` plans for clusters that change one member at a time, such as etcd.
  */
 export type { CheckId } from './checks.js';
 export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';

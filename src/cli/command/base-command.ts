@@ -84,7 +84,12 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     await this.#parseWith((word) => (isNodeName(word) ? -++names : parseId(word)));
     if (names === 0) return;
     const known = await this.knownNodes();
-    await this.#parseWith((word) => resolveNode(word, known));
+    if (!(await this.resolvesNamesItself())) await this.#parseWith((word) => resolveNode(word, known));
+  }
+
+  /** Whether the command reads names from `raw`. Its flags and arguments then keep the placeholder ids. */
+  protected async resolvesNamesItself(): Promise<boolean> {
+    return false;
   }
 
   /** The nodes that names refer to. It is called only if a name was typed, and must not use ids from the flags. */

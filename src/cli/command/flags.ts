@@ -61,6 +61,9 @@ function nodeType<Value>(helpValue: string, parse: (text: string, idOf: IdOf) =>
 export const idArg = Args.custom<number, NodeOptions>({
   parse: async (text, _context, { idOf = parseId }) => idOf(text),
 });
+export const joinerArg = Args.custom<ReturnType<typeof parseJoinerAddress>, NodeOptions>({
+  parse: async (text, _context, { idOf }) => parseJoinerAddress(text, idOf),
+});
 export const idFlag = nodeType('ID', (text, idOf) => idOf(text));
 export const idSetFlag = nodeType('ID,…|none', parseIdSet);
 export const partitionFlag = nodeType('IDS/IDS', parsePartition);

@@ -8,12 +8,12 @@ import type {
   Member,
 } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
-import { ClusterCommand } from '../command/cluster-command.js';
 import { connectionFlags, outputFlags } from '../command/flags.js';
 import { checkNames } from '../command/wire-names.js';
 import { canAsk, confirm } from '../terminal/confirm.js';
 import {
   type ChangeData,
+  checkWarning,
   endOf,
   hasEnded,
   planRefusal,
@@ -27,10 +27,11 @@ import { fetchChange } from './change-status.js';
 import { beginTimeoutMs, followChange, reportFor, restingPhases } from './follow.js';
 import { checkJoiners, type Joiner, resolveJoiner } from './joiner.js';
 import { changeLine, planText } from './plan-text.js';
+import { MemberCommand } from './single-steps/member-command.js';
 import { targetFrom } from './target.js';
 
 /** Base class of commands that change the members: it confirms the plan, sends it, and follows the change. */
-export abstract class ChangeCommand<C extends typeof Command> extends ClusterCommand<C> {
+export abstract class ChangeCommand<C extends typeof Command> extends MemberCommand<C> {
   static override baseFlags = { ...outputFlags, ...connectionFlags, ...changeFlags };
   static override kind = 'Change';
   static override mutating = true;
@@ -143,7 +144,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends ClusterCom
   #warn({ checks }: ChangePlan, dryRun: boolean): void {
     for (const { id, status, message } of checks) {
       if (checkNames[status] !== 'warn') continue;
-      const warning = { code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` };
+      const warning = checkWarning({ id, message });
       if (dryRun || this.#hasShownPlan) this.note(warning);
       else this.caution(warning);
     }

@@ -184,6 +184,11 @@ export function stillRunning(id: string, phase: string): RaftctlError {
   });
 }
 
+/** The warning of a check, for the document. */
+export function checkWarning({ id, message }: { readonly id: string; readonly message: string }) {
+  return { code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` };
+}
+
 /** E_REFUSED if a check of the plan failed. */
 export function planRefusal({ checks }: ChangeData): RaftctlError | undefined {
   const facts = checks.filter(({ status }) => status === 'fail').map(({ id, message }) => `${id}: ${message}`);

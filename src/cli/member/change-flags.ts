@@ -17,7 +17,10 @@ import {
 /** How long a command waits for a change. */
 export const waitFlags = inGroup('CHANGE', {
   wait: Flags.boolean({ description: 'wait until the change ends', default: true, allowNo: true }),
-  'wait-timeout': durationFlag({ description: 'stop waiting after this time; the change continues', default: 300_000 }),
+  'wait-timeout': durationFlag({
+    description: 'stop waiting after this time; the change continues, except on etcd',
+    default: 300_000,
+  }),
 });
 
 /** Flags that become part of a plan. */
@@ -36,7 +39,7 @@ export const planFlags = inGroup('CHANGE', {
 /** Flags of every command that changes the members. */
 export const changeFlags = inGroup('CHANGE', {
   'dry-run': Flags.boolean({ description: 'only plan and check; exit with 9 if refused' }),
-  yes: Flags.boolean({ char: 'y', description: 'do not ask if a check warns' }),
+  yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
   'require-tolerance': numberFlag({
     description: 'with --dry-run: exit with 5 unless N voters may fail during and after the change',
     dependsOn: ['dry-run'],

@@ -19,7 +19,7 @@ export async function planText(data: ChangeData, options: TableOptions & { reado
     ['  STEPS', ...steps].join('\n'),
     ...(data.checks.length === 0
       ? ['  This change has begun already: the command would follow it.']
-      : [await safetyText(data, table, width), checksText(data, style, width)]),
+      : [await safetyTable(data.safety.map(safetyRow), table, width), checksText(data, style, width)]),
   ];
   if (data.instead !== null) blocks.push(`  instead:  raftctl member change ${data.instead}`);
   return blocks.join('\n\n');
@@ -50,16 +50,16 @@ function setName(id: number, { voters, learners }: SetsData): string {
   return learners.includes(id) ? 'learner' : '-';
 }
 
-function changeName(now: string, after: string): string {
+/** The word for a change of role. `-` stands for no role. */
+export function changeName(now: string, after: string): string {
   if (now === after) return '';
   if (now === '-') return 'add';
   if (after === '-') return 'remove';
   return after === 'voter' ? 'promote' : 'demote';
 }
 
-/** The last column wraps. */
-async function safetyText({ safety }: ChangeData, options: TableOptions, width: number): Promise<string> {
-  const rows = safety.map(safetyRow);
+/** The safety of each phase or step. The last column wraps. */
+export async function safetyTable(rows: readonly string[][], options: TableOptions, width: number): Promise<string> {
   const lines = (await renderTable(safetyColumns, rows, options)).split('\n');
   return lines.map((line) => fitted(line, line.lastIndexOf('  ') + 2, width)).join('\n');
 }
@@ -80,11 +80,15 @@ function checksText({ checks }: ChangeData, style: Style, terminalWidth: number)
   const summary = [`${count('ok')} ok`];
   if (warned > 0) summary.push(counted(warned, 'warning'));
   if (failed > 0) summary.push(`${failed} failed`);
+  return [`  CHECKS ${checks.length}: ${summary.join(', ')}`, ...checkLines(checks, style, terminalWidth)].join('\n');
+}
+
+/** A line for each check that warns or fails. */
+export function checkLines(checks: ChangeData['checks'], style: Style, terminalWidth: number): string[] {
   const loud = checks.filter(({ status }) => status !== 'ok');
   const width = Math.max(0, ...loud.map(({ id }) => id.length));
-  const lines = loud.map(({ id, status, message }) => {
+  return loud.map(({ id, status, message }) => {
     const word = status === 'fail' ? style.red('FAIL') : style.yellow(status);
     return fitted(`  ${word}  ${id.padEnd(width)}  ${escapeControl(message)}`, 10 + width, terminalWidth);
   });
-  return [`  CHECKS ${checks.length}: ${summary.join(', ')}`, ...lines].join('\n');
 }

@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeMembersRequest, Client } from '../../client/index.js';
+import type { Adapter } from '../command/adapter.js';
 import { isMapping } from '../files/yaml-file.js';
 import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';
 import { planFlags } from './change-flags.js';
 import { fetchChange } from './change-status.js';
 import { checkJoiners } from './joiner.js';
+import { isStepPlanFile, type StepPlanFile } from './single-steps/plan-file.js';
 
 /** The file that `member plan` writes and `member apply` reads. */
 type PlanFile = ReturnType<typeof toPlanFile>;
@@ -23,7 +25,7 @@ export async function makePlan(client: Client, request: ChangeMembersRequest) {
 }
 
 /**
- * Builds a plan file. `sha256` covers all other fields, as compact JSON with sorted keys.
+ * Builds a plan file.
  * @param hash the leader's hash of the plan; the leader refuses to run a plan with another hash
  */
 export function toPlanFile(
@@ -34,9 +36,7 @@ export function toPlanFile(
   now: Date,
 ) {
   const content = {
-    apiVersion: 'raftctl/v1' as const,
     kind: 'ChangePlanFile' as const,
-    createdAt: now.toISOString(),
     clusterId,
     configIndex: plan.configIndexBefore,
     planHash: hash,
@@ -57,6 +57,12 @@ export function toPlanFile(
     },
     plan,
   };
+  return sealed(content, now);
+}
+
+/** Completes a plan file. `sha256` covers all other fields, as compact JSON with sorted keys. */
+export function sealed<Fields extends object>(fields: Fields, now: Date) {
+  const content = { apiVersion: 'raftctl/v1' as const, createdAt: now.toISOString(), ...fields };
   return { ...content, sha256: sealOf(content) };
 }
 
@@ -82,21 +88,22 @@ export function plannedRequest({ request, configIndex, planHash }: PlanFile, by:
 }
 
 /** Parses a plan file. @throws RaftctlError E_USAGE if it is truncated, edited or not a plan */
-export function parsePlanFile(path: string, text: string): PlanFile {
+export function parsePlanFile(path: string, text: string): PlanFile | StepPlanFile {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
   } catch (thrown) {
     throw unusable(path, `it is truncated, or not JSON: ${messageOf(thrown)}`);
   }
-  if (!isMapping(parsed) || parsed['kind'] !== 'ChangePlanFile') {
+  if (!isMapping(parsed) || (parsed['kind'] !== 'ChangePlanFile' && parsed['kind'] !== 'StepPlanFile')) {
     throw unusable(path, 'it was not written by raftctl member plan');
   }
   if (parsed['apiVersion'] !== 'raftctl/v1') throw unusable(path, 'it is from another version of raftctl');
   const { sha256, ...content } = parsed;
   if (isTooDeep(content)) throw unusable(path, 'it has an invalid field');
   if (sha256 !== sealOf(content)) throw unusable(path, 'it was edited after it was made, or is damaged');
-  if (!isPlanFile(parsed)) throw unusable(path, 'it has an invalid field');
+  if (isStepPlanFile(parsed)) return parsed;
+  if (parsed['kind'] !== 'ChangePlanFile' || !isPlanFile(parsed)) throw unusable(path, 'it has an invalid field');
   return parsed;
 }
 
@@ -167,8 +174,8 @@ export function refusePlanFlags(flags: Readonly<Record<string, unknown>>): void 
 }
 
 /** @throws RaftctlError E_WRONG_CLUSTER if the plan was made for another cluster */
-export async function requireCluster(client: Client, file: PlanFile, path: string): Promise<void> {
-  const { clusterId } = await client.listMembers();
+export async function requireCluster(cluster: Adapter, file: PlanFile | StepPlanFile, path: string): Promise<void> {
+  const { clusterId } = await cluster.listMembers();
   if (clusterId === file.clusterId) return;
   throw new RaftctlError('E_WRONG_CLUSTER', `the plan in ${path} is for another cluster`, {
     facts: [`it was made for ${file.clusterId}`, `this one is     ${clusterId}`],

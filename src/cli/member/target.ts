@@ -183,13 +183,19 @@ export const targetFlags = {
 
 type TargetFlagValues = Interfaces.InferredFlags<typeof targetFlags & typeof spareFlag>;
 
-/** The target of `member plan`. @throws RaftctlError E_USAGE unless the flags name exactly one change */
-export async function plannedTarget(client: Client, flags: TargetFlagValues, log: (line: string) => void) {
+/** The kind of change in `member plan`. @throws RaftctlError E_USAGE unless the flags name exactly one change */
+export function plannedVerb(flags: TargetFlagValues) {
   const { voters, learners, add, promote, demote, remove, replace } = flags;
   if ([voters ?? learners, add, promote, demote, remove, replace].filter(Boolean).length !== 1) {
     const choices = '--voters and --learners, --add, --promote, --demote, --remove, or --replace with --with';
     throw usageError(`name one change: ${choices}`, 'raftctl member plan --help');
   }
+  return (['add', 'promote', 'remove', 'replace'] as const).find((verb) => flags[verb] !== undefined) ?? 'change';
+}
+
+/** The target of `member plan`, for flags that `plannedVerb` accepts. */
+export async function plannedTarget(client: Client, flags: TargetFlagValues, log: (line: string) => void) {
+  const { voters, learners, add, promote, demote, remove, replace } = flags;
   if (voters ?? learners) return targetOf(flags);
   const current = await client.listMembers();
   if (promote !== undefined) return promotion(current, promote);

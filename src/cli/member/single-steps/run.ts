@@ -1,0 +1,152 @@
+/**
+ * Runs a change from the command, one step at a time. Each turn lists the members and plans again. So a call with an
+ * unknown outcome needs no special care, and the command may be killed at any point.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Changed, RaftctlError } from '../../../base/errors.js';
+import { type Goal, progressOf, type Roster } from '../../../membership/single-steps/goal.js';
+import { weakestOf } from '../../../membership/single-steps/order.js';
+import { planSteps, type StepPlan, stepRefusal } from '../../../membership/single-steps/plan.js';
+import type { SingleSteps } from '../../command/adapter.js';
+import { escapeControl } from '../../terminal/style.js';
+import { fitMessage } from '../../terminal/table.js';
+import type { StepSettings } from './plan-file.js';
+import { startText, stepText } from './text.js';
+
+export const pollMs = 300;
+/** A member must be silent for this long before the change stops or takes another order. */
+const graceMs = 3000;
+export const continueHint = 'to continue, run the same command again';
+
+interface RunOptions extends StepSettings {
+  /** Whether to wait for a new member to start and to catch up. */
+  readonly wait: boolean;
+  readonly waitTimeoutMs: number;
+  readonly log: (line: string) => void;
+}
+
+type Step = StepPlan['steps'][number];
+
+/** One run of a confirmed plan. */
+export class StepRun {
+  #goal: Goal;
+  #changed: Changed = 'no';
+  #worseSinceMs: number | undefined;
+  readonly #logged = new Set<string>();
+
+  constructor(
+    private readonly cluster: SingleSteps,
+    private readonly confirmed: StepPlan,
+    private readonly options: RunOptions,
+  ) {
+    this.#goal = confirmed.members;
+  }
+
+  /**
+   * Runs all steps, and returns the members at the end.
+   * @throws RaftctlError E_REFUSED if a step is no longer safe, E_CONFLICT, or E_PENDING after the timeout
+   */
+  async finish(): Promise<{ roster: Roster; goal: Goal }> {
+    const deadlineMs = performance.now() + this.options.waitTimeoutMs;
+    try {
+      for (;;) {
+        const result = await this.#turn().catch((thrown: unknown) => this.#obstacleOf(thrown));
+        if (typeof result === 'object') return { roster: result, goal: this.#goal };
+        if (result === undefined) continue;
+        if (performance.now() >= deadlineMs) throw pending(result);
+        this.#say(`  waiting: ${result}`);
+        await pause(pollMs);
+      }
+    } catch (thrown) {
+      throw thrown instanceof RaftctlError ? thrown.with({ changed: this.#changed }) : thrown;
+    }
+  }
+
+  /** Returns the members if no step is left, a sentence if it must wait, and undefined after a step. */
+  async #turn(): Promise<Roster | string | undefined> {
+    const roster = await this.cluster.roster();
+    this.#goal = progressOf(this.#goal, roster);
+    const plan = planSteps(this.#goal, roster);
+    const total = this.confirmed.steps.length;
+    if (plan.steps.length < total) this.#changed = 'yes';
+    const [step] = plan.steps;
+    if (step === undefined) return roster;
+    if (!this.#isStillSafe(plan, step, roster)) return 'a voter has stopped answering';
+    this.#say(`step ${total - plan.steps.length + 1} of ${total}: ${stepText(step, undefined)}`);
+    const obstacle = step.action === 'promote' ? this.#learnerObstacle(step, roster) : undefined;
+    if (obstacle !== undefined && !this.options.wait) throw pending(obstacle);
+    if (obstacle !== undefined) return obstacle;
+    await this.#take(step, roster);
+    this.#changed = 'yes';
+    return undefined;
+  }
+
+  /** False during the grace period. Only the removal of a live voter can weaken the cluster, so other steps go on. */
+  #isStillSafe(plan: StepPlan, { action, member, tolerates }: Step, roster: Roster): boolean {
+    const promised = weakestOf(this.confirmed.steps);
+    const refusal = stepRefusal(plan, this.options.acceptRisks);
+    if (refusal === undefined && weakestOf(plan.steps) >= promised) {
+      this.#worseSinceMs = undefined;
+      return true;
+    }
+    this.#worseSinceMs ??= performance.now();
+    if (performance.now() - this.#worseSinceMs < graceMs) return false;
+    if (refusal !== undefined) throw refusal;
+    const dead = roster.members.filter(({ isLive }) => !isLive);
+    const removesLiveVoter = action === 'remove' && member.now === 'voter' && !dead.some(({ id }) => id === member.id);
+    if (!removesLiveVoter || tolerates >= promised) return true;
+    throw new RaftctlError('E_REFUSED', `the removal of ${member.name} is less safe than planned`, {
+      facts: [
+        `no answer from ${dead.map(({ id, name }) => name || id).join(', ')}`,
+        `failure tolerance would be ${tolerates}, and the plan said ${promised}`,
+      ],
+      hint: `start the members that are down; ${continueHint}`,
+    });
+  }
+
+  /** etcd compares only indexes, and would promote a learner that has caught up and then died. */
+  #learnerObstacle({ member }: Step, roster: Roster): string | undefined {
+    const learner = roster.members.find(({ id }) => id === member.id)!;
+    if (learner.name === '') {
+      this.#logOnce(startText(member.name, this.cluster.startFlags(roster, learner, member.name)));
+      return `${member.name} has not started`;
+    }
+    if (!learner.isLive) return `${member.name} does not answer at ${learner.clientUrls.join(', ')}`;
+    return learner.lag > this.options.maxLag ? `${member.name} is catching up` : undefined;
+  }
+
+  async #take({ action, member: { id, peerUrl } }: Step, roster: Roster): Promise<void> {
+    if (id === null) return this.cluster.addLearner(peerUrl);
+    if (action === 'promote') return this.cluster.promote(id);
+    if (id !== roster.leader) return this.cluster.remove(id);
+    // Removing the leader would stop writes for an election. The next turn removes it as a follower.
+    const leaves = (other: string) => Number(this.#goal.some((it) => it.id === other && it.after === null));
+    const successor = roster.members
+      .filter((other) => other.id !== id && other.role === 'voter' && other.isLive)
+      .sort((a, b) => leaves(a.id) - leaves(b.id) || a.lag - b.lag)[0]!;
+    this.#say(`  moving the leadership to ${successor.name}`);
+    return this.cluster.moveLeader(successor.id);
+  }
+
+  #obstacleOf(thrown: unknown): string {
+    if (!(thrown instanceof RaftctlError) || !(thrown.retryable || thrown.changed === 'unknown')) throw thrown;
+    if (this.#changed === 'no') this.#changed = thrown.changed;
+    return thrown.message;
+  }
+
+  #say(line: string): void {
+    this.#logOnce(fitMessage(escapeControl(line), 4));
+  }
+
+  #logOnce(text: string): void {
+    if (!this.#logged.has(text)) this.options.log(text);
+    this.#logged.add(text);
+  }
+}
+
+function pending(obstacle: string): RaftctlError {
+  return new RaftctlError('E_PENDING', `the change is not finished: ${obstacle}`, {
+    facts: ['the cluster does not continue it by itself'],
+    hint: continueHint,
+  });
+}

@@ -1,0 +1,81 @@
+import { RaftctlError } from '../base/errors.js';
+import { shownId, standInFor } from '../base/wide-ids.js';
+import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
+import type { EtcdConnection } from './connection.js';
+
+/** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
+export class EtcdSteps {
+  constructor(private readonly connection: EtcdConnection) {}
+
+  async roster(): Promise<Roster> {
+    const { clusterId, members, leader } = await this.connection.survey();
+    if (leader === undefined) {
+      throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
+    }
+    const statuses = members.flatMap(({ status }) => status ?? []);
+    const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
+    return {
+      clusterId,
+      leader: String(shownId(leader.id)),
+      additionNeeds: statuses.every(({ version }) => addsWithMajority(version)) ? 'majority' : 'all',
+      members: members.map(({ id, name, peerUrls, clientUrls, isLearner, status }) => ({
+        id: String(shownId(id)),
+        name,
+        peerUrls,
+        clientUrls,
+        role: isLearner ? 'learner' : 'voter',
+        // A member that is cut off from its peers still answers clients, but knows no leader.
+        isLive: status !== undefined && standInFor(status.leader) === leader.id,
+        lag: commit - (status?.raftIndex ?? commit),
+      })),
+    };
+  }
+
+  async addLearner(peerUrl: string): Promise<void> {
+    await change(this.connection.call('voter', ClusterService.memberAdd, { peerUrls: [peerUrl], isLearner: true }));
+  }
+
+  async promote(id: string): Promise<void> {
+    await change(this.connection.call('voter', ClusterService.memberPromote, { id: decimal(id) }));
+  }
+
+  async remove(id: string): Promise<void> {
+    await change(this.connection.call('voter', ClusterService.memberRemove, { id: decimal(id) }));
+  }
+
+  async setPeerUrl(id: string, peerUrl: string): Promise<void> {
+    await this.connection.call('voter', ClusterService.memberUpdate, { id: decimal(id), peerUrls: [peerUrl] });
+  }
+
+  async moveLeader(id: string): Promise<void> {
+    await this.connection.call('leader', MaintenanceService.moveLeader, { targetId: decimal(id) });
+  }
+
+  startFlags({ members }: Roster, joiner: RosterMember, name: string): Record<string, string> {
+    // etcd wants every member in the list, but compares only their URLs.
+    const nameOf = (member: RosterMember) => (member.id === joiner.id ? name : member.name || member.id);
+    return {
+      name,
+      'initial-advertise-peer-urls': joiner.peerUrls.join(),
+      'initial-cluster': members.flatMap((member) => member.peerUrls.map((url) => `${nameOf(member)}=${url}`)).join(),
+      'initial-cluster-state': 'existing',
+    };
+  }
+}
+
+const decimal = (id: string) => BigInt(`0x${id}`).toString();
+
+/** An earlier call with an unknown outcome may have taken the step just now. The next roster shows that. */
+function change(call: Promise<unknown>): Promise<unknown> {
+  return call.catch((thrown: unknown) => {
+    const taken = /already exist|member not found|ID removed|can only promote a learner/;
+    throw thrown instanceof RaftctlError && taken.test(thrown.message) ? thrown.with({ retryable: true }) : thrown;
+  });
+}
+
+/** Before 3.5.30 and 3.6.11, etcd refuses an addition while any voter is not connected. */
+function addsWithMajority(version: string): boolean {
+  const since = version.startsWith('3.5.') ? '3.5.30' : '3.6.11';
+  return version.localeCompare(since, 'en', { numeric: true }) >= 0;
+}

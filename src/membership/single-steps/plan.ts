@@ -1,0 +1,119 @@
+/** The plan for the rest of a goal: its steps, the safety after each step, and the checks. */
+import { RaftctlError } from '../../base/errors.js';
+import { majority } from '../../base/majority.js';
+import { STOPPED, tolerance } from '../tolerance.js';
+import { amount } from '../words.js';
+import { collide, type Goal, type GoalMember, type Roster } from './goal.js';
+import { expectedLive, type SingleStep, type StepFacts, safestOrder, weakestOf } from './order.js';
+
+export type StepPlan = ReturnType<typeof planSteps>;
+
+/** The failed checks that `--accept-risk` may name. The first two depend on settings that a client cannot read. */
+export const stepRisks: readonly string[] = ['voters-connected', 'learner-limit', 'successor-live'];
+
+/**
+ * Plans the steps that are left. A tolerance of -1 means that writes stop.
+ * @param goal with the present roles, from `goalOf` or `progressOf`
+ * @throws RaftctlError E_REFUSED if there is no possible order
+ */
+export function planSteps(goal: Goal, roster: Roster) {
+  const facts = factsOf(goal, roster);
+  const order = safestOrder(facts);
+  if (order === undefined) {
+    throw new RaftctlError('E_REFUSED', 'the only voter cannot leave before its successor has joined', {
+      hint: 'give the new member another name and another peer URL',
+    });
+  }
+  const safety = (voters: readonly number[], live: ReadonlySet<number>) => ({
+    voters: voters.length,
+    needed: majority(voters.length),
+    live: voters.filter((id) => live.has(id)).map((id) => goal[id - 1]!.name),
+    tolerates: tolerance([voters], live),
+  });
+  return {
+    clusterId: roster.clusterId,
+    leader: roster.leader,
+    members: goal,
+    now: safety(facts.now.voters, facts.live),
+    steps: order.map(({ action, id, after }) => ({
+      action,
+      member: goal[id - 1]!,
+      ...safety(after.voters, expectedLive(facts)),
+    })),
+    /** Only the checks that warn or fail. */
+    checks: order.length === 0 ? [] : checksOf(order, facts, goal),
+  };
+}
+
+/** The search knows a member by its place in the goal, from 1. */
+function factsOf(goal: Goal, { members, leader, additionNeeds }: Roster): StepFacts {
+  const ids = (test: (member: GoalMember) => boolean) => goal.flatMap((member, at) => (test(member) ? at + 1 : []));
+  const sets = (when: 'now' | 'after') => ({
+    voters: ids((member) => member[when] === 'voter'),
+    learners: ids((member) => member[when] === 'learner'),
+  });
+  return {
+    now: sets('now'),
+    target: sets('after'),
+    live: new Set(ids(({ id }) => members.some((member) => member.id === id && member.isLive))),
+    leader: ids(({ id }) => id === leader)[0] ?? 0,
+    reuses: ids(({ id }) => id === null).flatMap((id) =>
+      ids((old) => old.after === null && collide(old, goal[id - 1]!)).map((old) => ({ id, old })),
+    ),
+    additionNeeds,
+  };
+}
+
+function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts, goal: Goal) {
+  const checks: { id: string; status: 'warn' | 'fail'; message: string }[] = [];
+  const fail = (id: string, message: string) => checks.push({ id, status: 'fail', message });
+  const warn = (id: string, message: string) => checks.push({ id, status: 'warn', message });
+  const names = (ids: readonly number[]) => ids.map((id) => goal[id - 1]!.name).join(', ');
+  const dead = now.voters.filter((id) => !live.has(id) && target.voters.includes(id));
+  const [before, weakest] = [tolerance([now.voters], live), weakestOf(order)];
+  const broken = order.flatMap(({ breaks }) => breaks);
+
+  if (before === STOPPED) fail('quorum-live', 'fewer than a majority of the voters answer');
+  else if (weakest === STOPPED) fail('quorum-live', `writes would stop: first start or remove ${names(dead)}`);
+  else if (weakest < before) warn('tolerance-loss', `failure tolerance drops ${before} -> ${weakest}`);
+
+  if (broken.includes('voters-connected')) {
+    fail('voters-connected', `the cluster refuses additions with a voter down: first start or remove ${names(dead)}`);
+  } else if (dead.length > 0) warn('voters-live', `no answer from ${names(dead)}`);
+
+  if (broken.includes('learner-limit')) {
+    const learners = names(target.learners);
+    fail(
+      'learner-limit',
+      `each member joins as a learner, and the default limit is one: promote or remove ${learners}`,
+    );
+  }
+  const deadSuccessors = dead.filter((id) => goal[id - 1]!.isNew);
+  const leaving = now.voters.filter((id) => live.has(id) && !target.voters.includes(id));
+  if (deadSuccessors.length > 0 && leaving.length > 0) {
+    fail('successor-live', `start ${names(deadSuccessors)} before the removal of ${names(leaving)}`);
+  }
+  const count = target.voters.length;
+  if (count % 2 === 0 && count !== now.voters.length) {
+    warn(
+      'even-voters',
+      `${count} voters tolerate ${amount(count - majority(count), 'failure')}, the same as ${count - 1}`,
+    );
+  }
+  return checks;
+}
+
+/** E_REFUSED if a check has failed and is not accepted as a risk. */
+export function stepRefusal({ checks }: StepPlan, accepted: readonly string[]): RaftctlError | undefined {
+  const failed = checks.filter(
+    ({ id, status }) => status === 'fail' && !(accepted.includes(id) && stepRisks.includes(id)),
+  );
+  if (failed.length === 0) return undefined;
+  const ids = failed.map(({ id }) => id);
+  return new RaftctlError('E_REFUSED', `${amount(ids.length, 'check')} failed: ${ids.join(', ')}`, {
+    facts: failed.map(({ message }) => message),
+    hint: ids.every((id) => stepRisks.includes(id))
+      ? `fix the cause, or accept the risk: --accept-risk ${ids.join()}`
+      : 'raftctl doctor',
+  });
+}
