@@ -24,14 +24,14 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
   async execute() {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
-    const client = await this.connect();
+    const client = await this.adapter();
     const cluster = await examine(client, await this.view());
     const data = diagnose(cluster);
     const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);
     this.answer(doctorError(data));
     const width = this.tableOptions.width ?? usualWidth;
     const blocks = [doctorText(data, this.style, width)];
-    if (this.wide) blocks.push(await clocksText(data, this.tableOptions));
+    if (this.wide && data.reference !== null) blocks.push(await clocksText(data, this.tableOptions));
     if (bundle) blocks.push(bundleText(bundle, width));
     return { data: { ...data, bundle }, text: blocks.join('\n\n'), paths: bundle ? [bundle.file] : [] };
   }

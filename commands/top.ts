@@ -14,6 +14,8 @@ export default class Top extends WatchCommand<typeof Top> {
   async execute() {
     const { stdout, stdin, env } = process;
     const fits = stdout.isTTY && stdin.isTTY && stdout.columns >= 80 && env['TERM'] !== 'dumb';
-    return fits && this.format === 'table' ? runTop(await this.connect(), this.style) : this.watch(this.renderStatus);
+    return fits && this.format === 'table'
+      ? runTop(await this.adapter(), (signal) => this.views(signal), this.style)
+      : this.watch(this.renderStatus);
   }
 }

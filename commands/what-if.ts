@@ -31,10 +31,11 @@ export default class WhatIf extends ClusterCommand<typeof WhatIf> {
     const { partition = [], matrix, 'require-tolerance': requireTolerance } = this.flags;
     const during = this.flags.during === undefined ? undefined : await readPlannedPhases(this.flags.during);
     const assumption = { down, zones, leaderLost, addDead, partition, during };
-    const data = toWhatIfData(await this.view(), assumption, { matrix, requireTolerance });
+    const view = await this.view();
+    const data = toWhatIfData(view, assumption, { matrix, requireTolerance });
     const error = whatIfError(data, requireTolerance);
     this.answer(error);
     const options = { ...this.tableOptions, style: this.style, exitCode: error?.exitCode ?? 0, seenAt: new Date() };
-    return { data, text: () => whatIfText(data, options) };
+    return { data, text: () => whatIfText(data, { ...options, nodes: view.nodes }) };
   }
 }

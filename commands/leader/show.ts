@@ -11,7 +11,7 @@ export default class LeaderShow extends ClusterCommand<typeof LeaderShow> {
   static override kind = 'Leader';
 
   async execute() {
-    const { leader, status } = await (await this.connect()).leader();
+    const { leader, status } = await (await this.adapter()).leader();
     this.source = { node: leader.id, consistency: 'local', term: leader.term };
     this.cluster = { id: status.clusterId, name: status.clusterName, incarnation: status.incarnation };
     const { id, name, address, leaderForMs } = status;

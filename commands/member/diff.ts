@@ -21,7 +21,7 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
 
   async execute() {
     const spec = await readSpec(this.flags.file);
-    const client = await this.connect();
+    const client = await this.adapter();
     const members = await client.listMembers();
     const data = diffMembers(toMemberListData(members, await client.view()), spec, members.clusterId);
     if (!data.same && this.flags['detailed-exitcode']) this.answer(differenceError(data, this.flags.file));

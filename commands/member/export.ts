@@ -22,7 +22,7 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   async execute() {
     const file = this.args.file === standardOutput ? undefined : this.args.file;
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
-    const client = await this.connect();
+    const client = await this.adapter();
     const members = await client.listMembers();
     const data = specOf(toMemberListData(members, await client.view()), members.clusterId);
     const { voters, learners } = data;

@@ -19,7 +19,7 @@ export default class MemberList extends ClusterCommand<typeof MemberList> {
   static override kind = 'MemberList';
 
   async execute() {
-    const client = await this.connect();
+    const client = await this.adapter();
     const view = await client.view();
     const list = toMemberListData(await client.listMembers(), view);
     const data = { ...list, members: [...sortRows(list.members, this.flags['sort-by'], view)] };

@@ -41,6 +41,11 @@ export function normalizeAddress(text: string): string {
   return formatAddress(address);
 }
 
+/** Like `normalizeAddress`, but keeps `http://` or `https://`, which etcd needs. */
+export function normalizeEndpoint(text: string): string {
+  return `${/^https?:\/\//.exec(text)?.[0] ?? ''}${normalizeAddress(text)}`;
+}
+
 /** Whether a client can dial this text. */
 export function isEndpoint(text: string): boolean {
   return text.startsWith(unixPrefix) ? text !== unixPrefix : (parseAddress(text)?.port ?? 0) > 0;

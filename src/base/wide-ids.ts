@@ -32,3 +32,8 @@ export function wireId(standIn: number): string {
 export function withShownIds(text: string): string {
   return wideIds.size === 0 ? text : text.replace(/\b\d{16}\b/g, (digits) => wideIds.get(Number(digits)) ?? digits);
 }
+
+/** Whether a word has the form of a wide id. A few of them also look like decimal numbers. */
+export function isWideId(word: string): boolean {
+  return /^[0-9a-f]{10,16}$/.test(word);
+}

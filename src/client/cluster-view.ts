@@ -23,6 +23,12 @@ export interface NodeView {
   /** How far its wall clock is ahead of this machine's. */
   readonly clockAheadMs: number | undefined;
   readonly error: RaftctlError | undefined;
+  /** etcd only: the URLs that the member advertises. Empty until it has started. */
+  readonly clientUrls?: readonly string[];
+  /** etcd only: the size of the database file, the part that holds data, and the limit. */
+  readonly database?:
+    | { readonly bytes: number; readonly inUseBytes: number; readonly quotaBytes: number | undefined }
+    | undefined;
 }
 
 /** A node that answers at a member's address or at an endpoint, but does not belong to this cluster. */
@@ -51,6 +57,14 @@ export interface ClusterView {
   /** Why there is no leader, or why it does not answer this client; undefined if it does. */
   readonly absence: RaftctlError | undefined;
   readonly strangers: readonly Stranger[];
+  /** Facts that only an etcd cluster has. Its `incarnation` and `configIndex` are 0. */
+  readonly etcd?: {
+    /** `NOSPACE` or `CORRUPT`, with the member that caused it. */
+    readonly alarms: readonly { readonly type: string; readonly node: number }[];
+    readonly endpoints: readonly string[];
+    /** Unix milliseconds. */
+    readonly clientCertificateEndsMs: number | undefined;
+  };
 }
 
 /** The view, or the reason why it is unavailable. */

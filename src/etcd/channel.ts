@@ -1,8 +1,10 @@
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { normalizeAddress } from '../base/address.js';
+import { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
 import { channelOptions, codecOf, type Method } from '../client/routing/connection.js';
-import { fromEtcdStatus } from './errors.js';
+import { MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import { fromEtcdStatus, isFromEtcd, orError } from './errors.js';
 
 /** How to reach an etcd cluster. */
 export interface EtcdOptions {
@@ -75,4 +77,15 @@ function metadataOf(token: string | undefined): Metadata {
   const metadata = new Metadata();
   if (token !== undefined) metadata.set('token', token);
   return metadata;
+}
+
+/** Whether etcd answers at some endpoint, and nothing else at the others. No password is sent. */
+export async function isEtcd(options: EtcdOptions): Promise<boolean> {
+  const channels = options.endpoints.map((url) => new Channel(url, options));
+  const results = await Promise.all(
+    channels.map((channel) => orError(channel.unary(MaintenanceService.status, {}, options.dialTimeoutMs))),
+  );
+  for (const channel of channels) channel.close();
+  const others = results.filter((result) => result instanceof RaftctlError).filter(({ cause }) => !isFromEtcd(cause));
+  return others.length < results.length && others.every(({ retryable, code }) => retryable || code === 'E_DNS');
 }

@@ -55,7 +55,7 @@ export class EtcdConnection {
   /** Streams the responses to a request. There is no timeout. */
   async *stream<Request, Response>(to: Receiver, method: Method<Request, Response>, request: Request) {
     const url = await this.#urlOf(to);
-    const { first, rest } = await this.#loggedIn(url, async (token) => {
+    const { first, rest } = await this.#loggedIn(async (token) => {
       const responses = this.#channel(url).stream(method, request, token);
       return { first: await responses.next(), rest: responses };
     });
@@ -69,7 +69,7 @@ export class EtcdConnection {
 
   /** Sends a request to a URL. */
   callAt<Request, Response>(url: string, method: Method<Request, Response>, request: Request, timeoutMs: number) {
-    return this.#loggedIn(url, async (token) => this.#channel(url).unary(method, request, timeoutMs, token));
+    return this.#loggedIn(async (token) => this.#channel(url).unary(method, request, timeoutMs, token));
   }
 
   close(): void {
@@ -80,6 +80,11 @@ export class EtcdConnection {
   async #urlOf(to: Receiver): Promise<string> {
     const known = this.#last && receiverIn(this.#last, to);
     const member = known?.url === undefined ? receiverIn(await this.survey(), to) : known;
+    const facts = this.#last?.strangers.map(({ address, clusterId }) => `${address} belongs to cluster ${clusterId}`);
+    if (facts?.length) {
+      const hint = 'give endpoints of only one cluster';
+      throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', { facts, hint });
+    }
     if (member?.url !== undefined) return member.url;
     if (member !== undefined) throw unreachable(member);
     if (typeof to === 'number') throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);
@@ -93,10 +98,9 @@ export class EtcdConnection {
   }
 
   /** Logs in only if etcd asks for it, because a login needs a quorum. This also replaces an expired token. */
-  async #loggedIn<Result>(url: string, send: (token?: string) => Promise<Result>): Promise<Result> {
-    const { login, endpoints } = this.options;
-    const isDowngrade = !url.startsWith('https:') && !endpoints.some((endpoint) => !endpoint.startsWith('https:'));
-    if (login === undefined || isDowngrade) return send();
+  async #loggedIn<Result>(send: (token?: string) => Promise<Result>): Promise<Result> {
+    const { login } = this.options;
+    if (login === undefined) return send();
     const token = this.#token;
     const result = await orError(send(token));
     if (!(result instanceof RaftctlError)) return result;
@@ -110,7 +114,7 @@ export class EtcdConnection {
     return send(this.#token);
   }
 
-  /** The password goes only to the endpoints, and to members that have answered. */
+  /** The password goes only to the endpoints, never to an advertised URL. */
   async #authenticate(login: NonNullable<EtcdOptions['login']>): Promise<void> {
     const { endpoints, timeoutMs } = this.options;
     const attempts = endpoints.map((url) => this.#channel(url).unary(AuthService.authenticate, login, timeoutMs));

@@ -19,10 +19,15 @@ const known: readonly [RegExp, ErrorCode, ErrorDetails][] = [
   [/corrupt/, 'E_CORRUPT', { hint: 'raftctl cluster verify' }],
 ];
 
+/** Whether etcd itself refused a call, and not the network or another kind of server. */
+export function isFromEtcd(error: unknown): boolean {
+  return /^(?:etcdserver|auth|mvcc|membership): /.test((error as ServiceError | undefined)?.details ?? '');
+}
+
 /** Converts a gRPC error. The message contains etcd's own words, because people search for them. */
 export function fromEtcdStatus(error: ServiceError, url: string, path: string): RaftctlError {
   const text = (error.details ?? '').slice(0, 500);
-  if (/^(?:etcdserver|auth|mvcc|membership): /.test(text)) {
+  if (isFromEtcd(error)) {
     const [, code = 'E_REFUSED', details] = known.find(([pattern]) => pattern.test(text)) ?? [];
     return new RaftctlError(code, `${url} answers "${text}"`, { ...details, cause: error });
   }
@@ -31,6 +36,9 @@ export function fromEtcdStatus(error: ServiceError, url: string, path: string): 
     const hint = 'give a client URL of etcd (usually port 2379), not a peer URL (2380)';
     return new RaftctlError(failure.code, `${url} does not serve etcd clients`, { hint });
   }
+  if (failure.code === 'E_TLS_REQUIRED')
+    return failure.with({ hint: 'try https://, with ETCDCTL_CACERT or --cacert; or is it a peer URL?' });
+  if (failure.hint?.includes('--insecure')) return failure.with({ hint: 'write the URL with http://' });
   return failure.hint === startHint ? failure.with({ hint: 'is etcd running there?' }) : failure;
 }
 

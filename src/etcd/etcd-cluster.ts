@@ -1,20 +1,51 @@
-import type { ClusterView } from '../client/index.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClusterSight, ClusterView, LeaderSight } from '../client/index.js';
+import { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import { ListMembersResponse } from '../gen/raftctl/v1/member.js';
 import type { EtcdOptions } from './channel.js';
 import { EtcdConnection } from './connection.js';
+import { orError } from './errors.js';
 import { EtcdSteps } from './single-steps.js';
-import { toView } from './view.js';
+import { viewCluster } from './view.js';
+
+/** etcd has no stream of its status, so it is polled. */
+const pollMs = 500;
 
 /** An etcd cluster, as the commands see it. The interface `Adapter` of the command line describes the methods. */
 export class EtcdCluster {
+  readonly recovery = 'etcdutl snapshot restore --help';
   readonly #connection: EtcdConnection;
 
   constructor(options: EtcdOptions) {
     this.#connection = new EtcdConnection(options);
   }
 
-  async view(): Promise<ClusterView> {
-    return toView(await this.#connection.survey());
+  view(): Promise<ClusterView> {
+    return viewCluster(this.#connection);
+  }
+
+  async *watch(signal: AbortSignal): AsyncGenerator<ClusterSight> {
+    while (!signal.aborted) {
+      yield await orError(this.view());
+      await sleep(pollMs, undefined, { signal }).catch(() => {});
+    }
+  }
+
+  async leader(): Promise<LeaderSight> {
+    const deadlineMs = performance.now() + this.#connection.options.timeoutMs;
+    for (;;) {
+      const { ledBy, nodes, absence, clusterId, name: clusterName } = await this.view();
+      if (absence && (absence.code === 'E_NO_QUORUM' || performance.now() > deadlineMs)) throw absence;
+      const node = nodes.find(({ id }) => id === ledBy?.id);
+      if (ledBy && node) {
+        const { id, name, address } = node;
+        return {
+          leader: { ...ledBy, address },
+          status: NodeStatus.create({ id, name, address, clusterId, clusterName }),
+        };
+      }
+      await sleep(pollMs);
+    }
   }
 
   async listMembers(): Promise<ListMembersResponse> {

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import { standInFor } from '../base/wide-ids.js';
+import type { Stranger } from '../client/index.js';
 import type { Method } from '../client/routing/connection.js';
 import { ClusterService, MaintenanceService, type Member, type StatusResponse } from '../gen/etcdserverpb/etcd.js';
 import type { EtcdOptions } from './channel.js';
@@ -24,9 +25,12 @@ export interface Survey {
   readonly members: readonly SurveyedMember[];
   /** The leader in the highest term, as the members name it. It may not answer this client. */
   readonly leader: SurveyedMember | undefined;
-  /** The result for each URL that was asked. */
-  readonly probes: ReadonlyMap<string, Answer | RaftctlError>;
+  /** Endpoints that belong to another cluster. */
+  readonly strangers: readonly Stranger[];
 }
+
+/** The result for each URL that was asked. */
+type Probes = ReadonlyMap<string, Answer | RaftctlError>;
 
 interface Answer {
   readonly url: string;
@@ -46,19 +50,25 @@ type Ask = <Request, Response>(url: string, method: Method<Request, Response>, r
  * @throws RaftctlError if no voter of the cluster answers
  */
 export async function survey(ask: Ask, options: EtcdOptions, known: readonly string[]): Promise<Survey> {
+  // If all endpoints use TLS, no member can lead this client and its token to plain text.
+  const allowed = options.endpoints.every((url) => url.startsWith('https:')) ? /^https:/ : /^https?:/;
   const asked = new Map<string, Promise<Answer | RaftctlError>>();
   const visit = (url: string) => asked.has(url) || asked.set(url, orError(probe(ask, url).then(discover)));
   const discover = (answer: Answer) => {
     if (!options.discover || answer.members instanceof RaftctlError) return answer;
-    for (const url of answer.members.flatMap(({ clientUrls }) => clientUrls)) visit(url);
+    for (const url of answer.members.flatMap(({ clientUrls }) => clientUrls)) if (allowed.test(url)) visit(url);
     return answer;
   };
   for (const url of [...options.endpoints, ...known]) visit(url);
   const probes = new Map<string, Answer | RaftctlError>();
   // The loop also sees the URLs that are added while it waits.
-  for (const [url, result] of asked) probes.set(url, await result);
+  for (const [url, result] of asked) {
+    // Advertised URLs may be out of reach. Do not wait for them if every member has answered.
+    if (!options.endpoints.includes(url) && isComplete(answersIn(probes))) break;
+    probes.set(url, await result);
+  }
 
-  const all = [...probes.values()].flatMap((result) => (result instanceof RaftctlError ? [] : result));
+  const all = answersIn(probes);
   const clusterId = options.clusterId ?? all[0]?.clusterId ?? '';
   const answers = all.filter((answer) => answer.clusterId === clusterId);
   const [listed] = answers
@@ -68,7 +78,19 @@ export async function survey(ask: Ask, options: EtcdOptions, known: readonly str
   const members = listed
     .map((member) => toSurveyed(member, answers, probes))
     .sort((a, b) => Number(!a.name) - Number(!b.name) || a.name.localeCompare(b.name, 'en', { numeric: true }));
-  return { clusterId, members, leader: leaderAmong(members), probes };
+  const strangers = all
+    .filter((answer) => answer.clusterId !== clusterId && options.endpoints.includes(answer.url))
+    .map((answer) => ({ address: answer.url, id: answer.id, clusterId: answer.clusterId, incarnation: 0 }));
+  return { clusterId, members, leader: leaderAmong(members), strangers };
+}
+
+function answersIn(probes: Probes): Answer[] {
+  return [...probes.values()].flatMap((result) => (result instanceof RaftctlError ? [] : result));
+}
+
+function isComplete(answers: readonly Answer[]): boolean {
+  const listed = answers.flatMap(({ members }) => (members instanceof RaftctlError ? [] : members));
+  return listed.length > 0 && listed.every((member) => answers.some(({ id }) => id === standInFor(member.id)));
 }
 
 async function probe(ask: Ask, url: string): Promise<Answer> {
@@ -81,7 +103,7 @@ async function probe(ask: Ask, url: string): Promise<Answer> {
   return { url, id: standInFor(memberId), clusterId: BigInt(clusterId).toString(16), status, members };
 }
 
-function toSurveyed(member: Member, answers: readonly Answer[], probes: Survey['probes']): SurveyedMember {
+function toSurveyed(member: Member, answers: readonly Answer[], probes: Probes): SurveyedMember {
   const id = standInFor(member.id);
   const own = answers.filter((answer) => answer.id === id);
   // An endpoint may be a load balancer, which sends the next call elsewhere.
@@ -101,7 +123,7 @@ function leaderAmong(members: readonly SurveyedMember[]): SurveyedMember | undef
     .find(({ id, status }) => status === undefined || standInFor(status.leader) === id);
 }
 
-function noAnswer(probes: Survey['probes'], clusterId: string): RaftctlError {
+function noAnswer(probes: Probes, clusterId: string): RaftctlError {
   const errors = [...probes].map(([url, result]) => {
     if (result instanceof RaftctlError) return result;
     if (result.clusterId === clusterId && result.members instanceof RaftctlError) {

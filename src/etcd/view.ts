@@ -1,62 +1,123 @@
+import { X509Certificate } from 'node:crypto';
 import { RaftctlError } from '../base/errors.js';
+import { majority } from '../base/majority.js';
 import { shownId, standInFor } from '../base/wide-ids.js';
 import type { ClusterView, NodeView } from '../client/index.js';
+import type { StatusResponse } from '../gen/etcdserverpb/etcd.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
-import { NodeStatus, ProgressState, Role } from '../gen/raftctl/v1/cluster.js';
+import { NodeStatus, PeerProgress, ProgressState, Role } from '../gen/raftctl/v1/cluster.js';
 import { Member } from '../gen/raftctl/v1/member.js';
+import type { EtcdOptions } from './channel.js';
+import type { EtcdConnection } from './connection.js';
+import { fetchMetrics, type Metrics } from './metrics.js';
 import type { Survey, SurveyedMember } from './survey.js';
 
-/** Converts the answers of the members. */
-export function toView(survey: Survey): ClusterView {
-  const { clusterId, members, leader } = survey;
+/** Asks all members for their status and their metrics. @throws RaftctlError if no voter answers */
+export async function viewCluster(connection: EtcdConnection): Promise<ClusterView> {
+  const { options } = connection;
+  const survey = await connection.survey();
+  const metrics = await Promise.all(survey.members.map(({ url }) => (url ? fetchMetrics(url, options) : undefined)));
+  return toView(survey, metrics, options);
+}
+
+/** Converts the answers of the members. @param metrics in the order of the members */
+export function toView(
+  survey: Survey,
+  metrics: readonly (Metrics | undefined)[],
+  { endpoints, tls }: Pick<EtcdOptions, 'endpoints' | 'tls'>,
+): ClusterView {
+  const { clusterId, members, strangers } = survey;
   const ids = (learners: boolean) => members.filter(({ isLearner }) => isLearner === learners).map(({ id }) => id);
-  const nodes = members.map((member) => toNode(member, survey));
+  const links = metrics.flatMap((page) => page?.links ?? []);
+  // Followers name a dead leader for a while, so their word counts only if their links are unknown.
+  const isSeen = (id: number) =>
+    links.length === 0 ? id === survey.leader?.id : links.some((link) => link.id === id && link.connected);
+  const nodes = members.map((member, at) => toNode(member, metrics[at], isSeen(member.id), clusterId));
+  const leader = nodes.find(({ id, isRunning }) => id === survey.leader?.id && isRunning);
+  const witness = leader?.status ?? nodes.find(({ status }) => status && status.leader === leader?.id)?.status;
+  const ledBy = leader && { id: leader.id, term: witness?.hardState?.term ?? 0 };
+  const confState = ConfState.create({ voters: ids(false), learners: ids(true) });
   return {
     clusterId,
     name: 'etcd',
     incarnation: 0,
     configIndex: 0,
-    confState: ConfState.create({ voters: ids(false), learners: ids(true) }),
-    ledBy: leader && { id: leader.id, term: leader.status?.raftTerm ?? 0 },
-    leader: nodes.find(({ id }) => id === leader?.id)?.status,
+    confState,
+    ledBy,
+    leader: leader?.status && { ...leader.status, progress: nodes.map((node) => progressOf(node, leader.id)) },
     nodes,
-    absence: leader ? undefined : new RaftctlError('E_NO_LEADER', 'there is no leader'),
-    strangers: [],
+    absence: explainAbsence(
+      nodes.filter(({ id }) => confState.voters.includes(id)),
+      leader,
+    ),
+    strangers,
+    etcd: {
+      alarms: alarmsOf(members),
+      endpoints,
+      clientCertificateEndsMs: tls?.cert && Date.parse(new X509Certificate(tls.cert).validTo),
+    },
   };
 }
 
-function toNode({ id, status: own, error, peerUrls, ...listed }: SurveyedMember, survey: Survey): NodeView {
+function toNode(listed: SurveyedMember, metrics: Metrics | undefined, isSeen: boolean, clusterId: string): NodeView {
+  const { id, status: own, error, peerUrls, clientUrls } = listed;
   const name = listed.name || String(shownId(id));
-  const address = listed.url ?? listed.clientUrls[0] ?? '';
-  const status =
-    own &&
-    NodeStatus.create({
-      id,
-      name,
-      address,
-      clusterId: survey.clusterId,
-      version: own.version,
-      leader: standInFor(own.leader),
-      role: own.isLearner ? Role.LEARNER : Role.FOLLOWER,
-      hardState: { term: own.raftTerm },
-      log: { last: own.raftIndex, commit: own.raftIndex, applied: own.raftAppliedIndex },
-      progress: survey.members.map((peer) => ({
-        id: peer.id,
-        state: ProgressState.REPLICATE,
-        match: peer.status?.raftIndex,
-        recentActive: peer.status !== undefined,
-      })),
-    });
-  const member = Member.create({ id, name, address: peerUrls.join(',') });
+  const address = listed.url ?? clientUrls[0] ?? '';
+  // A negative quota means that there is none.
+  const quotaBytes = Math.max(0, own?.dbSizeQuota || metrics?.quotaBytes || 0) || undefined;
   return {
     id,
     name,
     address,
-    member,
-    status,
-    isRunning: own !== undefined,
+    member: Member.create({ id, name, address: peerUrls.join(',') }),
+    status: own && { ...toStatus(own, metrics), id, name, address, clusterId },
+    isRunning: own !== undefined || isSeen,
     rttMs: undefined,
     clockAheadMs: undefined,
     error,
+    clientUrls,
+    database: own && { bytes: own.dbSize, inUseBytes: own.dbSizeInUse, quotaBytes },
   };
+}
+
+/** etcd does not tell where its log ends, so the commit index stands for that. */
+function toStatus(own: StatusResponse, metrics: Metrics | undefined): NodeStatus {
+  return NodeStatus.create({
+    version: own.version,
+    leader: standInFor(own.leader),
+    role: own.leader === own.header?.memberId ? Role.LEADER : own.isLearner ? Role.LEARNER : Role.FOLLOWER,
+    hardState: { term: own.raftTerm, commit: own.raftIndex },
+    log: { last: own.raftIndex, commit: own.raftIndex, applied: own.raftAppliedIndex },
+    links: metrics?.links ?? [],
+    load: { flushP99Ms: metrics?.flushP99Ms },
+    uptimeMs: metrics?.startedMs === undefined ? 0 : Math.max(0, Date.now() - metrics.startedMs),
+    certificateEndsMs: metrics?.certificateEndsMs,
+  });
+}
+
+/** The leader does not publish its trackers, so they are made from what each member says. */
+function progressOf({ id, status, isRunning }: NodeView, leader: number): PeerProgress {
+  const recentActive = status === undefined ? isRunning : status.leader === leader;
+  const state = recentActive ? ProgressState.REPLICATE : ProgressState.PROBE;
+  return PeerProgress.create({ id, state, match: status?.log?.commit, recentActive });
+}
+
+/** The call `Alarm` needs a quorum. The status has the same alarms, as `memberID:123 alarm:NOSPACE`. */
+function alarmsOf(members: readonly SurveyedMember[]) {
+  const [newest] = members
+    .flatMap(({ status }) => status ?? [])
+    .sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
+  return (newest?.errors ?? []).flatMap((text) => {
+    const type = /alarm:\s*(\w+)/.exec(text)?.[1];
+    return type === undefined ? [] : { type, node: standInFor(/memberID:\s*(\d{1,20})/.exec(text)?.[1] ?? '0') };
+  });
+}
+
+function explainAbsence(voters: readonly NodeView[], leader: NodeView | undefined): RaftctlError | undefined {
+  const up = voters.filter(({ isRunning }) => isRunning).length;
+  const needed = majority(voters.length);
+  const details = { retryable: true, hint: 'raftctl doctor' };
+  if (up >= needed) return leader ? undefined : new RaftctlError('E_NO_LEADER', 'there is no leader', details);
+  const count = `${up} of ${voters.length} voters ${up === 1 ? 'is' : 'are'} reachable`;
+  return new RaftctlError('E_NO_QUORUM', `no quorum — ${count}, ${needed} are needed`, details);
 }

@@ -80,7 +80,9 @@ describe('an endpoint given as a URL', () => {
   test('is accepted, and explained with -v', async () => {
     const web = `http://${nodes[0]?.address}/`;
     expect(await runCommand(Status, 'status', ['-e', web])).toMatchObject({ exitCode: 0, stderr: '' });
-    expect((await runCommand(Status, 'status', ['-e', web, '-v'])).stderr).toContain(`${web}: http:// is left out`);
+    expect((await runCommand(Status, 'status', ['-e', web, '-v'])).stderr).toContain(
+      `${web.slice(0, -1)}: http:// is left out`,
+    );
   });
 });
 

@@ -16,7 +16,7 @@ const shortFiles: Readonly<Record<string, string>> = {
 /** The parts of a folder, lowest layer first. A part imports only from itself and from lower layers. */
 const layers: Readonly<Record<string, string>> = {
   'src/cli':
-    'terminal < files < command < kv node access help index < program cluster < findings < status < health member recovery measure < top snapshot',
+    'terminal < files etcd < command < kv node access help index < program cluster < findings < status < health member recovery measure < top snapshot',
 
   'src/storage':
     'limits damage < database directory < journal log state page-check < snapshots < lmdb-store < open-store < offline index',

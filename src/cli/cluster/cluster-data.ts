@@ -18,10 +18,11 @@ export function toStatusData(view: ClusterView, now: Date) {
   const [furthestLog] = statuses.flatMap(({ log }) => log ?? []).sort((a, b) => b.commit - a.commit || b.last - a.last);
   const laterNodes = statuses.flatMap((status) => status.laterNodes);
   const settings = leader ?? statuses[0];
-  const since = isoTime(leader && now.getTime() - leader.leaderForMs);
+  const forMs = view.etcd ? undefined : leader?.leaderForMs;
+  const since = isoTime(forMs === undefined ? undefined : now.getTime() - forMs);
   return {
-    /** `since` and `forMs` are null if the leader does not answer this client. */
-    leader: ledBy === undefined ? null : { ...ledBy, since, forMs: leader?.leaderForMs ?? null },
+    /** `since` and `forMs` are null if the leader does not tell them to this client. */
+    leader: ledBy === undefined ? null : { ...ledBy, since, forMs: forMs ?? null },
     config,
     quorum: toQuorumData(view),
     log: toLogData(leader?.log ?? furthestLog),
@@ -30,8 +31,9 @@ export function toStatusData(view: ClusterView, now: Date) {
     changeState: change === undefined ? null : toChangeState(change, now),
     transferee: leader?.transferee || null,
     stateMachine: settings?.stateMachine || null,
-    electionTimeoutMs: settings?.electionTimeoutMs ?? null,
-    heartbeatIntervalMs: settings?.heartbeatIntervalMs ?? null,
+    electionTimeoutMs: settings?.electionTimeoutMs || null,
+    heartbeatIntervalMs: settings?.heartbeatIntervalMs || null,
+    ...(view.etcd && { alarms: view.etcd.alarms }),
     nodes: view.nodes.map((node) => toNodeData(node, view, setOf(node.id, config))),
     /** Nodes of a later incarnation that claimed to be members and were refused. */
     copies: [...new Map(laterNodes.map((node) => [`${node.id} ${node.address} ${node.incarnation}`, node])).values()],
@@ -58,7 +60,7 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
   return {
     id,
     name: node.name,
-    role: isLeader ? 'leader' : roleOf(status, set),
+    role: isLeader ? 'leader' : !status && node.clientUrls?.length === 0 ? 'not started' : roleOf(status, set),
     set,
     address: node.address,
     /** The node answers this client. */
@@ -73,7 +75,11 @@ function toNodeData(node: NodeView, { leader, ledBy }: ClusterView, set: SetName
     /** Time since the leader last heard from it. */
     lastSeenMs: link?.lastSeenMs ?? null,
     rttMs: status === undefined || isLeader ? null : (link?.rttMs ?? null),
-    dbBytes: status?.storage?.dbBytes ?? null,
+    dbBytes: status?.storage?.dbBytes ?? node.database?.bytes ?? null,
+    ...(node.clientUrls && {
+      dbInUseBytes: node.database?.inUseBytes ?? null,
+      quotaBytes: node.database?.quotaBytes ?? null,
+    }),
     ...toLoadData(status),
     diskFreeBytes: status?.storage?.diskFreeBytes ?? null,
     /** With `low` it takes no writes as a leader. With `full` it acknowledges no entries either. */

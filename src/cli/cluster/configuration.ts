@@ -42,10 +42,15 @@ export function membersIn({ nodes, configIndex, confState }: ClusterView): NodeV
   return nodes.filter(({ id }) => setOf(id, config) !== '-');
 }
 
+/** `stable @118`. The index is 0 if the cluster does not tell it. */
+export function phaseText({ phase, index }: ConfigData): string {
+  return index === 0 ? phase : `${phase} @${index}`;
+}
+
 /** `stable @118   voters 1,2,3   learners 4`. */
 export function configText(config: ConfigData): string {
-  const { phase, index, joint, voters, votersOutgoing, learners, learnersNext, autoLeave } = config;
-  const parts = [`${phase} @${index}`, `voters ${voters.join(',')}`];
+  const { joint, voters, votersOutgoing, learners, learnersNext, autoLeave } = config;
+  const parts = [phaseText(config), `voters ${voters.join(',')}`];
   if (joint) parts.push(`old voters ${votersOutgoing.join(',')}`);
   if (learners.length > 0) parts.push(`learners ${learners.join(',')}`);
   if (learnersNext.length > 0) parts.push(`learners next ${learnersNext.join(',')}`);
@@ -73,7 +78,7 @@ export function toQuorumData(view: ClusterView) {
 }
 
 /** The input for quorum arithmetic. A node is live if it answers the leader or, without a leader's word, if it runs. */
-export function situationOf({ confState, leader, ledBy, nodes }: ClusterView): Situation {
+export function situationOf({ confState, leader, ledBy, nodes, etcd }: ClusterView): Situation {
   const live = leader
     ? [leader, ...leader.progress.filter((peer) => isActive(peer, leader))]
     : nodes.filter(
@@ -86,7 +91,8 @@ export function situationOf({ confState, leader, ledBy, nodes }: ClusterView): S
     sets: voterSets(confState),
     live: new Set(live.map(({ id }) => id)),
     leader: ledBy?.id ?? 0,
-    logs: new Map(logs),
+    // etcd does not tell where its logs end. Any of its voters may lead, so a majority always finds a winner.
+    logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : logs),
     declining: new Set(nodes.filter(({ status }) => status?.drained || status?.electionsPaused).map(({ id }) => id)),
   };
 }

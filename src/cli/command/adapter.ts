@@ -1,14 +1,20 @@
-import { RaftctlError } from '../../base/errors.js';
-import type { ClusterView, ListMembersResponse } from '../../client/index.js';
+import type { Client, ClusterSight, ClusterView, LeaderSight, ListMembersResponse } from '../../client/index.js';
 import type { Roster, RosterMember } from '../../membership/single-steps/goal.js';
 
 /**
  * What commands can ask of any cluster. `Client` is the adapter for raftctl's own nodes, and `EtcdCluster` the one for
  * etcd. An optional member is an ability that only some clusters have. Commands test for the ability, never for the kind.
  */
-export interface Adapter {
+export interface Adapter
+  extends Partial<Pick<Client, 'changes' | 'diagnostics' | 'identify' | 'listEvents' | 'watchEvents'>> {
+  /** The command that helps if the quorum is lost for good. Default: `raftctl recover --help`. */
+  readonly recovery?: string;
   /** Asks all members for their status. Needs no leader and no quorum. */
   view(): Promise<ClusterView>;
+  /** Yields the view now and as it changes, until the signal is aborted. */
+  watch(signal: AbortSignal): AsyncGenerator<ClusterSight>;
+  /** Finds the leader. Waits if an election is in progress. */
+  leader(): Promise<LeaderSight>;
   /** The members. Needs no leader and no quorum. */
   listMembers(): Promise<ListMembersResponse>;
   /** Present if the cluster changes one member at a time, and the command must run the steps. */
@@ -27,9 +33,4 @@ export interface SingleSteps {
   moveLeader(id: string): Promise<void>;
   /** The flags that an added member must be started with, without their dashes. */
   startFlags(roster: Roster, joiner: RosterMember, name: string): Record<string, string>;
-}
-
-/** The error for a command that needs raftctl's own nodes. */
-export function notForEtcd(command: string): RaftctlError {
-  return new RaftctlError('E_USAGE', `${command} has no meaning for an etcd cluster`);
 }

@@ -1,7 +1,7 @@
 import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import type { RaftctlError } from '../../base/errors.js';
-import { withShownIds } from '../../base/wide-ids.js';
+import { isWideId, withShownIds } from '../../base/wide-ids.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage, type TableOptions } from '../terminal/table.js';
 import {
@@ -68,6 +68,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   protected cluster: ClusterIdentity | undefined;
   /** Whether the output suggested commands that do not name their cluster. */
   protected hasShownCommands = false;
+  /** See `Adapter.recovery`. */
+  protected recovery: string | undefined;
   #errorStyle: Style = plainStyle;
   #failure: RaftctlError | undefined;
   #isFailureInOutput = false;
@@ -80,10 +82,10 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     await super.init();
     await this.#printAs(guessOutputFlags(this.argv));
     // The flags say which cluster knows the names. So names get placeholder ids first, and real ones in a second pass.
-    let names = 0;
-    await this.#parseWith((word) => (isNodeName(word) ? -++names : parseId(word)));
-    if (names === 0) return;
-    const known = await this.knownNodes();
+    const words: string[] = [];
+    await this.#parseWith((word) => (isNodeName(word) || isWideId(word) ? -words.push(word) : parseId(word)));
+    if (words.length === 0) return;
+    const known = words.some(isNodeName) || (await this.mayHaveWideIds()) ? await this.knownNodes() : { members: [] };
     if (!(await this.resolvesNamesItself())) await this.#parseWith((word) => resolveNode(word, known));
   }
 
@@ -95,6 +97,11 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   /** The nodes that names refer to. It is called only if a name was typed, and must not use ids from the flags. */
   protected async knownNodes(): Promise<KnownNodes> {
     return { members: [] };
+  }
+
+  /** Whether a long number may be a hexadecimal id, which must be looked up like a name. */
+  protected async mayHaveWideIds(): Promise<boolean> {
+    return false;
   }
 
   async #parseWith(idOf: IdOf): Promise<void> {
@@ -114,7 +121,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   /** If there is an error, prints it after the output and exits with its code. The first error wins. */
   protected fail(error: RaftctlError | undefined): void {
-    this.#failure ??= error && withRecoveryHint(error);
+    this.#failure ??= error && withRecoveryHint(error, this.recovery);
   }
 
   /** Like `fail`, but prints nothing on stderr: the output already gives the reason. */
@@ -150,7 +157,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   override async catch(thrown: Error & { exitCode?: number; oclif?: { exit?: number } }): Promise<void> {
     if (thrown.oclif?.exit === 0) return;
-    const error = withRecoveryHint(toRaftctlError(thrown, this.ctor, this.argv));
+    const error = withRecoveryHint(toRaftctlError(thrown, this.ctor, this.argv), this.recovery);
     process.exitCode = error.exitCode;
     await this.#writeDocument(null, error);
     this.#explain(error);

@@ -1,15 +1,23 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import type { Client, ClientOptions, ClusterView, NodeStatus } from '../../client/index.js';
+import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
+import { notForEtcd, otherToolFor } from '../etcd/other-tools.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
-import { type Adapter, notForEtcd } from './adapter.js';
+import type { Adapter } from './adapter.js';
 import { BaseCommand } from './base-command.js';
-import { type ChosenCluster, type ConnectionFlags, chooseCluster, localUser, toClientOptions } from './connection.js';
+import {
+  type ChosenCluster,
+  type ConnectionFlags,
+  chooseCluster,
+  localUser,
+  toClientOptions,
+  toEtcdOptions,
+} from './connection.js';
 import type { Context } from './contexts.js';
 import { identityOf, sourceOf } from './documents.js';
-import { clusterVariables, connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
+import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { typedConnection } from './hints.js';
 import type { KnownNodes } from './node-names.js';
 
@@ -49,28 +57,78 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return (await this.#openEtcd(options)) ?? this.connect(options);
   }
 
+  /** The adapter for etcd, if the cluster is known to be one. */
   async #openEtcd(options: Partial<ClientOptions> = {}): Promise<Adapter | undefined> {
+    const { kind, credentials } = await this.chosenCluster();
+    // Only TLS shows who receives a token. In plain text, etcd must be ruled out before the first call.
+    if (kind === undefined && !this.#client && this.#connectionFlags.insecure && credentials['token-file'])
+      await this.#detectEtcd();
     const cluster = await this.chosenCluster();
     if (this.#etcd !== undefined || cluster.kind !== 'etcd') return this.#etcd;
-    const { EtcdCluster } = await import('../../etcd/index.js');
-    const given = await toClientOptions(this.#connectionFlags, cluster);
-    this.#etcd = new EtcdCluster({ timeoutMs: 10_000, dialTimeoutMs: 2000, discover: true, ...given, ...options });
+    if (otherToolFor(this.#name) !== undefined) throw notForEtcd(this.#name);
+    if (this.#connectionFlags.node !== undefined && this.#name !== 'snapshot save')
+      throw notForEtcd(`${this.#name} --node`, 'to ask one member: -e URL --no-discover');
+    if (this.verbose) this.#explain(cluster);
+    const { EtcdCluster } = await loadEtcd();
+    this.#etcd = new EtcdCluster({ ...(await toEtcdOptions(this.#connectionFlags, cluster)), ...options });
+    this.recovery = this.#etcd.recovery;
     this.#cleanUps.push(() => this.#etcd?.close());
     return this.#etcd;
+  }
+
+  /** Asks endpoints of an unknown kind whether they are etcd. If so, all later calls use its adapter. */
+  async #detectEtcd(): Promise<boolean> {
+    const cluster = this.#cluster;
+    if (cluster === undefined || cluster.kind !== undefined) return false;
+    const { isEtcd } = await loadEtcd();
+    if (!(await isEtcd(await toEtcdOptions(this.#connectionFlags, cluster)))) return false;
+    this.#cluster = { ...cluster, kind: 'etcd' };
+    this.#client = undefined;
+    return true;
+  }
+
+  /**
+   * Does the work as for raftctl's own nodes, so they pay nothing for the detection. etcd refuses the first call, before
+   * anything has happened. Then the work begins again.
+   */
+  async #onAnyKind<Result>(work: () => Promise<Result>): Promise<Result> {
+    try {
+      return await work();
+    } catch (thrown) {
+      if (mayBeEtcd(thrown) && (await this.#detectEtcd())) return work();
+      throw thrown;
+    }
+  }
+
+  override run(): Promise<void> {
+    return this.#onAnyKind(() => super.run());
+  }
+
+  /** Like `Adapter.watch`. Its errors are yielded and not thrown, so it needs a detection of its own. */
+  protected async *views(signal: AbortSignal): AsyncGenerator<ClusterSight> {
+    for await (const sight of (await this.adapter()).watch(signal)) {
+      if (mayBeEtcd(sight) && (await this.#detectEtcd())) break;
+      yield sight;
+    }
+    if (!signal.aborted) yield* (await this.adapter()).watch(signal);
+  }
+
+  get #name(): string {
+    return this.id?.replaceAll(':', ' ') ?? '';
   }
 
   /** The client of this run, for what only raftctl's own nodes can do. @throws RaftctlError E_USAGE for etcd */
   protected async connect(options: Partial<ClientOptions> = {}): Promise<Client> {
     if (this.#client !== undefined) return this.#client;
     const cluster = await this.chosenCluster();
-    if (await this.#openEtcd()) throw notForEtcd(this.id?.replaceAll(':', ' ') ?? '');
+    if (await this.#openEtcd()) throw notForEtcd(this.#name);
     if (this.verbose) this.#explain(cluster);
     const onRetry = ({ message }: Error) => {
       if (this.verbose) this.progress(`again: ${escapeControl(message)}`);
     };
     const client = await openClient({
       ...(await toClientOptions(this.#connectionFlags, cluster)),
-      origin: { user: localUser(), command: this.id?.replaceAll(':', ' ') ?? '' },
+      origin: { user: localUser(), command: this.#name },
       ...options,
       onRetry,
     });
@@ -88,6 +146,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
 
   /** Independent clients, each with its own connections and session. */
   protected async connectMany(count: number): Promise<readonly Client[]> {
+    if (await this.#openEtcd()) throw notForEtcd(this.#name);
     const cluster = await this.chosenCluster();
     const options = { ...(await toClientOptions(this.#connectionFlags, cluster)), shareConnections: false };
     const clients = await Promise.all(Array.from({ length: count }, () => openClient(options)));
@@ -95,8 +154,17 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     return clients;
   }
 
+  protected override knownNodes(): Promise<KnownNodes> {
+    return this.#onAnyKind(() => this.#listNodes());
+  }
+
+  protected override async mayHaveWideIds(): Promise<boolean> {
+    const isEtcd = this.chosenCluster().then(({ kind }) => kind === 'etcd' || this.#detectEtcd());
+    return isEtcd.catch(() => false);
+  }
+
   /** Asks the leader, or any node if there is none. It needs its own client, because `--node` may be a name too. */
-  protected override async knownNodes(): Promise<KnownNodes> {
+  async #listNodes(): Promise<KnownNodes> {
     const etcd = await this.#openEtcd();
     if (etcd !== undefined) return etcd.listMembers();
     const { node: _, ...options } = await toClientOptions(this.#connectionFlags, await this.chosenCluster());
@@ -116,18 +184,18 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   /** For `-v`: prints the chosen cluster, and the settings that are ignored. */
-  #explain({ endpoints, context, unused }: ChosenCluster): void {
+  #explain({ endpoints, urls, kind, source, context, unused }: ChosenCluster): void {
     const of = context === undefined ? '' : ` of context ${context.name}`;
-    this.progress(escapeControl(`endpoints${of}: ${endpoints.join(', ')}`));
+    const chosen =
+      kind === 'etcd' ? `etcd endpoints from ${source}: ${urls.join(', ')}` : `endpoints${of}: ${endpoints.join(', ')}`;
+    this.progress(escapeControl(chosen));
     if (unused.length > 0) this.progress(unusedText(unused));
     // People paste URLs. Their scheme has no effect, and in particular does not turn TLS on.
-    const typed = this.raw.flatMap((token) => (token.type === 'flag' && token.flag === 'endpoints' ? token.input : []));
-    const exported = context === undefined ? (process.env[clusterVariables.endpoints] ?? '') : '';
-    for (const address of (typed.length > 0 ? typed.join(',') : exported).split(',')) {
+    for (const address of kind === 'etcd' ? [] : urls) {
       const scheme = /^https?:\/\//.exec(address)?.[0];
       if (scheme === undefined) continue;
       this.progress(
-        `${escapeControl(address)}: ${scheme} is left out; nodes speak gRPC, and --cacert or --insecure say whether over TLS`,
+        `${escapeControl(address)}: ${scheme} is left out for raftctl nodes; --cacert or --insecure say whether over TLS`,
       );
     }
   }
@@ -203,6 +271,21 @@ export async function openClient(options: ClientOptions): Promise<Client> {
   // Node warns about TLS to an IP address. The user can do nothing about that.
   process.noDeprecation = true;
   return createClient(options);
+}
+
+function loadEtcd() {
+  // See `openClient`.
+  process.noDeprecation = true;
+  return import('../../etcd/index.js');
+}
+
+/** Whether a call to etcd would fail like this. The two kinds of cluster choose TLS differently. */
+function mayBeEtcd(thrown: unknown): boolean {
+  return (
+    thrown instanceof RaftctlError &&
+    thrown.changed === 'no' &&
+    ['E_NOT_RAFTNODE', 'E_TLS', 'E_TLS_REQUIRED'].includes(thrown.code)
+  );
 }
 
 /** Errors that missing credentials can cause. */

@@ -1,13 +1,16 @@
 import type { Stats } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
+import { normalizeAddress } from '../../base/address.js';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { refuseOpenFile } from '../../base/file-access.js';
 import type { ClientOptions, TlsOptions } from '../../client/index.js';
 import { checkAuthorities, checkCertifiedKey } from '../../credentials/index.js';
+import type { EtcdOptions } from '../../etcd/index.js';
+import { etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
 import { credentialBytesMax, readInputFile } from '../files/read-file.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from './contexts.js';
-import { parseAddressList } from './flag-values.js';
+import { parseEndpointList } from './flag-values.js';
 import { clusterVariables } from './flags.js';
 
 const tlsFlags = ['cacert', 'cert', 'key', 'tls-server-name'] as const;
@@ -35,10 +38,14 @@ export interface ConnectionFlags extends ClusterName, Credentials {
 /** The cluster of a command. Endpoints and credentials are chosen together, so no token reaches another cluster. */
 export interface ChosenCluster {
   readonly endpoints: readonly string[];
+  /** The endpoints with their schemes, if they were given with one. */
+  readonly urls: readonly string[];
   /** Where the endpoints came from: `--endpoints`, a variable, or `context NAME`. */
   readonly source: string;
   /** Undefined if the endpoints must be asked. */
-  readonly kind: 'etcd' | undefined;
+  readonly kind: Context['kind'];
+  /** Settings that only the variables of etcdctl have. */
+  readonly etcd?: Pick<EtcdOptions, 'login' | 'skipVerify'>;
   readonly context: Context | undefined;
   readonly credentials: Credentials;
   /** Whether a flag or a variable asks for TLS. That overrides `tls: off` in the context. */
@@ -58,25 +65,15 @@ export async function chooseCluster(
   files: ConfigFiles = configFiles(env, currentFolder()),
 ): Promise<ChosenCluster> {
   const isTyped = typed.context !== undefined || typed.endpoints !== undefined;
-  const urls = env['ETCDCTL_ENDPOINTS'];
-  if (urls && !isClusterNamed(typed, env)) {
-    const credentials = { cacert: env['ETCDCTL_CACERT'], cert: env['ETCDCTL_CERT'], key: env['ETCDCTL_KEY'] };
-    return {
-      endpoints: urls.split(','),
-      source: 'ETCDCTL_ENDPOINTS',
-      kind: 'etcd',
-      context: undefined,
-      credentials,
-      asksForTls: false,
-      unused: [],
-    };
-  }
+  if (isEtcdctlMeant(typed, env)) return etcdctlCluster(typed, env);
   const named = isTyped ? typed : exportedCluster(env);
   const isContextMeant = named.endpoints === undefined || named.context !== undefined;
   const source = isTyped ? undefined : clusterVariables.context;
   const context = isContextMeant ? await findContext(named.context, files, source) : undefined;
-  const endpoints = named.endpoints ?? context?.endpoints ?? [];
+  const urls = named.endpoints ?? context?.endpoints ?? [];
+  const endpoints = addressesOf(urls);
   if (endpoints.length === 0) {
+    if (context === undefined && etcdctlEndpoints(env).length > 0) return etcdctlCluster(typed, env);
     throw new RaftctlError('E_USAGE', 'no endpoints are given', {
       hint: 'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or see raftctl help contexts',
     });
@@ -93,11 +90,53 @@ export async function chooseCluster(
   return {
     endpoints,
     source: context ? `context ${context.name}` : isTyped ? '--endpoints' : clusterVariables.endpoints,
-    kind: undefined,
+    urls,
+    kind: context?.kind,
     context,
     credentials: firstOf([...before, credentialsOf(context), usable]),
     asksForTls: before.some((source) => tlsFlags.some((name) => source[name] !== undefined)),
-    unused: isForAnother ? variables : [],
+    unused: [...(isForAnother ? variables : []), ...exportedForEtcd(env)],
+  };
+}
+
+function addressesOf(urls: readonly string[]): string[] {
+  return [...new Set(urls.map(normalizeAddress))];
+}
+
+/** The variables of etcdctl apply if nothing else names a cluster, or if the typed endpoints are among theirs. */
+function isEtcdctlMeant(typed: ClusterName, env: NodeJS.ProcessEnv): boolean {
+  const known = etcdctlEndpoints(env).map((url) => url.replace(/\/$/, ''));
+  if (known.length === 0 || typed.context !== undefined) return false;
+  if (typed.endpoints === undefined) return Boolean(env['ETCDCTL_ENDPOINTS']) && !isClusterNamed(typed, env);
+  return typed.endpoints.every((endpoint) => known.some((url) => isSameEndpoint(endpoint, url)));
+}
+
+/** Typing `http://` for a URL that was exported with `https://` must not send its password in plain text. */
+function isSameEndpoint(typed: string, exported: string): boolean {
+  return typed === exported || typed === `https://${exported}` || exported.endsWith(`://${typed}`);
+}
+
+/** Only typed flags override the variables of etcdctl. No credentials come from `RAFTCTL_*` or a context. */
+function etcdctlCluster(typed: ClusterName & Credentials, env: NodeJS.ProcessEnv): ChosenCluster {
+  const { urls: exported, files, asksForTls, etcd } = readEtcdctlVariables(env);
+  const urls = typed.endpoints?.map((one) => exported.find((url) => url.endsWith(`://${one}`)) ?? one) ?? exported;
+  const source = typed.endpoints
+    ? '--endpoints'
+    : env['ETCDCTL_ENDPOINTS']
+      ? 'ETCDCTL_ENDPOINTS'
+      : 'the default of etcdctl';
+  const unused = credentialFlags.map((name) => clusterVariables[name]).filter((name) => env[name]);
+  const credentials = firstOf([typed, files]);
+  return {
+    endpoints: addressesOf(urls),
+    urls,
+    source,
+    kind: 'etcd',
+    etcd,
+    context: undefined,
+    credentials,
+    asksForTls,
+    unused,
   };
 }
 
@@ -127,7 +166,7 @@ function exportedCluster(env: NodeJS.ProcessEnv): ClusterName {
 function exportedEndpoints(env: NodeJS.ProcessEnv): readonly string[] {
   const { endpoints } = clusterVariables;
   try {
-    return parseAddressList(env[endpoints] ?? '');
+    return parseEndpointList(env[endpoints] ?? '');
   } catch (thrown) {
     throw usageError(`${endpoints}: ${messageOf(thrown)}`);
   }
@@ -146,7 +185,7 @@ function isExportedFor(
   const name = env[clusterVariables.context];
   if (name) return name === context?.name;
   if (!env[clusterVariables.endpoints]) return true;
-  const known = exportedEndpoints(env);
+  const known = addressesOf(exportedEndpoints(env));
   const isKnown = (endpoint: string) => known.includes(endpoint);
   return isOneCluster ? endpoints.some(isKnown) : endpoints.every(isKnown);
 }
@@ -172,7 +211,7 @@ function firstOf(sources: readonly Credentials[]): Credentials {
 
 /** The credentials of a context go only to its own endpoints. @throws RaftctlError E_USAGE */
 function refuseOtherEndpoints({ name, endpoints }: Context, asked: readonly string[], isTyped: boolean): void {
-  const other = asked.find((endpoint) => !endpoints.includes(endpoint));
+  const other = asked.find((endpoint) => !addressesOf(endpoints).includes(endpoint));
   if (other === undefined || endpoints.length === 0) return;
   const { context, endpoints: variable } = clusterVariables;
   throw new RaftctlError(
@@ -226,6 +265,26 @@ export async function toClientOptions(flags: ConnectionFlags, cluster: ChosenClu
     ...(context?.clusterId === undefined ? {} : { clusterId: context.clusterId }),
     ...(flags.node === undefined ? {} : { node: flags.node }),
   };
+}
+
+/**
+ * Like `toClientOptions`, for etcd. A token is not even read. An endpoint without a scheme uses TLS if any TLS setting
+ * is given, as in etcdctl.
+ */
+export async function toEtcdOptions(flags: ConnectionFlags, cluster: ChosenCluster): Promise<EtcdOptions> {
+  const { urls, context, credentials, asksForTls, etcd } = cluster;
+  const { tls, insecure, clusterId } = await toClientOptions(flags, {
+    ...cluster,
+    credentials: { ...credentials, 'token-file': undefined },
+  });
+  const scheme = !insecure && (tls !== undefined || asksForTls) ? 'https' : 'http';
+  const endpoints = urls.map((url) => (/^(?:https?:\/\/|unix:)/.test(url) ? url : `${scheme}://${url}`));
+  const plain = endpoints.find((url) => url.startsWith('http:'));
+  if (plain !== undefined && context?.tls.mode === 'required') {
+    throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids ${plain}`);
+  }
+  const { timeout: timeoutMs, 'dial-timeout': dialTimeoutMs } = flags;
+  return { ...etcd, endpoints, timeoutMs, dialTimeoutMs, discover: !flags['no-discover'], tls, clusterId };
 }
 
 const bytesMax = credentialBytesMax;

@@ -1,12 +1,15 @@
 import { constants, existsSync, type Stats } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { normalizeEndpoint } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { addressAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 
 /** A named cluster in the configuration file. */
 export interface Context {
   readonly name: string;
+  /** Undefined if the endpoints must be asked. */
+  readonly kind?: 'raftctl' | 'etcd' | undefined;
   readonly endpoints: readonly string[];
   /** The only cluster that this context may talk to. */
   readonly clusterId: string | undefined;
@@ -115,13 +118,17 @@ async function readConfig(path: string) {
 
 function toContext(name: string, value: unknown, file: string, refuse: Refuse): Context {
   const place = ['contexts', name];
-  const context = fieldsOf(value, ['endpoints', 'clusterId', 'tls', 'auth', 'protected'], place, refuse);
+  const context = fieldsOf(value, ['endpoints', 'kind', 'clusterId', 'tls', 'auth', 'protected'], place, refuse);
   const auth = fieldsOf(context['auth'] ?? {}, ['tokenFile'], [...place, 'auth'], refuse);
   const tokenFile = textOf(auth['tokenFile'], [...place, 'auth', 'tokenFile'], refuse);
   const isProtected = context['protected'] ?? false;
   if (typeof isProtected !== 'boolean') return refuse([...place, 'protected'], 'protected must be true or false');
+  const kind = textOf(context['kind'], [...place, 'kind'], refuse);
+  if (kind !== undefined && kind !== 'raftctl' && kind !== 'etcd')
+    return refuse([...place, 'kind'], 'kind must be raftctl or etcd');
   return {
     name,
+    kind,
     endpoints: endpointsOf(context['endpoints'] ?? [], [...place, 'endpoints'], refuse),
     clusterId: textOf(context['clusterId'], [...place, 'clusterId'], refuse),
     tls: toTls(context['tls'] ?? {}, file, [...place, 'tls'], refuse),
@@ -134,7 +141,7 @@ function endpointsOf(value: unknown, place: Place, refuse: Refuse): readonly str
   if (!Array.isArray(value)) return refuse(place, 'endpoints must be a list of addresses');
   return value.map((endpoint, at) => {
     if (typeof endpoint !== 'string') return refuse([...place, at], 'an endpoint must be a string: HOST:PORT');
-    return addressAt(endpoint, [...place, at], refuse);
+    return addressAt(endpoint, [...place, at], refuse, normalizeEndpoint);
   });
 }
 

@@ -138,10 +138,9 @@ const changedText = {
   unknown: 'it is not known whether anything was changed',
 } as const;
 
-const recovery = 'quorum lost? raftctl recover --help';
-
 /** Adds the hint about `recover` to E_NO_QUORUM, since the majority may be lost permanently. */
-export function withRecoveryHint(error: RaftctlError): RaftctlError {
+export function withRecoveryHint(error: RaftctlError, command = 'raftctl recover --help'): RaftctlError {
+  const recovery = `quorum lost? ${command}`;
   if (error.code !== 'E_NO_QUORUM' || error.hint?.endsWith(recovery)) return error;
   return error.with({ hint: error.hint ? `${error.hint}; ${recovery}` : recovery });
 }

@@ -1,4 +1,4 @@
-import { normalizeAddress } from '../../base/address.js';
+import { normalizeAddress, normalizeEndpoint } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
 
 /** The id and the address of a node. */
@@ -140,6 +140,11 @@ export function parseShare(text: string): number {
 /** Parses and normalizes comma-separated addresses. */
 export function parseAddressList(text: string): readonly string[] {
   return [...new Set(text.split(',').map((part) => normalizeAddress(part)))];
+}
+
+/** Like `parseAddressList`, but a URL keeps its scheme. */
+export function parseEndpointList(text: string): readonly string[] {
+  return [...new Set(text.split(',').map(normalizeEndpoint))];
 }
 
 /** Parses `ID=HOST:PORT`. */

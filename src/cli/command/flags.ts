@@ -11,6 +11,7 @@ import {
   type NumberRange,
   parseAddressList,
   parseDuration,
+  parseEndpointList,
   parseId,
   parseIdSet,
   parseJoinerAddress,
@@ -138,7 +139,10 @@ export const clusterVariables = {
 
 /** Flags of every command that talks to a cluster. */
 export const connectionFlags = inGroup('CONNECTION', {
-  endpoints: addressListFlag({
+  endpoints: flagType(
+    'HOST:PORT,…',
+    parseEndpointList,
+  )({
     char: 'e',
     description: 'addresses of the cluster; one live node is enough',
     env: clusterVariables.endpoints,

@@ -26,11 +26,11 @@ const nameOf = ({ id, name }: NamedNode) => name || `n${id}`;
  * @throws RaftctlError E_NOT_FOUND for an unknown name, E_USAGE for an ambiguous name or an invalid id
  */
 export function resolveNode(word: string, { members, others = [] }: KnownNodes): number {
+  const wide = members.find(({ id }) => shownId(id) === word.toLowerCase().replace(/^0+/, ''));
+  if (wide !== undefined) return wide.id;
   if (!isNodeName(word)) return parseId(word);
   for (const nodes of [members, others]) {
-    const ids = [
-      ...new Set(nodes.filter((node) => nameOf(node) === word || shownId(node.id) === word).map(({ id }) => id)),
-    ];
+    const ids = [...new Set(nodes.filter((node) => nameOf(node) === word).map(({ id }) => id))];
     if (ids.length > 1) throw usageError(`nodes ${ids.join(', ')} have the same name, "${word}"`, 'give the id');
     if (ids[0] !== undefined) return ids[0];
   }
@@ -42,4 +42,12 @@ export function resolveNode(word: string, { members, others = [] }: KnownNodes):
     facts: [...new Set(members.map((node) => `${node.id}  ${nameOf(node)}`))],
     hint: 'give one of these ids or names; a new node needs its id',
   });
+}
+
+/** Replaces wide ids, which are hard to read and to type, with names that a command line would accept for them. */
+export function withNames(text: string, nodes: readonly NamedNode[]): string {
+  return nodes
+    .filter(({ id, name }) => shownId(id) !== id && isNodeName(name) && /^\w[\w.-]*$/.test(name))
+    .filter(({ id, name }) => nodes.every((other) => other.id === id || other.name !== name))
+    .reduce((named, { id, name }) => named.replaceAll(String(id), name), text);
 }

@@ -89,9 +89,9 @@ export function textOf(value: unknown, place: Place, refuse: Refuse): string | u
 }
 
 /** Requires a valid address, and normalizes it. */
-export function addressAt(address: string, place: Place, refuse: Refuse): string {
+export function addressAt(address: string, place: Place, refuse: Refuse, normalize = normalizeAddress): string {
   try {
-    return normalizeAddress(address);
+    return normalize(address);
   } catch (thrown) {
     return refuse(place, messageOf(thrown));
   }

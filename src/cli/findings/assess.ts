@@ -2,18 +2,29 @@
  * The one list of findings. `status` and `top` show it as warnings, `doctor` adds evidence and advice,
  * `cluster health` sorts it into checks, and `wait` and `check perf` act on it.
  *
- * To add a warning, add one function to one of the four sets of rules imported below. Nothing else has to change.
+ * To add a warning, add one function to one of the sets of rules imported below. Nothing else has to change.
  */
 import type { ClusterView } from '../../client/index.js';
 import { toStatusData } from '../cluster/cluster-data.js';
+import { withNames } from '../command/node-names.js';
 import { clusterRules } from './cluster-rules.js';
-import type { Facts, Finding } from './finding.js';
+import { etcdMachineRules } from './etcd-machine-rules.js';
+import { etcdMemberRules } from './etcd-member-rules.js';
+import type { Facts, Finding, Rules } from './finding.js';
 import { identityRules } from './identity-rules.js';
 import { networkRules } from './network-rules.js';
 import { nodeRules } from './node-rules.js';
 
 /** Causes come before effects: an earlier finding often explains later ones. */
-const rules = [clusterRules, identityRules, networkRules, nodeRules].flatMap((set) => Object.values(set));
+const rules = [clusterRules, identityRules, networkRules, nodeRules].flatMap((set: Rules) => Object.values(set));
+const { noMargin, tolerance, versionSkew } = clusterRules;
+const { expiringCertificate } = nodeRules;
+/** etcd has other faults and other remedies. */
+const etcdRules = [
+  etcdMemberRules,
+  etcdMachineRules,
+  { noMargin, tolerance, versionSkew, expiringCertificate },
+].flatMap((set: Rules) => Object.values(set));
 const severities = ['acts-now', 'warning', 'note'] as const;
 
 /** The number of entries that a member may lag without a finding. */
@@ -35,7 +46,14 @@ export function assess(view: ClusterView, { now = new Date(), ...options }: Asse
   const data = toStatusData(view, now);
   const members = data.nodes.filter(({ set }) => set !== '-');
   const facts = { view, data, members, now, maxLag: maxLagDefault, ...options };
-  const found = rules.flatMap((rule) => [...rule(facts)]);
+  const found = (view.etcd ? etcdRules : rules)
+    .flatMap((rule) => [...rule(facts)])
+    .map(
+      (finding): Finding => ({
+        ...finding,
+        ...(finding.next && { next: finding.next.map((step) => withNames(step, view.nodes)) }),
+      }),
+    );
   const findings = severities.flatMap((severity) => found.filter((finding) => finding.severity === severity));
   const causes = findings.filter((effect) => !findings.some((cause) => explains(cause, effect)));
   return { ...facts, findings, causes, health: healthOf(findings, facts) };
@@ -55,5 +73,6 @@ function healthOf(findings: readonly Finding[], { data: { quorum } }: Facts): As
  * `wait healthy` must also succeed under load and in the middle of an upgrade.
  */
 export function degrades({ id, checks = {} }: Finding): boolean {
+  if (id === 'alarm') return true;
   return id !== 'lag' && (checks.leader ?? checks.quorum ?? checks.members ?? checks.replication) !== undefined;
 }

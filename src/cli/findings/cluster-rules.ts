@@ -10,7 +10,7 @@ import { type Facts, type Finding, nodeLine, type Rules, shutOut } from './findi
 const changeIdleMsMax = 30_000;
 
 /** Findings about the cluster as a whole: leader, quorum, membership changes, versions. */
-export const clusterRules: Rules = {
+export const clusterRules = {
   *unavailable(facts) {
     const { leader, quorum } = facts.data;
     if (leader !== null && quorum.available) return;
@@ -101,7 +101,7 @@ export const clusterRules: Rules = {
       checks: { versions: 'warn' },
     };
   },
-};
+} satisfies Rules;
 
 /** Why the cluster is unavailable. */
 type Cause = Pick<Finding, 'what'> & Partial<Finding>;

@@ -8,10 +8,10 @@ import { linkProblem } from './network-rules.js';
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;
 /** A certificate is reported this long before it expires. */
-const certificateNoticeMs = 14 * 24 * 3_600_000;
+export const certificateNoticeMs = 14 * 24 * 3_600_000;
 
 /** Findings about single members: down, lagging, disk full, drained, certificates. */
-export const nodeRules: Rules = {
+export const nodeRules = {
   *unreachable({ view, members, data }) {
     for (const { id, name, role, reachable, running, progress, lastSeenMs, error } of members) {
       if (reachable) continue;
@@ -156,7 +156,7 @@ export const nodeRules: Rules = {
       };
     }
   },
-};
+} satisfies Rules;
 
 /** The broken links from and to one node. */
 function* linkProblems(id: number, view: ClusterView): Iterable<string> {

@@ -1,8 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
-import type { Client, ClusterView } from '../../client/index.js';
+import type { ClusterView } from '../../client/index.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { statusesOf, toStatusData } from '../cluster/cluster-data.js';
+import type { Adapter } from '../command/adapter.js';
 import { type Assessment, assess } from '../findings/assess.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
@@ -16,7 +17,7 @@ const eventsMax = 200;
 export type DoctorData = ReturnType<typeof diagnose>;
 
 /** Assesses the cluster with more facts than `status` has: a second view, the history, and the running change. */
-export async function examine(client: Client, first: ClusterView): Promise<Assessment> {
+export async function examine(client: Adapter, first: ClusterView): Promise<Assessment> {
   const { nodes, change: changeId } = toStatusData(first, new Date());
   const isCatchingUp = nodes.some(
     ({ progress }) => progress?.recentActive && (progress.state !== 'replicate' || progress.lag !== 0),
@@ -26,18 +27,18 @@ export async function examine(client: Client, first: ClusterView): Promise<Asses
   // A node that is known to be down is not worth another dial timeout.
   const isSlow = nodes.some(({ running, error }) => !running && error?.code === 'E_CONN_TIMEOUT');
   const view = isCatchingUp || !isSlow ? await client.view() : first;
-  const change = changeId === null ? undefined : await optional(client.changes.get(changeId));
-  const history = await optional(client.listEvents({ since: 0, types: [], limit: eventsMax }));
+  const change = changeId === null ? undefined : await optional(client.changes?.get(changeId));
+  const history = await optional(client.listEvents?.({ since: 0, types: [], limit: eventsMax }));
   // A node that advertises a new address may still answer at the listed one.
   const moved = statusesOf(view).filter(({ saysAddress }) => saysAddress !== undefined);
-  const answers = await Promise.all(moved.map(({ address }) => optional(client.identify(address))));
+  const answers = await Promise.all(moved.map(({ address }) => optional(client.identify?.(address))));
   const misplaced = moved.filter(({ id }, at) => answers[at]?.id !== id);
   const earlier = isCatchingUp ? first : undefined;
   return assess(view, { extra: { earlier, change, events: history?.events, misplaced } });
 }
 
-function optional<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
-  return request.catch((thrown) => (thrown instanceof RaftctlError ? undefined : Promise.reject(thrown)));
+async function optional<Answer>(request: Promise<Answer> | undefined): Promise<Answer | undefined> {
+  return request?.catch((thrown) => (thrown instanceof RaftctlError ? undefined : Promise.reject(thrown)));
 }
 
 /** Ranks the findings that are causes. */

@@ -1,6 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { replaceCommand } from '../../base/peer-facts.js';
 import { isoTime, nameOf } from '../cluster/cluster-data.js';
+import { phaseText } from '../cluster/configuration.js';
 import type { Assessment } from '../findings/assess.js';
 import type { CheckId, Facts } from '../findings/finding.js';
 import { diskFreeBytesMin } from '../findings/node-rules.js';
@@ -68,8 +69,8 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
   yield replication(assessment);
   yield {
     id: 'configuration',
-    ok: `stable @${config.index}${change === null ? '' : `; change ${change} waits: ${changeState?.text}`}`,
-    unknown: leader === null && `stable @${config.index}, as far as the reachable nodes know`,
+    ok: `${phaseText(config)}${change === null ? '' : `; change ${change} waits: ${changeState?.text}`}`,
+    unknown: leader === null && `${phaseText(config)}, as far as the reachable nodes know`,
     value: config.phase,
     threshold: 'stable',
     forMs: changeState?.runsMs ?? null,
@@ -77,7 +78,9 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
 
   const [free = null] = members.flatMap(({ diskFreeBytes }) => diskFreeBytes ?? []).sort((a, b) => a - b);
   const noDisks = free === null && 'no node reports its disk';
-  yield { id: 'storage', ok: 'every disk has space', unknown: noDisks, value: free, threshold: diskFreeBytesMin };
+  yield view.etcd
+    ? { id: 'storage', ok: 'there is no alarm', value: null }
+    : { id: 'storage', ok: 'every disk has space', unknown: noDisks, value: free, threshold: diskFreeBytesMin };
 
   const versions = [...new Set(members.flatMap(({ version }) => version ?? []))];
   const noVersions = versions.length === 0 && 'no node reports its version';

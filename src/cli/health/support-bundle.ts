@@ -1,7 +1,10 @@
 /** `doctor --out`: one archive with everything that is needed to look into an incident later. */
 import { RaftctlError } from '../../base/errors.js';
-import type { Client, EventType, NodeView } from '../../client/index.js';
+import { withShownIds } from '../../base/wide-ids.js';
+import type { EventType, NodeView } from '../../client/index.js';
 import { toAuditData } from '../access/audit.js';
+import type { Adapter } from '../command/adapter.js';
+import { documentText } from '../command/documents.js';
 import { writeWholeFile } from '../files/write-file.js';
 import type { Assessment } from '../findings/assess.js';
 import { parseEventTypes, toHistory } from '../status/events.js';
@@ -25,9 +28,10 @@ interface Part {
  * are listed in the result and in `manifest.json`.
  * @throws RaftctlError E_USAGE if the file cannot be created
  */
-export async function writeBundle(file: string, client: Client, cluster: Assessment, clientVersion: string) {
+export async function writeBundle(file: string, client: Adapter, cluster: Assessment, clientVersion: string) {
   const { view, now } = cluster;
-  const eventsOf = async (types: EventType[]) => (await client.listEvents({ since: 0, types, limit: 0 })).events;
+  const eventsOf = async (types: EventType[]) =>
+    (await (client.listEvents?.({ since: 0, types, limit: 0 }) ?? notServed())).events;
   const parts = await Promise.all([
     reports(cluster),
     fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf([]), now.getTime()) })),
@@ -62,14 +66,18 @@ async function reports(cluster: Assessment): Promise<Part> {
   return { files };
 }
 
-async function nodePart({ id, name, address, status, error }: NodeView, client: Client): Promise<Part> {
+async function nodePart({ id, name, address, status, error }: NodeView, client: Adapter): Promise<Part> {
   const what = `the settings and log of ${name}`;
   if (status === undefined) return { missing: { what, reason: error?.message ?? `no member answered at ${address}` } };
   const part = await fetchPart(what, async () => {
-    const { settings, logLines } = await client.diagnostics(id);
+    const { settings, logLines } = await (client.diagnostics?.(id) ?? notServed());
     return { [`node-${id}/settings.json`]: settings, [`node-${id}/log.txt`]: logLines.map(escapeControl).join('\n') };
   });
   return { ...part, files: { [`node-${id}/status.json`]: status, ...part.files } };
+}
+
+function notServed(): never {
+  throw new RaftctlError('E_NOT_FOUND', 'this cluster has no call for that');
 }
 
 async function fetchPart(what: string, fetch: () => Promise<Files>): Promise<Part> {
@@ -85,11 +93,13 @@ async function fetchPart(what: string, fetch: () => Promise<Files>): Promise<Par
 async function pack(files: Files, mtime: Date): Promise<Buffer> {
   const [{ packTar }, { gzipSync }] = await Promise.all([import('modern-tar'), import('node:zlib')]);
   const folder = `raftctl-${mtime.toISOString().replaceAll(/[-:]|\.\d+/g, '')}`;
-  const entries = Object.entries(files).map(([name, content]) => {
-    const body = Buffer.from(`${typeof content === 'string' ? content : JSON.stringify(content, null, 2)}\n`);
-    return { header: { name: `${folder}/${name}`, size: body.length, mode: 0o600, mtime }, body };
+  const entries = Object.entries(files).map(async ([name, content]) => {
+    const body = Buffer.from(
+      typeof content === 'string' ? `${withShownIds(content)}\n` : await documentText(content, 'json'),
+    );
+    return { header: { name: `${folder}/${withShownIds(name)}`, size: body.length, mode: 0o600, mtime }, body };
   });
-  return gzipSync(await packTar(entries));
+  return gzipSync(await packTar(await Promise.all(entries)));
 }
 
 /** The size of a bundle, and its missing parts. */

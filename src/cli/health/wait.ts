@@ -1,6 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
-import type { Client } from '../../client/index.js';
+import { isWideId, shownId } from '../../base/wide-ids.js';
 import type { NodeData } from '../cluster/cluster-data.js';
+import { phaseText } from '../cluster/configuration.js';
+import type { Adapter } from '../command/adapter.js';
 import { parseId } from '../command/flag-values.js';
 import { isNodeName, resolveNode } from '../command/node-names.js';
 import { phaseNames, resultNames } from '../command/wire-names.js';
@@ -16,7 +18,7 @@ interface State {
 }
 
 /** Checks a condition. It may remember earlier views, so it serves one wait only. */
-type Check = (cluster: Assessment, client: Client) => State | Promise<State>;
+type Check = (cluster: Assessment, client: Adapter) => State | Promise<State>;
 
 /**
  * Watches the cluster until all conditions are met, one becomes impossible, or the timeout expires.
@@ -24,7 +26,7 @@ type Check = (cluster: Assessment, client: Client) => State | Promise<State>;
  * @throws RaftctlError if waiting cannot help, as with a wrong address or another cluster
  */
 export async function waitFor(
-  client: Client,
+  client: Adapter,
   wanted: readonly ReturnType<typeof parseCondition>[],
   timeoutMs: number,
   log?: (line: string) => void,
@@ -112,7 +114,7 @@ function isHealthy({ health, findings }: Assessment): State {
 
 function isStable({ data: { config, change } }: Assessment): State {
   if (change !== null) return { met: false, detail: `change ${change} is running` };
-  return { met: !config.joint, detail: `${config.phase} @${config.index}` };
+  return { met: !config.joint, detail: phaseText(config) };
 }
 
 function tolerates(failures: number): Check {
@@ -124,21 +126,22 @@ function tolerates(failures: number): Check {
 
 /** A condition on a node is never met while the node is unreachable or has lost entries. */
 function onMember(word: string, check: (node: NodeData, cluster: Assessment) => State): Check {
-  const typedId = isNodeName(word) ? undefined : parseId(word);
+  const typedId = isNodeName(word) || isWideId(word) ? undefined : parseId(word);
   return (cluster) => {
     const id = typedId ?? memberNamed(word, cluster);
     if (id === undefined) return { met: false, detail: `there is no node named "${word}"` };
     const node = cluster.members.find((member) => member.id === id);
     if (node === undefined) return { met: false, detail: 'not a member' };
     const findings = cluster.findings.filter(({ nodes }) => nodes?.includes(id));
-    const obstacle = findings.find(({ code }) => code === 'W_UNREACHABLE' || code === 'W_LOST_ENTRIES');
+    const obstacle = findings.find(({ code }) => ['W_UNREACHABLE', 'W_LOST_ENTRIES', 'W_NOT_STARTED'].includes(code));
     return obstacle ? { met: false, detail: obstacle.what } : check(node, cluster);
   };
 }
 
 /** An unknown name is not an error, because the node may join during the wait. */
 function memberNamed(name: string, { members }: Assessment): number | undefined {
-  return members.some((member) => member.name === name) ? resolveNode(name, { members }) : undefined;
+  const isKnown = members.some((member) => member.name === name || String(shownId(member.id)) === name);
+  return isKnown ? resolveNode(name, { members }) : undefined;
 }
 
 function answersLeader({ id }: NodeData, { findings }: Assessment): State {
@@ -182,6 +185,7 @@ function runsVersion(version: string): Check {
 function changeDone(id: string): Check {
   return async ({ data }, client) => {
     if (data.change === id && data.changeState !== null) return { met: false, detail: data.changeState.phase };
+    if (!client.changes) return { met: false, detail: 'this cluster keeps no record of changes', impossible: true };
     try {
       const { change } = await client.changes.get(id);
       if (change === undefined) return { met: false, detail: 'there is no such change', impossible: true };

@@ -5,6 +5,7 @@ import { judgeSituation, type Situation, smallLosses, without } from '../../memb
 import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';
+import { type NamedNode, withNames } from '../command/node-names.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { counted } from '../terminal/units.js';
@@ -82,11 +83,20 @@ export function verdictText({ verdict, tolerates }: WhatIfData): string {
 /** The assumption, a row for each phase, the matrix, and the verdict. */
 export async function whatIfText(
   data: WhatIfData,
-  options: TableOptions & { style: Style; exitCode: number; seenAt: Date },
+  options: TableOptions & { style: Style; exitCode: number; seenAt: Date; nodes?: readonly NamedNode[] },
 ) {
-  const { style, exitCode, seenAt, width = usualWidth } = options;
+  const { style, exitCode, seenAt, width = usualWidth, nodes: named = [] } = options;
+  const readable = (text: string) => withNames(text, named);
   const table = (heads: string[], rows: string[][]) =>
-    renderTable(heads, wrapLastColumn(heads, rows, width - 2), { ...options, indent: '  ' });
+    renderTable(
+      heads,
+      wrapLastColumn(
+        heads,
+        rows.map((row) => row.map(readable)),
+        width - 2,
+      ),
+      { ...options, indent: '  ' },
+    );
   const yesNo = (value: boolean) => (value ? 'yes' : 'NO');
   const phases = data.phases.map(({ name, sets, writes, election, tolerates, minimalCuts: cuts }) => [
     name,
@@ -104,12 +114,12 @@ export async function whatIfText(
   const elections = data.phases.filter(({ writes, keepsLeader }) => writes && !keepsLeader);
   const winners = [...new Set(elections.flatMap(({ mayWin }) => mayWin))].sort((a, b) => a - b);
   const paint = data.verdict === 'safe' ? String : data.tolerates === null ? style.red : style.yellow;
-  const assumed = escapeControl(data.assume.join('; ') || 'nothing');
+  const assumed = escapeControl(readable(data.assume.join('; ')) || 'nothing');
   return [
     fitSentence(`ASSUME ${assumed}; everything else as seen at ${seenAt.toTimeString().slice(0, 8)}`, width, '       '),
     await table(['', 'QUORUM', 'LIVE', 'WRITES', 'ELECTION', 'TOLERATES', 'STOPS IF LOST'], phases),
     ...(matrix.length > 0 ? ['', await table(['LOSS', 'WRITES', 'TOLERATES', 'OF'], matrix)] : []),
-    ...(winners.length > 0 ? [`There is an election first; ${winners.join(' or ')} may win it.`] : []),
+    ...(winners.length > 0 ? [`There is an election first; ${readable(winners.join(' or '))} may win it.`] : []),
     `${paint(verdictText(data))} — exit ${exitCode}`,
   ].join('\n');
 }
@@ -134,7 +144,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   const [before, after] = [toOutcomeData(now), toOutcomeData(without(now, ids))];
   const movesLeader = ids.includes(now.leader);
   const margins = { toleratesNow: before.tolerates, toleratesThen: after.tolerates, movesLeader };
-  const no = (reason: string) => ({ ok: false, reasons: [reason], ...margins });
+  const no = (reason: string) => ({ ok: false, reasons: [withNames(reason, view.nodes)], ...margins });
 
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
@@ -143,6 +153,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
   if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);
   const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];
-  if (movesLeader) reasons.push(`node ${now.leader} leads; hand over first: raftctl node drain ${now.leader}`);
+  const handOver = view.etcd ? 'raftctl leader transfer' : `raftctl node drain ${now.leader}`;
+  if (movesLeader) reasons.push(withNames(`node ${now.leader} leads; hand over first: ${handOver}`, view.nodes));
   return { ok: true, reasons, ...margins };
 }

@@ -77,7 +77,12 @@ The first of these that is set chooses the cluster:
 
   1. --context, --endpoints
   2. RAFTCTL_CONTEXT, RAFTCTL_ENDPOINTS
-  3. currentContext in the configuration file
+  3. ETCDCTL_ENDPOINTS
+  4. currentContext in the configuration file
+
+For etcd, ETCDCTL_CACERT, _CERT, _KEY, _USER, _PASSWORD, _INSECURE_TRANSPORT and
+_INSECURE_SKIP_TLS_VERIFY work as in etcdctl. They apply only to the addresses
+in ETCDCTL_ENDPOINTS (default: 127.0.0.1:2379), and only flags override them.
 
 If you give only endpoints, no context is used. If you give both, the endpoints
 must belong to the context: its credentials go to no other address.
@@ -106,6 +111,9 @@ const contexts = `A context is a name for a cluster and your credentials. Define
       protected: true              # a membership change needs a --reason
     lab:
       endpoints: [127.0.0.1:7401]
+    kube:
+      kind: etcd                   # by default, the endpoints are asked
+      endpoints: [https://10.0.1.1:2379]
 
 Only endpoints is required. Paths are relative to the file. tls.mode is auto,
 required or off; tls.serverName sets the name to expect in node certificates.

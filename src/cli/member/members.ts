@@ -12,7 +12,7 @@ import { type ConfigData, setOf, toConfigData } from '../cluster/configuration.j
 import type { Output } from '../command/base-command.js';
 import type { Warning } from '../command/documents.js';
 import { escapeControl, factsText } from '../terminal/style.js';
-import { renderTable, type TableOptions } from '../terminal/table.js';
+import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
 import { isoTime } from '../terminal/units.js';
 import { checkJoiners } from './joiner.js';
 
@@ -29,13 +29,14 @@ export function toMemberListData(response: ListMembersResponse, view: ClusterVie
   return {
     configIndex,
     phase: config.phase,
-    members: members.map((member) => toMemberData(member, config, nodes)).sort((a, b) => a.id - b.id),
+    members: members.map((member) => toMemberData(member, config, nodes, view)).sort((a, b) => a.id - b.id),
     announced: announced.map((node) => ({ id: node.id, name: nameOf(node), address: node.address })),
     removed: removed.flatMap(toRemovedData).sort((a, b) => a.id - b.id),
   };
 }
 
-function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusData['nodes']) {
+function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusData['nodes'], view: ClusterView) {
+  const clientUrls = view.nodes.find((candidate) => candidate.id === member.id)?.clientUrls;
   const { id, address, zone, priority, addedIndex, instance } = member;
   const node = nodes.find((candidate) => candidate.id === id);
   return {
@@ -49,6 +50,8 @@ function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusDa
     priority: priority ?? null,
     addedIndex,
     instance: instance ?? null,
+    /** If there are client URLs, `address` has the peer URLs. */
+    ...(clientUrls && { clientUrls }),
   };
 }
 
@@ -64,6 +67,7 @@ function nameOf({ id, name }: Pick<Member, 'id' | 'name'>): string {
 
 /** Members as a table. */
 export function memberListText(data: MemberListData, wide: boolean, options: TableOptions): Promise<string> {
+  if (data.members.some(({ clientUrls }) => clientUrls)) return urlTable(data.members, wide, options);
   const heads = ['ID', 'NAME', 'ROLE', 'SET', 'ADDRESS', 'ZONE', 'ADDED', 'STATUS'];
   const rows = data.members.map((member) => {
     const { id, name, role, set, address, zone, addedIndex, status, priority, instance } = member;
@@ -78,6 +82,18 @@ export function memberListText(data: MemberListData, wide: boolean, options: Tab
     rows.push([String(id), name, 'removed', '-', address, zone ?? '-', '-', `removed @${removedIndex}${when}`]);
   }
   return renderTable(wide ? [...heads, 'PRIORITY', 'INSTANCE'] : heads, rows, options);
+}
+
+function urlTable(members: readonly MemberData[], wide: boolean, options: TableOptions): Promise<string> {
+  const columns: Columns<MemberData> = {
+    ID: ({ id }) => id,
+    NAME: ({ name, role }) => (role === 'not started' ? '-' : name),
+    ROLE: ({ role, set }) => (role === 'leader' ? role : set),
+    STATUS: ({ role, status }) => (role === 'not started' ? role : status),
+    'PEER-URLS': ({ address }) => address,
+    ...(wide && { 'CLIENT-URLS': ({ clientUrls }) => clientUrls?.join(',') || '-' }),
+  };
+  return renderColumns(columns, members, options);
 }
 
 /** Output of `member show`, for a member or a removed voter. @throws RaftctlError E_NOT_FOUND */
@@ -106,11 +122,16 @@ function memberText(data: MemberData | MemberListData['removed'][number]): strin
     const when = data.removedAt === null ? '' : `  ${data.removedAt}`;
     return factsText([...head, ['REMOVED', `@${data.removedIndex}${when}`]]);
   }
-  return factsText([
-    ...head,
+  const state = [
     ['SET', data.set],
     ['ROLE', data.role],
     ['STATUS', data.status],
+  ] as const;
+  if (data.clientUrls)
+    return factsText([head[0], ['PEERS', data.address], ['CLIENTS', data.clientUrls.join(',') || '-'], ...state]);
+  return factsText([
+    ...head,
+    ...state,
     ['PRIORITY', String(data.priority ?? '-')],
     ['ADDED', `@${data.addedIndex}`],
     ['INSTANCE', data.instance ?? '?'],

@@ -25,7 +25,7 @@ export function statusScreen(cluster: Assessment, options: ScreenOptions) {
     warnings: cluster.findings.map(({ code, what, nodes = [] }) => ({ code, message: `${what}.`, nodes })),
     names: cluster.data.nodes.map(({ id }) => `node/${id}`),
     text: async () => {
-      const table = await nodeTable(cluster.data, options);
+      const table = await (cluster.view.etcd ? quotaTable : nodeTable)(cluster.data, options);
       return [header(cluster, options), table, warningsText(cluster.causes, options)].filter(Boolean).join('\n\n');
     },
   };
@@ -37,17 +37,25 @@ function header({ view, data, health }: Assessment, { style, width, wide }: Scre
   const color = { healthy: String, degraded: style.yellow, unavailable: style.red }[health];
   const name = escapeControl(`${view.name}  ${view.clusterId}`.trim());
   const top = fitParts([`CLUSTER  ${name}`, `HEALTH  ${color(health)}`], width, '   ', '');
-  const since = view.leader ? `for ${formatDuration(view.leader.leaderForMs)}` : 'does not answer here';
-  const leads = leader ? `${escapeControl(nameOf(leader.id, view))}, term ${leader.term}, ${since}` : style.red('none');
+  const since = !view.leader
+    ? ', does not answer here'
+    : typeof leader?.forMs === 'number'
+      ? `, for ${formatDuration(leader.forMs)}`
+      : '';
+  const leads = leader ? `${escapeControl(nameOf(leader.id, view))}, term ${leader.term}${since}` : style.red('none');
   const oneLine = fitParts([top, `LEADER  ${leads}`], width, '   ', '');
   const timing = `election ${data.electionTimeoutMs}ms   heartbeat ${data.heartbeatIntervalMs}ms`;
   return [
     oneLine.includes('\n') ? `${top}\nLEADER   ${leads}` : oneLine,
-    wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
+    !view.etcd && wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
     fitSentence(`QUORUM   ${quorumText(data.quorum)}`, width, indent),
-    wrap(`LOG      ${logText(data.log)}`),
-    ...(wide ? [wrap(`MACHINE  ${orUnknown(data.stateMachine)}   incarnation ${view.incarnation}   ${timing}`)] : []),
-  ].join('\n');
+    !view.etcd && wrap(`LOG      ${logText(data.log)}`),
+    ...(wide && !view.etcd
+      ? [wrap(`MACHINE  ${orUnknown(data.stateMachine)}   incarnation ${view.incarnation}   ${timing}`)]
+      : []),
+  ]
+    .filter(Boolean)
+    .join('\n');
 }
 
 /** `needs 2 of 3, live 2 -> tolerates 0 more failures (1 when all are up)`. */
@@ -94,6 +102,29 @@ function nodeTable({ nodes, config, log }: ClusterStatusData, options: ScreenOpt
     }),
   };
   return renderColumns(columns, nodes, options, ['STATE', 'MATCH', 'LAST-SEEN', 'RTT', 'COMMIT', 'DB', 'VERSION']);
+}
+
+/** The table for a cluster that reports quotas, but not the leader's trackers. */
+function quotaTable({ nodes, log }: ClusterStatusData, options: ScreenOptions): Promise<string> {
+  const size = (bytes: number | null | undefined) => orUnknown(bytes, formatBytes).replace(/(?:\.0)? (.).*/, '$1');
+  const columns: Columns<NodeData> = {
+    ID: ({ id }) => id,
+    NAME: ({ name, role }) => (role === 'not started' ? '-' : name),
+    ROLE: ({ role, set }) => (role === 'follower' || role === 'unknown' ? set : role),
+    INDEX: ({ applied }) => applied,
+    LAG: ({ applied }) => orUnknown(applied, (index) => String(Math.max(0, log.commit - index))),
+    DB: ({ dbBytes }) => size(dbBytes),
+    'IN-USE': ({ dbInUseBytes }) => size(dbInUseBytes),
+    QUOTA: ({ quotaBytes }) => size(quotaBytes),
+    VERSION: ({ version }) => version,
+    ADDRESS: ({ address }) => address || '-',
+    ...(options.wide && {
+      TERM: ({ term }) => term,
+      FSYNC: ({ fsyncP99Ms }) => orUnknown(fsyncP99Ms, formatDuration),
+      UPTIME: ({ uptimeMs }) => orUnknown(uptimeMs || null, formatDuration),
+    }),
+  };
+  return renderColumns(columns, nodes, options, ['INDEX', 'IN-USE', 'VERSION', 'ADDRESS']);
 }
 
 function warningsText(findings: readonly Finding[], { style, width, hints }: ScreenOptions): string {

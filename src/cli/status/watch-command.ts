@@ -1,5 +1,6 @@
 import { type Command, Flags } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
+import { withShownIds } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
 import { pause } from '../../load/index.js';
 import { ClusterCommand } from '../command/cluster-command.js';
@@ -45,7 +46,7 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
     requireLines(this.format, 'the updates of --watch');
     const signal = readerGone();
     const lines = new LineWriter();
-    for await (const view of (await this.connect()).watch(signal)) {
+    for await (const view of this.views(signal)) {
       await lines.write(await (this.format === 'ndjson' ? this.#document(view, render) : this.#screen(view, render)));
       await pause(Number(this.values['interval']), signal);
     }
@@ -61,7 +62,7 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
 
   async #screen(view: ClusterView | RaftctlError, render: Render): Promise<string> {
     const text = view instanceof RaftctlError ? `error: ${escapeControl(view.message)}` : await render(view).text();
-    return process.stdout.isTTY ? `${clearScreen}${text}` : `${text}\n`;
+    return withShownIds(process.stdout.isTTY ? `${clearScreen}${text}` : `${text}\n`);
   }
 
   async #document(view: ClusterView | RaftctlError, render: Render): Promise<string> {

@@ -1,6 +1,8 @@
+import { shownId, withShownIds } from '../../base/wide-ids.js';
 import { describeCuts } from '../../membership/words.js';
 import { type NodeData, nameOf } from '../cluster/cluster-data.js';
-import { configText } from '../cluster/configuration.js';
+import { configText, phaseText } from '../cluster/configuration.js';
+import { withNames } from '../command/node-names.js';
 import type { Assessment } from '../findings/assess.js';
 import { toWhatIfData, verdictText } from '../health/what-if.js';
 import { eventLine } from '../status/events.js';
@@ -26,6 +28,8 @@ const leftAligned = ['NAME', 'ROLE', 'STATE', '', 'FLAGS'];
 /** Columns are dropped in this order until the table fits. */
 const dropOrder = ['DB', 'INFL', 'CPU', 'APPLY', 'RTT', 'MATCH', 'FSYNC'];
 
+const unknownToEtcd = ['STATE', 'INFL', 'RTT', 'APPLY', 'CPU'];
+
 /** Renders a frame that fills the terminal: header, nodes, events or a panel, and the keys. */
 export function topScreen(state: TopState, now: Date, terminal: Terminal): string[] {
   const { width, height, style } = terminal;
@@ -44,7 +48,7 @@ export function topScreen(state: TopState, now: Date, terminal: Terminal): strin
   );
   const lines: Line[] = [...header, ...table, ...gap, ...lower, [footer, 'dim']];
   return lines.slice(0, height).map(([text, color]) => {
-    const visible = escapeControl(text).slice(0, width);
+    const visible = escapeControl(withShownIds(withNames(text, cluster?.view.nodes ?? []))).slice(0, width);
     return color ? style[color](visible) : visible;
   });
 }
@@ -57,9 +61,10 @@ function* headerLines(state: TopState, now: Date, width: number): Iterable<Line>
   const { leader, config, quorum, nodes, change, changeState } = cluster.data;
   const name = `${view.name} ${view.clusterId.slice(0, 8)}`.trim();
   const leads =
-    leader && `term ${leader.term}  leader ${nameOf(leader.id, view)} ${orUnknown(leader.forMs, formatDuration)}`;
+    leader &&
+    `term ${leader.term}  leader ${nameOf(leader.id, view)}${leader.forMs === null ? '' : ` ${formatDuration(leader.forMs)}`}`;
   const color = ({ healthy: 'bold', degraded: 'yellow', unavailable: 'red' } as const)[health];
-  yield [`${name}  ${health}  ${leads ?? 'no leader'}  ${config.phase} @${config.index}  ${clock}`, color];
+  yield [`${name}  ${health}  ${leads ?? 'no leader'}  ${phaseText(config)}  ${clock}`, color];
 
   const elections = events.filter(({ type, ts }) => type === 'leader' && ts && now.getTime() - Date.parse(ts) < dayMs);
   const snapshots = nodes.filter(({ progress }) => progress?.state === 'snapshot');
@@ -67,7 +72,7 @@ function* headerLines(state: TopState, now: Date, width: number): Iterable<Line>
     `${quorumText(quorum.sets)}  margin ${quorum.available ? quorum.tolerates : 'none'}`,
     `warnings ${causes.length}`,
     `${orUnknown(commitRate(state), (rate) => rate.toFixed(rate < 10 ? 1 : 0))} entries/s`,
-    `elections/24h ${elections.length}`,
+    ...(view.etcd ? [] : [`elections/24h ${elections.length}`]),
     ...(snapshots.length > 0 ? [`snapshots ${snapshots.length}`] : []),
   ];
   // Figures that do not fit are left out whole.
@@ -103,6 +108,7 @@ function tableLines(state: TopState, { unicode, width }: Terminal): Line[] {
     columns.set(head, padded);
   }
   const row = (at: number) => [...columns.values()].map((cells) => cells[at]).join('  ');
+  if (state.cluster?.view.etcd) for (const head of unknownToEtcd) columns.delete(head);
   for (const head of dropOrder) if (row(0).length >= width) columns.delete(head);
   const rows = nodes.map((node, at): Line => {
     const text = `${node === selectedNode(state) ? '>' : ' '}${row(at + 1)}`.trimEnd();
@@ -114,8 +120,8 @@ function tableLines(state: TopState, { unicode, width }: Terminal): Line[] {
 function columnsOf(state: TopState, unicode: boolean): Columns<NodeData> {
   const formatted = (value: number | null, format: (value: number) => string) => (value === null ? '-' : format(value));
   return {
-    ID: ({ id }) => id,
-    NAME: ({ name }) => name,
+    ID: ({ id }) => shownId(id),
+    NAME: ({ name, role }) => (role === 'not started' ? '-' : name),
     ROLE: ({ role }) => role,
     STATE: ({ progress }) => progress?.state,
     LAG: ({ role, progress }) => {
@@ -141,7 +147,8 @@ function sparkline(samples: readonly number[], bars: string): string {
   return samples.map((value) => bars[Math.ceil((value / highest) * (bars.length - 1))]).join('');
 }
 
-function eventLines({ events }: TopState, width: number): Line[] {
+function eventLines({ events, cluster }: TopState, width: number): Line[] {
+  if (cluster?.view.etcd) return [['events  etcd keeps no history', 'dim']];
   if (events.length === 0) return [['events  none yet', 'dim']];
   return events.toReversed().flatMap((event, at) => {
     const text = fitSentence(`${at === 0 ? 'events  ' : '        '}${eventLine(event)}`, width, ' '.repeat(10));
@@ -164,8 +171,14 @@ function* nodePanel(node: NodeData): Iterable<string> {
   const [db, free] = [node.dbBytes, node.diskFreeBytes].map((bytes) => orUnknown(bytes, formatBytes));
   const [term, version] = [orUnknown(node.term), orUnknown(node.version)];
   const service = node.drained ? '   drained' : node.electionsPaused ? '   elections paused' : '';
-  yield `node     ${node.id}  ${node.name}  ${node.address}${node.zone === null ? '' : `  zone ${node.zone}`}`;
+  yield `node     ${shownId(node.id)}  ${node.name}  ${node.address}${node.zone === null ? '' : `  zone ${node.zone}`}`;
   yield `role     ${node.role} (${node.set})   term ${term}   version ${version}   up ${uptime}${service}`;
+  if (node.quotaBytes !== undefined) {
+    yield `storage  ${db} of ${orUnknown(node.quotaBytes, formatBytes)}   in use ${orUnknown(node.dbInUseBytes, formatBytes)}`;
+    return yield node.error
+      ? `error    ${node.error.message}`
+      : `log      commit ${orUnknown(node.commit)}   applied ${orUnknown(node.applied)}`;
+  }
   yield `log      ${orUnknown(node.log, logText)}`;
   yield `load     ${loadText(node)}`;
   yield `storage  ${db}   disk free ${free}   snapshot ${node.snapshotIndex ?? '-'}`;

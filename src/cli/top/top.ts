@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { RaftctlError } from '../../base/errors.js';
-import type { Client } from '../../client/index.js';
+import type { Adapter } from '../command/adapter.js';
 import { toEventData } from '../status/events.js';
 import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
 import { isUtf8, type Style } from '../terminal/style.js';
@@ -14,7 +14,7 @@ const sampleMs = 1000;
 const ctrlC = '\u0003';
 
 /** Shows the cluster full screen until `q` or Ctrl-C. Streams deliver all data, so a frame costs no request. */
-export async function runTop(client: Client, style: Style): Promise<undefined> {
+export async function runTop(client: Adapter, watch: Adapter['watch'], style: Style): Promise<undefined> {
   const stop = new AbortController();
   let state = emptyState;
   let drawn = state;
@@ -30,7 +30,7 @@ export async function runTop(client: Client, style: Style): Promise<undefined> {
     draw();
   };
   const followCluster = async () => {
-    for await (const view of client.watch(stop.signal)) state = seeCluster(state, view, new Date());
+    for await (const view of watch(stop.signal)) state = seeCluster(state, view, new Date());
   };
   const followEvents = async () => {
     for await (const event of eventsOf(client, stop.signal)) state = seeEvent(state, toEventData(event));
@@ -54,7 +54,8 @@ export async function runTop(client: Client, style: Style): Promise<undefined> {
 }
 
 /** Recent events, then new ones. If no node serves them, `top` continues without events. */
-async function* eventsOf(client: Client, signal: AbortSignal) {
+async function* eventsOf(client: Adapter, signal: AbortSignal) {
+  if (!client.listEvents || !client.watchEvents) return;
   try {
     const { events } = await client.listEvents({ since: 0, types: [], limit: eventsMax });
     yield* events;

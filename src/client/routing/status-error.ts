@@ -127,7 +127,8 @@ function connectError(details: string, address: string, secured: boolean): Raftc
     return transient('E_CONN_TIMEOUT', `${address} cannot be reached`);
   }
   if (/Protocol error/.test(details)) {
-    return new RaftctlError('E_NOT_RAFTNODE', `${address} is not a raftctl node: it does not speak gRPC`);
+    const hint = address.endsWith(':2380') ? 'etcd serves peers on port 2380, and clients on 2379' : undefined;
+    return new RaftctlError('E_NOT_RAFTNODE', `${address} is not a raftctl node: it does not speak gRPC`, { hint });
   }
   if (secured) {
     // In TLS 1.3 the server verifies the client's certificate after the client has completed the handshake.

@@ -1,0 +1,54 @@
+import { type RaftctlError, usageError } from '../../base/errors.js';
+
+const noHistory = 'etcd keeps no history, so read its log: journalctl -u etcd';
+const noRecord =
+  'etcd keeps no record of changes. To continue one, type it again. To see how far it is: raftctl member list';
+
+/** What to do instead on etcd, by command or topic. */
+const otherTools: Readonly<Record<string, string>> = {
+  audit: noHistory,
+  auth: 'etcdctl user get NAME --detail',
+  bench: 'etcdctl check perf',
+  'check net': 'etcdctl endpoint health --cluster',
+  'check perf': 'etcdctl check perf',
+  'cluster bootstrap': 'start each member with etcd --initial-cluster',
+  'cluster history': noHistory,
+  history: noHistory,
+  'kv cas': 'etcdctl txn',
+  'kv delete': 'etcdctl del KEY',
+  'kv get': 'etcdctl get KEY',
+  'kv list': 'etcdctl get --prefix PREFIX',
+  'kv put': 'etcdctl put KEY VALUE',
+  'leader step-down': 'raftctl leader transfer',
+  log: 'etcd-dump-logs DATA-DIR',
+  'member change abort': noRecord,
+  'member change leave': noRecord,
+  'member change list': noRecord,
+  'member change revert': noRecord,
+  'member change status': noRecord,
+  'member change watch': noRecord,
+  'node drain': 'before you stop the leader: raftctl leader transfer',
+  'node election': 'every voter of etcd may lead. To choose one: raftctl leader transfer NAME',
+  'node list': 'raftctl status -o wide',
+  'node ready': 'etcdctl endpoint health',
+  'node reset': 'after raftctl member remove NAME, delete its data directory',
+  'node show': 'raftctl status -o wide',
+  'node undrain': 'to give the leadership back: raftctl leader transfer NAME',
+  progress: 'raftctl status --watch',
+  propose: 'etcdctl put KEY VALUE',
+  recover: 'etcdutl snapshot restore --help',
+  register: 'etcdctl get, put or txn',
+  'snapshot list': 'look in member/snap of the data directory',
+  'snapshot trigger': 'etcd --snapshot-count sets how often. For a backup: raftctl snapshot save FILE',
+  watch: 'for keys: etcdctl watch; for members: raftctl status --watch',
+};
+
+/** The advice for a command that has no meaning for etcd; undefined for the other commands. */
+export function otherToolFor(command: string): string | undefined {
+  return Object.entries(otherTools).find(([name]) => `${command} `.startsWith(`${name} `))?.[1];
+}
+
+/** The error for a command that needs raftctl's own nodes. */
+export function notForEtcd(command: string, hint = otherToolFor(command) ?? 'etcdctl --help'): RaftctlError {
+  return usageError(`${command} has no meaning for an etcd cluster`, hint);
+}

@@ -1,0 +1,185 @@
+import type { ClusterView } from '../../client/index.js';
+import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { shellWord } from '../terminal/shell.js';
+import { counted } from '../terminal/units.js';
+import { nodeLine, type Rules } from './finding.js';
+
+/** Findings about the members of an etcd cluster, in the order in which they are best mended. */
+export const etcdMemberRules: Rules = {
+  *unavailable({ view, members, data: { leader, quorum } }) {
+    if (leader !== null && quorum.available) return;
+    const voters = members.filter(({ set }) => set === 'voter');
+    const down = voters.filter(({ running }) => !running);
+    const isShort = view.absence?.code === 'E_NO_QUORUM';
+    const { live, needed } = quorum.sets[0] ?? {};
+    const cause = isShort
+      ? `${live} of ${voters.length} voters ${live === 1 ? 'is' : 'are'} reachable, ${needed} are needed`
+      : 'enough voters run, but they have not agreed on a leader';
+    const mayBeCut = leader !== null || down.some(({ error }) => error?.code === 'E_CONN_TIMEOUT');
+    const restore = [
+      ...(mayBeCut ? ['the others may run out of reach: check first with etcdctl endpoint health'] : []),
+      `start ${down.map(({ name }) => name).join(' or ')}`,
+      'gone for good? etcdutl snapshot restore --help',
+    ];
+    yield {
+      id: isShort ? 'no-quorum' : 'no-leader',
+      code: 'W_NO_LEADER',
+      severity: 'acts-now',
+      what: `writes have stopped: ${cause}`,
+      evidence: isShort ? [] : voters.map(nodeLine),
+      next: isShort ? restore : ['raftctl wait leader --timeout 30s', 'check that they reach each other’s peer URLs'],
+      nodes: down.map(({ id }) => id),
+      checks: { ...(leader === null && { leader: 'fail' }), ...(!quorum.available && { quorum: 'fail' }) },
+    };
+  },
+
+  *otherCluster({ view }) {
+    for (const { address, clusterId } of view.strangers) {
+      const what = `${address} belongs to cluster ${clusterId}, not ${view.clusterId}`;
+      const next = [
+        'correct the endpoints',
+        'if it was meant to join, it needs an empty data directory and --initial-cluster-state existing',
+      ];
+      yield { id: 'other-cluster', code: 'W_WRONG_CLUSTER', severity: 'acts-now', what, next };
+    }
+  },
+
+  *swappedPorts({ view }) {
+    const finding = { id: 'ports', code: 'W_PORTS', severity: 'warning' } as const;
+    const evidence = ['by default, etcd serves clients on port 2379 and peers on 2380'];
+    for (const { id, name, clientUrls = [] } of view.nodes) {
+      const peerUrls = peerUrlsOf(id, view);
+      const asPeer = peerUrls.find(
+        (url) => url.endsWith(':2379') || (clientUrls.includes(url) && !url.endsWith(':2380')),
+      );
+      if (asPeer !== undefined) {
+        const next = [
+          `raftctl member update ${id} --address ${shellWord(asPeer.replace(/\d+$/, (port) => (port === '2379' ? '2380' : 'PORT')))}`,
+        ];
+        yield { ...finding, what: `the peer URL of ${name} has a client port: ${asPeer}`, evidence, next, nodes: [id] };
+      }
+      const asClient = clientUrls.find((url) => url.endsWith(':2380'));
+      if (asClient !== undefined) {
+        const next = [`correct --advertise-client-urls of ${name}, and restart it`];
+        yield {
+          ...finding,
+          what: `the client URL of ${name} has a peer port: ${asClient}`,
+          evidence,
+          next,
+          nodes: [id],
+        };
+      }
+      const endpoint = view.etcd?.endpoints.find((url) => peerUrls.includes(url) && !clientUrls.includes(url));
+      if (endpoint !== undefined && clientUrls.length > 0) {
+        const next = [`use ${clientUrls[0]} instead`];
+        yield { ...finding, what: `the endpoint ${endpoint} is the peer URL of ${name}`, next, nodes: [id] };
+      }
+    }
+  },
+
+  *notStarted({ view, members, data: { quorum } }) {
+    for (const { id, set } of members.filter(isNotStarted)) {
+      const { size, needed } = quorum.sets[0] ?? {};
+      const effect =
+        set === 'voter'
+          ? `it counts as a failed voter: the quorum is now ${needed} of ${size}`
+          : 'it does not count for the quorum, but by default etcd allows only one learner';
+      const remove = `raftctl member remove ${id}`;
+      const start = 'start it with --initial-cluster-state existing and an empty data directory';
+      yield {
+        id: 'not-started',
+        code: 'W_NOT_STARTED',
+        severity: set === 'voter' ? 'acts-now' : 'warning',
+        what: `${set} ${id} was added, but has never started`,
+        evidence: [`its peer URL is ${peerUrlsOf(id, view)}`, effect],
+        next: quorum.available ? [remove, `or ${start}`] : [start, `or, when the quorum is back: ${remove}`],
+        nodes: [id],
+        checks: { members: 'warn' },
+      };
+    }
+  },
+
+  *unreachable({ members, data: { quorum } }) {
+    for (const { id, name, running, error } of members.filter((node) => !node.reachable && !isNotStarted(node))) {
+      const finding = { code: 'W_UNREACHABLE', nodes: [id], checks: { members: 'warn' } } as const;
+      const reason = ` (${error?.message ?? 'it was not asked'})`;
+      if (running) {
+        const what = `${name} runs, but does not serve this client${reason}`;
+        const next = [`add a URL that reaches ${name} to the endpoints, or correct its --advertise-client-urls`];
+        yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
+        continue;
+      }
+      const next = [`start ${name}`];
+      if (quorum.available)
+        next.push(
+          `gone for good? raftctl member remove ${id}`,
+          `or: raftctl member replace ${id} --with NAME=PEER-URL`,
+        );
+      yield { ...finding, id: 'unreachable-node', severity: 'acts-now', what: `${name} is unreachable${reason}`, next };
+    }
+  },
+
+  *otherLeader({ view, data: { leader, quorum } }) {
+    if (leader === null || !quorum.available) return;
+    for (const { id, name, leader: named, hardState } of statusesOf(view)) {
+      if (named === leader.id && hardState?.term === leader.term) continue;
+      const own = `${named === 0 ? 'no leader' : `the leader ${nameOf(named, view)}`} in term ${hardState?.term}`;
+      yield {
+        id: 'silent-node',
+        code: 'W_SILENT',
+        severity: 'acts-now',
+        what: `${name} has ${own}, but ${nameOf(leader.id, view)} leads in term ${leader.term}`,
+        next: [
+          `check the network and the peer certificates between ${peerUrlsOf(id, view)} and ${peerUrlsOf(leader.id, view)}`,
+          `has it moved? raftctl member update ${id} --address PEER-URL`,
+        ],
+        nodes: [id],
+        explains: ['W_LAG', 'W_LEARNER_READY'],
+        checks: { members: 'warn' },
+      };
+    }
+  },
+
+  *progress({ members, maxLag, data: { log, leader } }) {
+    for (const { id, name, set, applied } of members) {
+      if (applied === null || leader === null) continue;
+      const finding = {
+        severity: 'warning',
+        evidence: [`it has applied ${applied} of ${log.commit} entries`],
+        nodes: [id],
+      } as const;
+      if (log.commit - applied > maxLag) {
+        const what = `${name} lags ${log.commit - applied} entries`;
+        const next = [`raftctl wait node=${id}:caught-up`];
+        yield { ...finding, id: 'lag', code: 'W_LAG', what, next, checks: { replication: 'warn' } };
+      } else if (set === 'learner') {
+        const what = `the learner ${name} has caught up, and can be promoted`;
+        yield {
+          ...finding,
+          id: 'learner-ready',
+          code: 'W_LEARNER_READY',
+          what,
+          next: [`raftctl member promote ${id}`],
+        };
+      }
+    }
+  },
+
+  /** A missing member or a learner is about to change the number anyway. */
+  *evenVoters({ members, data: { quorum } }) {
+    const count = members.length;
+    if (count % 2 === 1 || members.some(({ running, set }) => !running || set !== 'voter')) return;
+    const what = `${count} voters tolerate ${counted(quorum.toleratesNominal, 'failure')}, no more than ${count - 1} would`;
+    const next = ['raftctl member add NAME=PEER-URL --voter'];
+    if (count > 2) next.push(`or: raftctl member remove ${members.findLast(({ role }) => role !== 'leader')?.id}`);
+    yield { id: 'even-voters', code: 'W_EVEN_VOTERS', severity: 'warning', what, next };
+  },
+};
+
+function isNotStarted({ role }: NodeData): boolean {
+  return role === 'not started';
+}
+
+function peerUrlsOf(id: number, { nodes }: ClusterView): string[] {
+  return nodes.find((node) => node.id === id)?.member?.address.split(',') ?? [];
+}
