@@ -3,6 +3,7 @@ import { shownId, standInFor } from '../base/wide-ids.js';
 import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
+import { viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
 export class EtcdSteps {
@@ -13,6 +14,10 @@ export class EtcdSteps {
     if (leader === undefined) {
       throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
     }
+    // A member that this client cannot reach may still run. The view knows that from the metrics of its peers.
+    const isAnySilent = members.some(({ name, status }) => name !== '' && status === undefined);
+    const nodes = isAnySilent ? (await viewCluster(this.connection)).nodes : [];
+    const isRunning = (id: number) => nodes.some((node) => node.id === id && node.isRunning);
     const statuses = members.flatMap(({ status }) => status ?? []);
     const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
     return {
@@ -26,7 +31,7 @@ export class EtcdSteps {
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
         // A member that is cut off from its peers still answers clients, but knows no leader.
-        isLive: status !== undefined && standInFor(status.leader) === leader.id,
+        isLive: status === undefined ? isRunning(id) : standInFor(status.leader) === leader.id,
         lag: commit - (status?.raftIndex ?? commit),
       })),
     };

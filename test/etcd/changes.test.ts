@@ -9,6 +9,8 @@ vi.setConfig({ maxConcurrency: 6 });
 
 async function setUp({ onTestFinished }: TestContext, options: Parameters<typeof startEtcd>[0] = {}) {
   const etcd = await startEtcd(options, (stop) => onTestFinished(async () => void (await stop())));
+  // A busy machine must not make a member look dead.
+  Object.assign(etcd.env, { RAFTCTL_DIAL_TIMEOUT: '10s', RAFTCTL_TIMEOUT: '30s' });
   const { peerUrl } = await etcd.reserve('new');
   const member = async (line: string, exitCode = 0) => {
     const run = await etcd.raftctl(['member', ...line.split(' ')]);
@@ -81,6 +83,9 @@ describeWithEtcd('changes of the members of etcd', () => {
       const [old, others] = [await etcd.leader(), await etcd.followers()];
       const expectWrites = startWriter(etcd, others[0]!, test);
       const line = `replace ${old} --with new=${peerUrl} --yes`;
+      // Members that the command cannot reach are not taken for dead.
+      const { stdout } = await member(`${line} --dry-run --no-discover -e ${etcd.member(others[0]!).clientUrl}`);
+      expect(stdout).toContain(`3  move the leadership, then remove ${old}`);
       const { child, flags } = await untilWaiting(etcd, line);
       child.kill('SIGKILL');
       await etcd.restart('new', flags);

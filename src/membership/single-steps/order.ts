@@ -9,7 +9,7 @@ export interface StepFacts {
   readonly target: TargetSets;
   /** The members that respond. */
   readonly live: ReadonlySet<number>;
-  /** 0 if there is none. */
+  /** 0 without a leader. */
   readonly leader: number;
   /** New members that take the address or the name of an old member, which must leave first. */
   readonly reuses: readonly { readonly id: number; readonly old: number }[];
