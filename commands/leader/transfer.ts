@@ -3,6 +3,8 @@ import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag } from '../../src/cli/command/flags.js';
 import { transferOutput } from '../../src/cli/node/leading.js';
+import { confirm } from '../../src/cli/terminal/confirm.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';
@@ -16,6 +18,7 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
   static override flags = {
     auto: Flags.boolean({ description: 'let the leader choose; this is the default' }),
     'max-lag': numberFlag({ description: 'most entries that the new leader may lag' }),
+    yes: Flags.boolean({ char: 'y', description: 'do not ask; only an etcd cluster needs this' }),
   };
   static override kind = 'Transfer';
   static override mutating = true;
@@ -24,8 +27,18 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
     const { id } = this.args;
     if (id !== undefined && this.flags.auto)
       throw usageError(`--auto lets the leader choose, and ${id} is a choice`, 'leave one out');
-    const response = await (await this.connect()).transferLeader(id, this.flags['max-lag']);
+    const cluster = await this.adapter();
+    const view = cluster.confirmsChanges && (await this.view());
+    const nameOf = (wanted?: number) => {
+      const name = view?.nodes.find((node) => node.id === wanted)?.name;
+      return name && escapeControl(name);
+    };
+    if (view) {
+      this.progress(await this.clusterLine(view.clusterId));
+      if (!this.flags.yes) await confirm(`Move the leadership to ${nameOf(id) ?? 'another voter'}?`);
+    }
+    const response = await cluster.transferLeader(id, this.flags['max-lag']);
     if (response.unchanged) this.caution({ code: 'W_UNCHANGED', message: `node ${response.to} leads already` });
-    return transferOutput(response);
+    return transferOutput(response, nameOf(response.to));
   }
 }

@@ -2,12 +2,13 @@ import { Args, Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
-import { refuseTerminal, saveSnapshotFile, snapshotFileLine, streamSnapshot } from '../../src/cli/snapshot/save.js';
+import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
+import { refuseTerminal, saveSnapshotFile, snapshotFileLine, streamSnapshot, withProgress } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';
   static override description =
-    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader.';
+    'The snapshot contains every write that was acknowledged before the call. You get a complete, verified file, or none. With - as the file, it streams to stdout and prints the result on stderr; check the exit code. --stale also works without a leader. For etcd, the file is the one that etcdctl would save.';
   static override examples = [
     'raftctl snapshot save "prod-$(date +%F).snap"',
     'raftctl snapshot save prod.snap --overwrite --reason nightly',
@@ -34,12 +35,11 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     } else {
       await refuseToOverwrite(file, overwrite);
     }
-    const { SnapshotDecoder, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
-    const client = await this.connect();
-    const parts = await client.saveSnapshot(stale, reason, from);
+    const sent = await (await this.adapter()).saveSnapshot(stale, reason, from);
+    const parts = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
     const saved = isStreamed
-      ? await streamSnapshot(process.stdout, parts, new SnapshotDecoder())
-      : await saveSnapshotFile(file, parts, verifySnapshotFile);
+      ? await streamSnapshot(process.stdout, parts)
+      : await saveSnapshotFile(file, parts, checkSnapshotFile);
     const data = { ...saved, stale };
     return { data, text: snapshotFileLine(data, 'saved and verified'), paths: isStreamed ? [] : [file] };
   }

@@ -1,11 +1,13 @@
+import { stat } from 'node:fs/promises';
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
 import { fileSha256, type SnapshotFileData, snapshotFileLine } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override summary = 'verify snapshot files';
   static override description =
-    'Checks every checksum, and the order of the records. Exits with 14 at the first damaged or truncated file. Needs no cluster.';
+    'Checks every checksum, and the order of the records. Exits with 14 at the first damaged or truncated file. Needs no cluster. A snapshot of etcd is checked against the SHA-256 at its end.';
   static override examples = [
     'raftctl snapshot verify prod.snap',
     'raftctl snapshot verify prod-*.snap -q',
@@ -15,11 +17,10 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override kind = 'SnapshotFileList';
 
   async execute() {
-    const { verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const files: SnapshotFileData[] = [];
     for (const path of this.args.files) {
-      const { info } = await verifySnapshotFile(path);
-      const { index, term, bytes } = info;
+      const { index, term } = (await checkSnapshotFile(path)).info;
+      const { size: bytes } = await stat(path);
       files.push({ path, index, term, bytes, sha256: await fileSha256(path), verified: true, stale: null });
     }
     const text = files.map((file) => snapshotFileLine(file, 'verified')).join('\n');

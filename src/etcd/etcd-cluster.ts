@@ -5,6 +5,9 @@ import { ListMembersResponse } from '../gen/raftctl/v1/member.js';
 import type { EtcdOptions } from './channel.js';
 import { EtcdConnection } from './connection.js';
 import { orError } from './errors.js';
+import { EtcdDatabases } from './maintenance/databases.js';
+import { awaitStateHash, beginStateHash, snapshotParts } from './maintenance/state.js';
+import { transferLeader } from './maintenance/transfer.js';
 import { EtcdSteps } from './single-steps.js';
 import { viewCluster } from './view.js';
 
@@ -14,6 +17,7 @@ const pollMs = 500;
 /** An etcd cluster, as the commands see it. The interface `Adapter` of the command line describes the methods. */
 export class EtcdCluster {
   readonly recovery = 'etcdutl snapshot restore --help';
+  readonly confirmsChanges = true;
   readonly #connection: EtcdConnection;
 
   constructor(options: EtcdOptions) {
@@ -55,6 +59,26 @@ export class EtcdCluster {
 
   get singleSteps(): EtcdSteps {
     return new EtcdSteps(this.#connection);
+  }
+
+  transferLeader(target?: number, maxLag?: number) {
+    return transferLeader(this.#connection, target, maxLag);
+  }
+
+  async saveSnapshot(stale: boolean, _reason: string, id?: number) {
+    return snapshotParts(this.#connection, stale, id);
+  }
+
+  beginStateHash(at: number, bytesPerSecond: number) {
+    return beginStateHash(this.#connection, at, bytesPerSecond);
+  }
+
+  awaitStateHash(id: number, revision: number, deadlineMs: number) {
+    return awaitStateHash(this.#connection, id, revision, deadlineMs);
+  }
+
+  get databases(): EtcdDatabases {
+    return new EtcdDatabases(this.#connection);
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import type { StateHash } from '../../src/cli/command/adapter.js';
 import { toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
 import { GetStateHashResponse, StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
 
@@ -7,7 +8,7 @@ const done = (nodeId: number, hash: string) =>
   GetStateHashResponse.fromPartial({ nodeId, hash, phase: StateHashPhase.DONE, records: 3, bytes: 2048 });
 const waiting = GetStateHashResponse.fromPartial({ nodeId: 3, phase: StateHashPhase.WAITING, appliedIndex: 40 });
 const away = new RaftctlError('E_CONN_REFUSED', '10.0.0.3:7400 refused the connection');
-const compare = (leader: number, ...answers: (GetStateHashResponse | RaftctlError)[]) =>
+const compare = (leader: number, ...answers: (StateHash | RaftctlError)[]) =>
   toVerifyData(50, leader, new Map(answers.map((answer, at) => [at + 1, answer])));
 
 describe('comparing the states of nodes', () => {
@@ -27,6 +28,12 @@ describe('comparing the states of nodes', () => {
       exitCode: 14,
       message: 'the state of node 2 differs from that of node 1,4 at index 50',
     });
+  });
+
+  test('does not compare hashes of histories that were compacted differently', () => {
+    const hashed = (hash: string, compactedTo: number) => ({ phase: StateHashPhase.DONE, hash, compactedTo });
+    const data = compare(1, hashed('aa', 40), hashed('bb', 30), hashed('bb', 30));
+    expect(data.nodes.map(({ ok }) => ok)).toEqual([null, true, true]);
   });
 
   test('lets the leader break a tie', () => {

@@ -231,6 +231,11 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     }
   }
 
+  /** Names the cluster before a change, and says where its endpoints came from. */
+  protected async clusterLine(clusterId: string): Promise<string> {
+    return escapeControl(`cluster ${clusterId} (from ${(await this.chosenCluster()).source})`);
+  }
+
   /** Asks one node, by id or address, for its own status. */
   protected async ownView(node: number | string): Promise<NodeStatus> {
     const client = await this.connect();

@@ -35,6 +35,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'cluster bootstrap': 'ClusterService/Bootstrap',
   'cluster health': 'ClusterService/GetStatus',
   'cluster history': 'HistoryService/ListEvents',
+  'cluster maintain': 'ClusterService/GetStatus',
   'cluster verify': 'ClusterService/BeginStateHash',
   completion: undefined,
   doctor: 'ClusterService/GetStatus',

@@ -3,17 +3,18 @@ import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { RaftctlError } from '../../base/errors.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
-import type { SnapshotDecoder } from '../../daemon/offline/snapshot-files.js';
 import { reasonOf } from '../files/read-file.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
 import { formatBytes } from '../terminal/units.js';
+import { type Checked, checkFor, type SnapshotCheck } from './check.js';
 
 /** `data` of `snapshot save` and `snapshot verify`. */
 export interface SnapshotFileData {
   /** `-` for standard output. */
   readonly path: string;
-  readonly index: number;
-  readonly term: number;
+  /** Index and term are null for a snapshot of etcd. */
+  readonly index: number | null;
+  readonly term: number | null;
   readonly bytes: number;
   readonly sha256: string;
   readonly verified: boolean;
@@ -25,7 +26,7 @@ export interface SnapshotFileData {
 export function saveSnapshotFile(
   path: string,
   parts: AsyncIterable<SaveSnapshotResponse>,
-  verify: (partial: string) => Promise<{ readonly info: Pick<SnapshotInfo, 'index' | 'term'> }>,
+  verify: (partial: string) => Promise<Checked>,
 ): Promise<Omit<SnapshotFileData, 'stale'>> {
   return writeWholeFile(path, 0o600, async (file, partial) => {
     const { bytes, sha256 } = await writeParts(parts, (chunk) => file.appendFile(chunk));
@@ -34,20 +35,39 @@ export function saveSnapshotFile(
   });
 }
 
-/** Streams a snapshot. `arriving` verifies each chunk first, so nothing is written after damage is found. */
+/** Streams a snapshot. Each chunk is checked first, so nothing is written after damage is found. */
 export async function streamSnapshot(
   out: Writable,
   parts: AsyncIterable<SaveSnapshotResponse>,
-  arriving: SnapshotDecoder,
 ) {
+  let check: SnapshotCheck | undefined;
   const { bytes, sha256 } = await writeParts(parts, async (chunk) => {
-    arriving.push(chunk);
+    check ??= await checkFor(chunk);
+    check.push(chunk);
     await new Promise<void>((resolve, reject) => {
       out.write(chunk, (error) => (error ? reject(error) : resolve()));
     });
   });
-  const { index, term } = arriving.end().info;
+  if (check === undefined) throw new RaftctlError('E_CORRUPT', 'the node sent an empty snapshot');
+  const { index, term } = check.end().info;
   return { path: standardOutput, index, term, bytes, sha256, verified: true };
+}
+
+const progressMs = 2000;
+
+/** Passes the parts on, and reports every two seconds how much has arrived. */
+export async function* withProgress(parts: AsyncIterable<SaveSnapshotResponse>, report: (line: string) => void) {
+  let [bytes, total] = [0, 0];
+  const timer = setInterval(() => total && report(`received ${formatBytes(bytes)} of ${formatBytes(total)}`), progressMs);
+  try {
+    for await (const response of parts) {
+      if (response.part?.$case === 'snapshot') total = response.part.value.bytes;
+      else bytes += response.part?.value.length ?? 0;
+      yield response;
+    }
+  } finally {
+    clearInterval(timer);
+  }
 }
 
 /** @throws RaftctlError E_USAGE if binary data would go to a terminal */
@@ -95,5 +115,6 @@ export async function fileSha256(path: string): Promise<string> {
 /** A snapshot file in one line. */
 export function snapshotFileLine({ path, index, term, bytes, sha256, stale }: SnapshotFileData, done: string): string {
   const note = stale === true ? '  stale: newer writes may be missing' : '';
-  return `${done}  ${path}  ${formatBytes(bytes)}  index ${index}  term ${term}  sha256 ${sha256}${note}`;
+  const position = index === null ? '' : `  index ${index}  term ${term}`;
+  return `${done}  ${path}  ${formatBytes(bytes)}${position}  sha256 ${sha256}${note}`;
 }

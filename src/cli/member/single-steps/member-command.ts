@@ -81,7 +81,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
       });
     }
     if (changed) {
-      const lines = [await this.#clusterText(roster), `  peer URL of ${name || id}`, `  ${peerUrls} -> ${address}`];
+      const lines = [await this.clusterLine(roster.clusterId), `  peer URL of ${name || id}`, `  ${peerUrls} -> ${address}`];
       if (isLive) this.caution({ code: 'W_LIVE', message: `${name} is running, and must listen at the new URL` });
       await this.#confirm(lines.map(escapeControl).join('\n'), roster, this.#settings.reason);
       await cluster.setPeerUrl(id, address);
@@ -154,15 +154,11 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
     this.requireReason(reason);
     if (this.#flags.yes) return this.progress(text);
     process.stderr.write(`${text}\n`);
-    await confirm(`Change ${await this.#clusterText(cluster)}?`);
-  }
-
-  async #clusterText({ clusterId }: Pick<Roster, 'clusterId'>): Promise<string> {
-    return escapeControl(`cluster ${clusterId} (from ${(await this.chosenCluster()).source})`);
+    await confirm(`Change ${await this.clusterLine(cluster.clusterId)}?`);
   }
 
   async #planText(plan: StepPlan): Promise<string> {
-    return stepPlanText(plan, await this.#clusterText(plan), this.tableOptions, this.style);
+    return stepPlanText(plan, await this.clusterLine(plan.clusterId), this.tableOptions, this.style);
   }
 
   get #flags(): ChangeFlagValues {

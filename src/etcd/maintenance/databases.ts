@@ -1,0 +1,50 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RaftctlError } from '../../base/errors.js';
+import { AlarmAction, AlarmRequest, AlarmType, KVService, MaintenanceService } from '../../gen/etcdserverpb/etcd.js';
+import type { EtcdConnection } from '../connection.js';
+import { orError } from '../errors.js';
+import { isCompacted, readBarrier } from './state.js';
+
+const pollMs = 200;
+
+/** The calls of `cluster maintain`. The interface `Databases` of the command line describes them. */
+export class EtcdDatabases {
+  constructor(private readonly connection: EtcdConnection) {}
+
+  async inspect() {
+    // A CORRUPT alarm fails this read, so nothing rewrites the evidence.
+    const { revision } = await readBarrier(this.connection, 'leader');
+    return { revision, isFull: (await this.#spaceAlarms()).length > 0 };
+  }
+
+  async compact(id: number, revision: number, timeoutMs: number): Promise<void> {
+    // The first call compacts all members. Later ones are refused, but only after their receiver has finished.
+    const result = await orError(this.connection.call(id, KVService.compact, { revision, physical: true }, timeoutMs));
+    if (result instanceof RaftctlError && !isCompacted(result)) throw result;
+  }
+
+  async defragment(id: number, timeoutMs: number): Promise<void> {
+    await this.connection.call(id, MaintenanceService.defragment, {}, timeoutMs);
+  }
+
+  async awaitServing(id: number, timeoutMs: number): Promise<void> {
+    for (const deadlineMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
+      const result = await orError(readBarrier(this.connection, id));
+      if (!(result instanceof RaftctlError)) return;
+      const isBusy = ['E_CONN_TIMEOUT', 'E_NO_LEADER', 'E_OVERLOADED'].includes(result.code);
+      if (!isBusy || performance.now() >= deadlineMs) throw result;
+    }
+  }
+
+  async clearSpaceAlarms(): Promise<void> {
+    for (const alarm of await this.#spaceAlarms()) {
+      await this.connection.call('voter', MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE });
+    }
+  }
+
+  /** Includes the alarms of members that have been removed. They still stop all writes. */
+  async #spaceAlarms() {
+    const { alarms } = await this.connection.call('voter', MaintenanceService.alarm, AlarmRequest.create());
+    return alarms.filter(({ alarm }) => alarm === AlarmType.NOSPACE);
+  }
+}

@@ -1,0 +1,86 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { standInFor } from '../../base/wide-ids.js';
+import { KVService, MaintenanceService, RangeRequest } from '../../gen/etcdserverpb/etcd.js';
+import { SnapshotInfo, StateHashPhase } from '../../gen/raftctl/v1/cluster.js';
+import type { SaveSnapshotResponse } from '../../gen/raftctl/v1/snapshot.js';
+import type { EtcdConnection, Receiver } from '../connection.js';
+import { orError } from '../errors.js';
+import { newestVoter } from './transfer.js';
+
+const sha256Bytes = 32;
+const pollMs = 200;
+
+/** A linearizable read. It proves that a voter has a quorum, and has applied every acknowledged write. */
+export async function readBarrier(connection: EtcdConnection, to: Receiver) {
+  const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
+  const response = await orError(connection.call(to, KVService.range, request));
+  if (response instanceof RaftctlError) throw response.with({ changed: 'no' });
+  return { id: standInFor(response.header?.memberId ?? '0'), revision: response.header?.revision ?? 0 };
+}
+
+/**
+ * Streams the size of a snapshot, and then the file that etcdctl would save: the database and its SHA-256.
+ * @param stale skip the quorum check. etcd makes none, and serves old data from a member that is cut off.
+ */
+export async function* snapshotParts(
+  connection: EtcdConnection,
+  stale: boolean,
+  id?: number,
+): AsyncGenerator<SaveSnapshotResponse> {
+  const source = stale
+    ? { id: id ?? newestVoter((await connection.survey()).members)?.id }
+    : await orError(readBarrier(connection, id ?? 'voter'));
+  if (source instanceof RaftctlError) {
+    const needsQuorum = ['E_NO_LEADER', 'E_CONN_TIMEOUT'].includes(source.code);
+    throw needsQuorum ? source.with({ hint: 'without a quorum, add --stale; recent writes may be missing' }) : source;
+  }
+  let isFirst = true;
+  for await (const response of connection.stream(source.id ?? 'voter', MaintenanceService.snapshot, {})) {
+    const bytes = response.blob.length + response.remainingBytes + sha256Bytes;
+    if (isFirst) yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes }) } };
+    isFirst = false;
+    yield { part: { $case: 'chunk', value: response.blob } };
+  }
+}
+
+/** Chooses the revision at which members are compared. It reads no key, because a CORRUPT alarm stops all reads. */
+export async function beginStateHash(connection: EtcdConnection, at: number, bytesPerSecond: number) {
+  if (at !== 0 || bytesPerSecond !== 0) {
+    throw usageError('etcd is compared at its current revision, at full speed', 'leave out --at and --rate');
+  }
+  const { header } = await connection.call('voter', MaintenanceService.status, {});
+  return { index: header?.revision ?? 0, unit: 'revision' };
+}
+
+/** A member's hash of all keys up to a revision. Waits for a lagging member until `performance.now()` is the deadline. */
+export async function awaitStateHash(connection: EtcdConnection, id: number, revision: number, deadlineMs: number) {
+  const { raftIndex: commit } = await connection.call('voter', MaintenanceService.status, {});
+  const hashAt = (at: number) => {
+    const timeoutMs = Math.max(deadlineMs - performance.now(), connection.options.timeoutMs);
+    return connection.call(id, MaintenanceService.hashKv, { revision: at }, timeoutMs);
+  };
+  const { DONE, MISSED, WAITING } = StateHashPhase;
+  for (; ; await sleep(pollMs)) {
+    const { header, raftAppliedIndex, isLearner } = await connection.call(id, MaintenanceService.status, {});
+    if (isLearner) return { phase: MISSED, hash: '', reason: 'etcd does not hash a learner' };
+    let answer = await orError(hashAt(revision));
+    if (answer instanceof RaftctlError && isCompacted(answer)) {
+      // Older versions refuse the revision of the last compaction, unless it is asked for as 0, the current one.
+      answer = await hashAt(0);
+      if (answer.header?.revision !== revision) return { phase: MISSED, hash: '', reason: 'was compacted; try again' };
+    }
+    if (!(answer instanceof RaftctlError)) {
+      return { phase: DONE, hash: String(answer.hash), compactedTo: answer.compactRevision };
+    }
+    if (!answer.message.includes('future revision')) throw answer;
+    // It has applied the entries that made the revision, so it has lost writes.
+    if (raftAppliedIndex >= commit) return { phase: DONE, hash: `ends at revision ${header?.revision}` };
+    if (performance.now() >= deadlineMs) return { phase: WAITING, hash: '', appliedIndex: header?.revision ?? 0 };
+  }
+}
+
+/** Whether etcd refused a revision as too old. */
+export function isCompacted({ message }: RaftctlError): boolean {
+  return message.includes('has been compacted');
+}

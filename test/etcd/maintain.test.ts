@@ -1,0 +1,84 @@
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { expect, test } from 'vitest';
+import { describeWithEtcd, startEtcd } from './cluster.js';
+
+interface Maintenance {
+  readonly steps: readonly { readonly action: string; readonly name?: string }[];
+  readonly members: readonly { readonly beforeBytes: number; readonly afterBytes: number }[];
+}
+
+const quotaBytes = 16 * 1024 * 1024;
+const maintain = ['cluster', 'maintain'];
+const succeeded = { exitCode: 0 };
+
+describeWithEtcd('cluster maintain', () => {
+  test('makes a full cluster take writes again, but only after a confirmation', async () => {
+    const cluster = await startEtcd({ quotaBytes, tls: true, password: 'secret' });
+    await cluster.etcdctl(['put', 'colour', 'green']);
+    await cluster.fill();
+    const leader = await cluster.leader();
+
+    const { steps } = (await cluster.raftctl<Maintenance>([...maintain, '--dry-run', '--json'])).data;
+    const order = steps.map(({ action, name = action }) => name);
+    expect(order).toEqual(['compact', ...(await cluster.followers()), leader, 'clear-alarm']);
+    const unconfirmed = await cluster.raftctl(maintain);
+    expect(unconfirmed).toMatchObject({ exitCode: 11, stderr: expect.stringContaining('ETCDCTL_ENDPOINTS') });
+    expect(await cluster.etcdctl(['get', 'colour', '--rev=2'])).toContain('green');
+
+    const { members } = (await cluster.raftctl<Maintenance>([...maintain, '--yes', '--json'])).data;
+    expect(members.filter(({ beforeBytes, afterBytes }) => afterBytes < beforeBytes / 4)).toHaveLength(3);
+    expect(await cluster.leader()).not.toBe(leader);
+    expect(await cluster.etcdctl(['alarm', 'list'])).toBe('');
+    expect(await cluster.raftctl(['cluster', 'verify'])).toMatchObject(succeeded);
+    expect(await cluster.etcdctl(['put', 'colour', 'blue', '--prev-kv'])).toContain('green');
+  });
+
+  test('keeps the alarm while keys fill the quota, and can be killed at each step', async () => {
+    const cluster = await startEtcd({ quotaBytes });
+    await cluster.fill((count) => `key/${count}`);
+    // The alarm came with some free pages left, so lower the quota to below the size of the keys.
+    await cluster.restart('infra3', [`--quota-backend-bytes=${quotaBytes / 4}`]);
+    expect((await cluster.raftctl([...maintain, '--yes'])).stderr).toMatch(/NOSPACE stays: infra\d still uses/);
+    expect(await cluster.etcdctl(['alarm', 'list'])).toContain('NOSPACE');
+
+    await cluster.etcdctl(['del', '--prefix', 'key/']);
+    for (const step of [1, 2, 3, 4]) {
+      const command = cluster.startRaftctl([...maintain, '--yes']);
+      createInterface(command.stderr!).on('line', (line) => line.startsWith(`[${step}/`) && command.kill('SIGKILL'));
+      await once(command, 'exit');
+    }
+    expect(await cluster.raftctl([...maintain, '--yes'])).toMatchObject(succeeded);
+    await cluster.etcdctl(['put', 'colour', 'green']);
+  });
+
+  test('with a dead member needs --force or an alarm, and keeps the alarm until the member is back', async () => {
+    const cluster = await startEtcd({ quotaBytes });
+    const [dead = ''] = await cluster.followers();
+    await cluster.kill(dead);
+    const refused = await cluster.raftctl([...maintain, '--yes']);
+    expect(refused).toMatchObject({ exitCode: 9, stdout: expect.stringContaining(`${dead} is skipped`) });
+    expect(await cluster.raftctl([...maintain, '--yes', '--force'])).toMatchObject(succeeded);
+
+    await cluster.fill();
+    expect((await cluster.raftctl([...maintain, '--yes'])).stderr).toContain(`NOSPACE stays: ${dead} does not answer`);
+    await cluster.restart(dead);
+    expect(await cluster.raftctl([...maintain, '--yes'])).toMatchObject(succeeded);
+    await cluster.etcdctl(['put', 'colour', 'green']);
+  });
+
+  test('keeps the history that it is told to, on one voter with a learner', async () => {
+    const cluster = await startEtcd({ members: 1 });
+    const { peerUrl } = await cluster.reserve('infra2');
+    await cluster.etcdctl(['member', 'add', 'infra2', '--learner', '--peer-urls', peerUrl]);
+    await cluster.join('infra2');
+    for (const value of ['two', 'three', 'four']) await cluster.etcdctl(['put', 'key', value]);
+
+    const run = await cluster.raftctl([...maintain, '--yes', '--no-compact']);
+    expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('infra2 is skipped') });
+    expect(await cluster.etcdctl(['get', 'key', '--rev=2'])).toContain('two');
+    expect(await cluster.raftctl([...maintain, '--yes', '--keep-revisions', '1'])).toMatchObject(succeeded);
+    expect(await cluster.etcdctl(['get', 'key', '--rev=3'])).toContain('three');
+    await expect(cluster.etcdctl(['get', 'key', '--rev=2'])).rejects.toThrow('compacted');
+  });
+});
