@@ -24,11 +24,19 @@ systemctl() {
       flock --no-fork running $command >>node.log 2>&1 &
       echo $! >pid
       ;;
+    'start etcd')
+      flock --no-fork running etcd $(<etc/etcd.flags) >>node.log 2>&1 &
+      echo $! >pid
+      ;;
+    'stop etcd') kill -9 "$(<pid)" && flock running true ;;
     'stop raftnode') flock -n running true || { kill "$(<pid)" && flock running true; } ;;
     'restart raftnode') systemctl stop raftnode && systemctl start raftnode ;;
     *) echo "machines.sh does not know: systemctl $*" && return 1 ;;
   esac
 }
+
+# etcd 3.4 has these commands in etcdctl.
+command -v etcdutl >/dev/null || etcdutl() { etcdctl "$@"; }
 
 # The remaining functions are for settings.ts.
 
@@ -54,6 +62,23 @@ spares() {
     ssh "n$id" systemctl start raftnode
   done
 }
+
+# etcd_member N new|existing N…: starts etcd on the machine infraN, in a cluster of the listed members.
+etcd_member() {
+  local id peers= url=http://10.0.0.$1
+  for id in "${@:3}"; do peers+=,infra$id=http://10.0.0.$id:2380; done
+  machines "infra$1"
+  echo --name "infra$1" --data-dir /var/lib/etcd --quota-backend-bytes $((16 << 20)) \
+    --{listen,advertise}-client-urls="$url:2379" --{listen,initial-advertise}-peer-urls="$url:2380" \
+    --initial-cluster "${peers#,}" --initial-cluster-state "$2" | ssh "infra$1" 'cat >/etc/etcd.flags'
+  ssh "infra$1" systemctl start etcd
+}
+
+# etcd_id N: the id of the member on the machine infraN. Fails if there is none.
+etcd_id() { etcdctl member list | grep -F "//10.0.0.$1:" | cut -d, -f1; }
+
+# etcd_joins N OTHERS…: starts a member in the background, as soon as it has been added.
+etcd_joins() { { eventually etcd_id "$1" && etcd_member "$1" existing "$@"; } >/dev/null 2>&1 & }
 
 # nodes start|stop HOST…
 nodes() { for host in "${@:2}"; do ssh "$host" systemctl "$1" raftnode; done; }

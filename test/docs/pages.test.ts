@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { describeWithEtcd } from '../etcd/cluster.js';
 import { checkout } from '../tidy/source-tree.js';
 import { settings } from './settings.js';
 import { examplesIn, stepsOf } from './shell-examples.js';
@@ -9,10 +10,15 @@ import { typeSteps } from './site.js';
 const names = readdirSync(join(checkout, 'docs')).filter((name) => name.endsWith('.md'));
 const pages = ['README.md', ...names.map((name) => `docs/${name}`)];
 
-// Much of a page's time is spent waiting for elections, so two run at once.
-test.concurrent.each(pages.filter((page) => stepsOf(page).length > 0))('the examples of %s work', async (page) => {
-  await typeSteps(stepsOf(page));
-});
+function testExamples(some: readonly string[]): void {
+  // Much of a page's time is spent waiting for elections, so two run at once.
+  test.concurrent.each(some.filter((page) => stepsOf(page).length > 0))('the examples of %s work', async (page) => {
+    await typeSteps(stepsOf(page));
+  });
+}
+
+testExamples(pages.filter((page) => !settings[page]?.needsEtcd));
+describeWithEtcd('on etcd', () => testExamples(pages.filter((page) => settings[page]?.needsEtcd)));
 
 test('the index links to every page, and every setting has a page', () => {
   const index = readFileSync(join(checkout, 'docs/README.md'), 'utf8');

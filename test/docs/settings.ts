@@ -2,6 +2,8 @@
 export interface Setting {
   /** The page whose examples run first, or null for none. The default, docs/install.md, gives three nodes with TLS. */
   readonly follows?: string | null;
+  /** The page is skipped if etcd is not installed. */
+  readonly needsEtcd?: true;
   /** Shell code that creates the situation that the page begins with. */
   readonly given?: string;
   /** Shell code for steps that the page gives in prose. It runs before the first example that contains the key. */
@@ -22,13 +24,36 @@ export const settings: Readonly<Record<string, Setting>> = {
   'README.md': {
     follows: null,
     before: { bootstrap: 'listening 127.0.0.1:750{1,2,3}', '--dry-run': sparesJoined, 'kill ': members('1 2 3') },
-    excused: { 'npm start': 'playground.test.ts runs the playground', 'npm test': 'it would run the tests again' },
+    excused: {
+      'etcdctl ': 'it needs etcd',
+      ETCDCTL_: 'docs/etcd.md runs it on etcd',
+      'npm start': 'playground.test.ts runs the playground',
+      'npm test': 'it would run the tests again',
+    },
   },
   'docs/install.md': {
     follows: null,
     given: 'machines n1 n2 n3',
     before: { bootstrap: 'listening 10.0.0.{1,2,3}:7400' },
     excused: { 'npm install -g': 'it needs root and a registry; `npm run verify` checks the content of the package' },
+  },
+  'docs/etcd.md': {
+    follows: null,
+    needsEtcd: true,
+    given: 'for id in 1 2 3; do etcd_member $id new 1 2 3; done',
+    before: {
+      'raftctl status': 'eventually etcdctl put answer 42; eventually raftctl leader transfer infra1 --yes',
+      'raftctl doctor': 'crash infra2',
+      'member replace': 'etcd_joins 4 1 3',
+      'member add': 'etcd_joins 5 1 3 4',
+      '# not started': 'eventually etcdctl member add infra6 --peer-urls http://10.0.0.6:2380; id=$(etcd_id 6)',
+      'member list': 'etcdctl member update $(etcd_id 5) --peer-urls http://10.0.0.5:2379',
+      maintain: `etcdctl member list | grep 10.0.0.5:2380; eventually etcdctl member remove $(etcd_id 5)
+        while printf %1000000s | etcdctl put filler; do :; done`,
+      '--no-compact': 'etcdctl put answer 43',
+      '# no quorum': 'crash infra3 infra4',
+    },
+    check: "prints 'answer 43' etcdctl get answer",
   },
   'docs/members.md': { given: `spares 4 5; ${sparesJoined}`, check: members('1 3 4 5') },
   'docs/replace-a-node.md': {

@@ -1,0 +1,35 @@
+import { expect, test, vi } from 'vitest';
+import ClusterMaintain from '../../commands/cluster/maintain.js';
+import { RaftctlError } from '../../src/base/errors.js';
+import { runMaintenance } from '../../src/cli/health/maintain.js';
+import { afterThisTest } from '../clean-up.js';
+import { startTrio } from '../client/fake-node.js';
+import { runCommand } from './run-command.js';
+
+test("cluster maintain has nothing to do on raftctl's own nodes, and does not ask", async () => {
+  const nodes = await startTrio();
+  afterThisTest(() => Promise.all(nodes.map((node) => node.stop())));
+  const run = await runCommand(ClusterMaintain, ['-e', nodes[0].address]);
+  expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing to do') });
+});
+
+test('cluster maintain defragments no further member after one has died', async () => {
+  const defragmented: number[] = [];
+  const steps = [1, 2, 3].map((id) => ({ action: 'defragment', id, name: `n${id}`, handsOver: id === 3 }) as const);
+  const run = runMaintenance(steps, {
+    cluster: { view: vi.fn().mockResolvedValue({ ledBy: { id: 3 } }), transferLeader: vi.fn() },
+    databases: {
+      inspect: vi.fn(),
+      compact: vi.fn(),
+      clearSpaceAlarms: vi.fn(),
+      defragment: async (id) => void defragmented.push(id),
+      async awaitServing(id) {
+        if (defragmented.includes(id)) throw new RaftctlError('E_CONN_REFUSED', 'it is down');
+      },
+    },
+    timeoutMs: 1000,
+    progress: () => {},
+  });
+  await expect(run).rejects.toMatchObject({ code: 'E_CONN_REFUSED', facts: [expect.stringContaining('step 1 of 3')] });
+  expect(defragmented).toEqual([1]);
+});
