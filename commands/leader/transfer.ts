@@ -2,9 +2,9 @@ import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag } from '../../src/cli/command/flags.js';
+import { withNames } from '../../src/cli/command/node-names.js';
 import { transferOutput } from '../../src/cli/node/leading.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
-import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer> {
   static override summary = 'move the leadership to another voter';
@@ -29,16 +29,13 @@ export default class LeaderTransfer extends ClusterCommand<typeof LeaderTransfer
       throw usageError(`--auto lets the leader choose, and ${id} is a choice`, 'leave one out');
     const cluster = await this.adapter();
     const view = cluster.confirmsChanges && (await this.view());
-    const nameOf = (wanted?: number) => {
-      const name = view?.nodes.find((node) => node.id === wanted)?.name;
-      return name && escapeControl(name);
-    };
+    const nameOf = (node: number) => withNames(String(node), view?.nodes ?? []);
     if (view) {
       this.progress(await this.clusterLine(view.clusterId));
-      if (!this.flags.yes) await confirm(`Move the leadership to ${nameOf(id) ?? 'another voter'}?`);
+      if (!this.flags.yes) await confirm(`Move the leadership to ${id === undefined ? 'another voter' : nameOf(id)}?`);
     }
     const response = await cluster.transferLeader(id, this.flags['max-lag']);
-    if (response.unchanged) this.caution({ code: 'W_UNCHANGED', message: `node ${response.to} leads already` });
+    if (response.unchanged) this.caution({ code: 'W_UNCHANGED', message: `node ${nameOf(response.to)} leads already` });
     return transferOutput(response, nameOf(response.to));
   }
 }

@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { stringifyWithRaw } from '../../src/cli/command/documents.js';
+import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
 import { toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
@@ -18,6 +19,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override kind = 'SnapshotRecord';
 
   async execute() {
+    await refuseEtcdFile(this.args.file, 'status');
     requireLines(this.format, 'records');
     const { decodeSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const lines = new LineWriter();

@@ -2,6 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { safeJson } from '../../src/cli/command/documents.js';
+import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
 import { collectDifferences, differenceLine, diffSummary } from '../../src/cli/snapshot/diff.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 
@@ -24,6 +25,7 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override kind = 'SnapshotDiff';
 
   async execute() {
+    for (const file of [this.args.before, this.args.after]) await refuseEtcdFile(file, 'status');
     const { diffSnapshots } = await import('../../src/daemon/offline/snapshot-files.js');
     const { before, after } = this.args;
     const lines = new LineWriter();

@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
+import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
 import { inspectionOutput } from '../../src/cli/snapshot/contents.js';
 import { fileSha256 } from '../../src/cli/snapshot/save.js';
 
@@ -20,6 +21,7 @@ export default class SnapshotInspect extends BaseCommand<typeof SnapshotInspect>
   static override kind = 'SnapshotInspection';
 
   async execute() {
+    await refuseEtcdFile(this.args.file, 'status');
     const { inspectSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const { file } = this.args;
     const inspected = await inspectSnapshot(file, this.flags.depth);

@@ -7,10 +7,18 @@ const loginHint = 'set ETCDCTL_USER and ETCDCTL_PASSWORD; most commands need the
 
 /** etcd's errors by their text. Their gRPC codes differ between versions and methods. */
 const known: readonly [RegExp, ErrorCode, ErrorDetails][] = [
-  [/user name|auth token|auth store|permission denied|authentication failed/, 'E_PERMISSION', { hint: loginHint }],
+  [
+    /user name|user not found|auth token|auth store|permission denied|authentication failed/,
+    'E_PERMISSION',
+    { hint: loginHint },
+  ],
   [/not leader/, 'E_NOT_LEADER', { retryable: true }],
   [/no leader/, 'E_NO_LEADER', { retryable: true, hint: 'raftctl doctor' }],
-  [/timed out|leader changed|took too long|server stopped/, 'E_CONN_TIMEOUT', { retryable: true, changed: 'unknown' }],
+  [
+    /timed out|leader changed|took too long|context (deadline|canceled)|server stopped/,
+    'E_CONN_TIMEOUT',
+    { retryable: true, changed: 'unknown' },
+  ],
   [/unhealthy cluster|not enough started|in sync with leader/, 'E_REFUSED', { retryable: true }],
   [/too many requests/, 'E_OVERLOADED', { retryable: true }],
   [/member not found/, 'E_NOT_FOUND', { hint: 'raftctl member list' }],
@@ -27,7 +35,8 @@ export function isFromEtcd(error: unknown): boolean {
 /** Converts a gRPC error. The message contains etcd's own words, because people search for them. */
 export function fromEtcdStatus(error: ServiceError, url: string, path: string): RaftctlError {
   const text = (error.details ?? '').slice(0, 500);
-  if (isFromEtcd(error)) {
+  // If etcd notices the deadline before this client does, it sends Go's bare error.
+  if (isFromEtcd(error) || /^context (deadline exceeded|canceled)$/.test(text)) {
     const [, code = 'E_REFUSED', details] = known.find(([pattern]) => pattern.test(text)) ?? [];
     return new RaftctlError(code, `${url} answers "${text}"`, { ...details, cause: error });
   }

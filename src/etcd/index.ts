@@ -2,6 +2,7 @@
  * The adapter for etcd clusters. The command line loads it only if it meets one.
  *
  *     etcd-cluster.ts ─► view.ts          what commands can ask; etcd's answers as a `ClusterView`
+ *        ├─► maintenance/                 leader transfer, snapshots, hashes, compaction and defragmentation
  *        └─► connection.ts                finds the members and the leader, and logs in
  *               └─► channel.ts, errors.ts one call to one URL, and its error
  *

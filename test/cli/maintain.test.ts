@@ -9,7 +9,7 @@ import { runCommand } from './run-command.js';
 test("cluster maintain has nothing to do on raftctl's own nodes, and does not ask", async () => {
   const nodes = await startTrio();
   afterThisTest(() => Promise.all(nodes.map((node) => node.stop())));
-  const run = await runCommand(ClusterMaintain, ['-e', nodes[0].address]);
+  const run = await runCommand(ClusterMaintain, 'cluster:maintain', ['-e', nodes[0].address]);
   expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing to do') });
 });
 

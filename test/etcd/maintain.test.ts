@@ -45,7 +45,10 @@ describeWithEtcd('cluster maintain', () => {
     await cluster.etcdctl(['del', '--prefix', 'key/']);
     for (const step of [1, 2, 3, 4]) {
       const command = cluster.startRaftctl([...maintain, '--yes']);
-      createInterface(command.stderr!).on('line', (line) => line.startsWith(`[${step}/`) && command.kill('SIGKILL'));
+      createInterface(command.stderr!).on(
+        'line',
+        (line) => line.startsWith(`step ${step} `) && command.kill('SIGKILL'),
+      );
       await once(command, 'exit');
     }
     expect(await cluster.raftctl([...maintain, '--yes'])).toMatchObject(succeeded);

@@ -9,6 +9,7 @@ import {
   restoreConfirmedBy,
   restorePlanText,
 } from '../../../src/cli/recovery/restore.js';
+import { refuseEtcdFile } from '../../../src/cli/snapshot/check.js';
 import { planRestore, sealDocument } from '../../../src/recovery/index.js';
 
 export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRestorePlan> {
@@ -50,6 +51,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   }
 
   async execute() {
+    await refuseEtcdFile(this.args.snapshot, 'restore');
     const { restoredSha256 } = await import('../../../src/daemon/offline/snapshot-files.js');
     const { peer: voters, learner: learners, name, reason, 'same-cluster': isSame } = this.flags;
     const { snapshot } = this.args;

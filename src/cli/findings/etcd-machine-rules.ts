@@ -53,7 +53,7 @@ export const etcdMachineRules: Rules = {
         ...about(sparse, 'is mostly free space'),
         id: 'fragmented',
         code: 'W_FRAGMENTED',
-        next: ['raftctl cluster maintain'],
+        next: ['raftctl cluster maintain --no-compact'],
       };
     }
   },

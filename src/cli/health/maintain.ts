@@ -70,7 +70,7 @@ export async function runMaintenance(steps: readonly Step[], run: Run): Promise<
   };
   await allServe();
   for (const [at, step] of steps.entries()) {
-    run.progress(`[${at + 1}/${steps.length}] ${escapeControl(stepText(step))}`);
+    run.progress(`step ${at + 1} of ${steps.length}: ${escapeControl(stepText(step))}`);
     try {
       await runStep(step, ids, run);
       await allServe();
@@ -124,7 +124,7 @@ function stepText(step: Step): string {
 
 /** The steps and the warnings. */
 export function maintenanceText({ steps, warnings }: MaintenancePlan): string {
-  const lines = steps.map((step, at) => `  ${at + 1}. ${escapeControl(stepText(step))}`);
+  const lines = steps.map((step, at) => `  ${at + 1}  ${escapeControl(stepText(step))}`);
   return [...lines, ...warnings.map((warning) => fitMessage(`warning: ${escapeControl(warning)}`, 9))].join('\n');
 }
 

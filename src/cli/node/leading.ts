@@ -7,13 +7,13 @@ import { roleNames } from '../command/wire-names.js';
 /** Output of `leader transfer` and `leader step-down`. `to` is null if there is no new leader yet. */
 export function transferOutput(
   response: Omit<TransferLeaderResponse, 'unchanged'> & { unchanged?: boolean },
-  name = `node ${response.to}`,
+  name = String(response.to),
 ): Output {
   const { from, to, term, elapsedMs: ms, unchanged = false } = response;
   const result = unchanged ? 'unchanged' : to === 0 ? 'stepped-down' : 'transferred';
   const data = { from, to: to || null, term, ms, result };
   if (to === 0) return { data, text: `node ${from} stepped down in term ${term}` };
-  return { data, text: `${name} leads in term ${term}`, names: [`member/${to}`] };
+  return { data, text: `node ${name} leads in term ${term}`, names: [`member/${to}`] };
 }
 
 /** Pauses or resumes elections on a node. */

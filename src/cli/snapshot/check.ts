@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { shellWord } from '../terminal/shell.js';
 
 /** The position of a snapshot in the log. Null for etcd, which has it only inside the database. */
 export interface Checked {
@@ -33,6 +34,13 @@ export async function checkSnapshotFile(path: string): Promise<Checked> {
   const check = etcdCheck(path);
   for await (const bytes of createReadStream(path)) check.push(bytes);
   return check.end();
+}
+
+/** For commands that read only raftctl's format, and would call the file damaged. @throws RaftctlError E_USAGE */
+export async function refuseEtcdFile(path: string, instead: 'status' | 'restore'): Promise<void> {
+  if (!(await isEtcdFile(path))) return;
+  const hint = `etcdutl snapshot ${instead} ${shellWord(path)}`;
+  throw usageError(`${path} is a snapshot of etcd, which raftctl can only verify`, hint);
 }
 
 /** False also for an unreadable file: the check of our own format gives the reason. */
