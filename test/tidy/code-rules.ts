@@ -150,7 +150,7 @@ export function longFunctions(tree: SourceTree): string[] {
 }
 
 function isSuite(node: ts.Node): boolean {
-  return ts.isCallExpression(node.parent) && /^describe\b/.test(node.parent.expression.getText());
+  return ts.isCallExpression(node.parent) && /^describe/.test(node.parent.expression.getText());
 }
 
 /** Checks that every area has an `index.ts` that begins with an overview and lists its exports by name. */

@@ -86,7 +86,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     await this.#parseWith((word) => (isNodeName(word) || isWideId(word) ? -words.push(word) : parseId(word)));
     if (words.length === 0) return;
     const known = words.some(isNodeName) || (await this.mayHaveWideIds()) ? await this.knownNodes() : { members: [] };
-    if (!(await this.resolvesNamesItself())) await this.#parseWith((word) => resolveNode(word, known));
+    if (known.members.length > 0 && (await this.resolvesNamesItself())) return;
+    await this.#parseWith((word) => resolveNode(word, known));
   }
 
   /** Whether the command reads names from `raw`. Its flags and arguments then keep the placeholder ids. */

@@ -99,7 +99,7 @@ function applied({ voters, learners }: TargetSets, { action, id }: Move): Target
   return { voters: set(voters, action === 'promote'), learners: set(learners, action === 'add') };
 }
 
-/** The defaults of etcd's `--strict-reconfig-check` and `--max-learners`. */
+/** The defaults of etcd's settings `strict-reconfig-check` and `max-learners`. */
 function rulesAgainstAddition({ voters, learners }: TargetSets, live: ReadonlySet<number>, facts: StepFacts) {
   const needed = facts.additionNeeds === 'all' ? voters.length : Math.min(voters.length, majority(voters.length + 1));
   const rules: SingleStep['breaks'][number][] = [];
