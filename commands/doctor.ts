@@ -8,7 +8,7 @@ import { usualWidth } from '../src/cli/terminal/table.js';
 export default class Doctor extends ClusterCommand<typeof Doctor> {
   static override summary = 'find what is wrong, why, and what to do next';
   static override description =
-    'Checks leader, quorum, membership changes, node identities, links, replication, disks, certificates and clocks. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator.';
+    'Checks leader, quorum, membership changes, node identities, links, replication, disks, certificates and clocks. Needs no leader, and changes nothing. Exits with 5 if a finding is critical ("acts-now" in JSON), and with 0 if there are only warnings. -o wide also lists all clocks. A support bundle has the findings, status, history, audit trail, and the settings and last log lines of each node. It has no secrets and no values. Settings and logs need the role operator. For etcd it has only findings and status.';
   static override examples = [
     'raftctl doctor',
     'raftctl doctor --out case.tar.gz',

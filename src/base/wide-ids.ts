@@ -8,12 +8,19 @@ const wideIds = new Map<number, string>();
 /** The stand-in of a 64-bit id; 0 for 0. @param id decimal, or hexadecimal with `0x` */
 export function standInFor(id: string): number {
   const wide = BigInt(id);
-  if (wide === 0n) return 0;
-  const hex = wide.toString(16);
-  let standIn = 2 ** 52 + Number(wide >> 12n);
+  return wide === 0n ? 0 : register(wide.toString(16), 2 ** 52 + Number(wide >> 12n));
+}
+
+/** A stand-in for a future member, which has no id yet. It is shown as its name. */
+export function standInForName(name: string): number {
+  return register(name, 2 ** 52);
+}
+
+function register(shown: string, wanted: number): number {
+  let standIn = wanted;
   // Ids are hashes, so a collision is very unlikely. It must still not merge two members.
-  while ((wideIds.get(standIn) ?? hex) !== hex) standIn--;
-  wideIds.set(standIn, hex);
+  while ((wideIds.get(standIn) ?? shown) !== shown) standIn--;
+  wideIds.set(standIn, shown);
   return standIn;
 }
 

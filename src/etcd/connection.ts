@@ -139,7 +139,7 @@ function receiverIn({ members, leader }: Survey, to: Receiver): SurveyedMember |
 }
 
 /** The error for a member that does not answer this client. */
-export function unreachable({ id, name, error }: SurveyedMember): RaftctlError {
+function unreachable({ id, name, error }: SurveyedMember): RaftctlError {
   return new RaftctlError(error?.code ?? 'E_CONN_REFUSED', `${name || id} does not answer this client`, {
     facts: error === undefined ? [] : [error.message],
     retryable: true,

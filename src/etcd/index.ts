@@ -3,7 +3,7 @@
  *
  *     etcd-cluster.ts ─► view.ts          what commands can ask; etcd's answers as a `ClusterView`
  *        ├─► maintenance/                 leader transfer, snapshots, hashes, compaction and defragmentation
- *        └─► connection.ts                finds the members and the leader, and logs in
+ *        └─► connection.ts, survey.ts     finds the members and the leader, and logs in
  *               └─► channel.ts, errors.ts one call to one URL, and its error
  *
  * Member ids are stand-ins (`../base/wide-ids.ts`) everywhere but in requests and responses.

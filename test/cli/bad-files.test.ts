@@ -12,7 +12,7 @@ import RestoreApply from '../../commands/snapshot/restore/apply.js';
 import SnapshotVerify from '../../commands/snapshot/verify.js';
 import Status from '../../commands/status.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { refuseOthersFile } from '../../src/cli/command/contexts.js';
+import { refuseOthersFile } from '../../src/cli/files/contexts.js';
 import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
 import type { SaveSnapshotResponse } from '../../src/client/index.js';
 import { CertificateAuthority } from '../../src/credentials/index.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { chooseCluster, toClientOptions } from '../../src/cli/command/connection.js';
-import { configFiles, findContext } from '../../src/cli/command/contexts.js';
+import { configFiles, findContext } from '../../src/cli/files/contexts.js';
 import { createClient } from '../../src/client/index.js';
 
 let folder: string;

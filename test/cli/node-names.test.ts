@@ -58,7 +58,7 @@ describe('commands take names', () => {
     nodes[1].on('get', () => ({ pair: { key: 'k', value: '2', version: 1, modifiedIndex: 5 }, index: 5 }));
     expect((await run(KvGet, 'k --node db2 --consistency local')).stdout).toBe('2\n');
     expect((await run(Wait, 'node=db1:ready --timeout 0')).exitCode).toBe(0);
-    expect((await run(Wait, 'node=db9:ready --timeout 0')).stderr).toContain('there is no node named "db9"');
+    expect((await run(Wait, 'node=db9:ready --timeout 0')).stdout).toContain('there is no node named "db9"');
   });
 
   test('without a quorum', async () => {

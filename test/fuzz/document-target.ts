@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RaftctlError } from '../../src/base/errors.js';
-import { findContext } from '../../src/cli/command/contexts.js';
+import { findContext } from '../../src/cli/files/contexts.js';
 import { readPlannedPhases } from '../../src/cli/health/assumption.js';
 import { readJsonLines } from '../../src/cli/kv/payload.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';

@@ -59,10 +59,24 @@ export function unknownCommands(text: string, commandFiles: readonly string[]): 
     .map(([mention]) => `there is no command ${mention}`);
 }
 
+/** Flags of etcd and etcdctl that hints name. */
+const etcdFlags = [
+  '--advertise-client-urls',
+  '--cluster',
+  '--detail',
+  '--force-new-cluster',
+  '--initial-cluster',
+  '--initial-cluster-state',
+  '--max-learners',
+  '--quota-backend-bytes',
+  '--snapshot-count',
+  '--strict-reconfig-check',
+];
+
 /** Flags that a text names and that are in no man page. `pages` is the text of all man pages. */
 export function unknownFlags(text: string, pages: string): string[] {
   const flag = /(?<![\w(-])--[a-z][a-z-]*[a-z]/g;
-  const known = new Set(['--help', ...(pages.replaceAll(/\\(?:f[A-Z])?/g, '').match(flag) ?? [])]);
+  const known = new Set(['--help', ...etcdFlags, ...(pages.replaceAll(/\\(?:f[A-Z])?/g, '').match(flag) ?? [])]);
   return [...new Set(text.match(flag))].filter((name) => !known.has(name)).map((name) => `there is no flag ${name}`);
 }
 

@@ -17,7 +17,7 @@ export function toStatusData(view: ClusterView, now: Date) {
   const config = toConfigData(configIndex, view.confState, change);
   const [furthestLog] = statuses.flatMap(({ log }) => log ?? []).sort((a, b) => b.commit - a.commit || b.last - a.last);
   const laterNodes = statuses.flatMap((status) => status.laterNodes);
-  const settings = leader ?? statuses[0];
+  const settings = view.etcd ? undefined : (leader ?? statuses[0]);
   const forMs = view.etcd ? undefined : leader?.leaderForMs;
   const since = isoTime(forMs === undefined ? undefined : now.getTime() - forMs);
   return {
@@ -31,8 +31,8 @@ export function toStatusData(view: ClusterView, now: Date) {
     changeState: change === undefined ? null : toChangeState(change, now),
     transferee: leader?.transferee || null,
     stateMachine: settings?.stateMachine || null,
-    electionTimeoutMs: settings?.electionTimeoutMs || null,
-    heartbeatIntervalMs: settings?.heartbeatIntervalMs || null,
+    electionTimeoutMs: settings?.electionTimeoutMs ?? null,
+    heartbeatIntervalMs: settings?.heartbeatIntervalMs ?? null,
     ...(view.etcd && { alarms: view.etcd.alarms }),
     nodes: view.nodes.map((node) => toNodeData(node, view, setOf(node.id, config))),
     /** Nodes of a later incarnation that claimed to be members and were refused. */

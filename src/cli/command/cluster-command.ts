@@ -2,6 +2,7 @@ import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
 import { notForEtcd, otherToolFor } from '../etcd/other-tools.js';
+import type { Context } from '../files/contexts.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
@@ -15,7 +16,6 @@ import {
   toClientOptions,
   toEtcdOptions,
 } from './connection.js';
-import type { Context } from './contexts.js';
 import { identityOf, sourceOf } from './documents.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { typedConnection } from './hints.js';
@@ -195,7 +195,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
       const scheme = /^https?:\/\//.exec(address)?.[0];
       if (scheme === undefined) continue;
       this.progress(
-        `${escapeControl(address)}: ${scheme} is left out for raftctl nodes; --cacert or --insecure say whether over TLS`,
+        `${escapeControl(address)}: ${scheme} is left out, except for etcd; --cacert or --insecure say whether over TLS`,
       );
     }
   }

@@ -8,8 +8,8 @@ import type { ClientOptions, TlsOptions } from '../../client/index.js';
 import { checkAuthorities, checkCertifiedKey } from '../../credentials/index.js';
 import type { EtcdOptions } from '../../etcd/index.js';
 import { etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
+import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
 import { credentialBytesMax, readInputFile } from '../files/read-file.js';
-import { type ConfigFiles, type Context, configFiles, findContext } from './contexts.js';
 import { parseEndpointList } from './flag-values.js';
 import { clusterVariables } from './flags.js';
 

@@ -19,7 +19,10 @@ export const etcdMemberRules: Rules = {
     const restore = [
       ...(mayBeCut ? ['the others may run out of reach: check first with etcdctl endpoint health'] : []),
       `start ${down.map(({ name }) => name).join(' or ')}`,
-      'gone for good? etcdutl snapshot restore --help',
+      // A voter that never started has no data, so the only other voter has all of it.
+      voters.length - down.length === 1 && down.every(isNotStarted)
+        ? `or back up the data directory of ${voters.find(({ running }) => running)?.name}, and restart it once with --force-new-cluster`
+        : 'gone for good? etcdutl snapshot restore --help',
     ];
     yield {
       id: isShort ? 'no-quorum' : 'no-leader',
@@ -53,9 +56,11 @@ export const etcdMemberRules: Rules = {
         (url) => url.endsWith(':2379') || (clientUrls.includes(url) && !url.endsWith(':2380')),
       );
       if (asPeer !== undefined) {
-        const next = [
-          `raftctl member update ${id} --address ${shellWord(asPeer.replace(/\d+$/, (port) => (port === '2379' ? '2380' : 'PORT')))}`,
-        ];
+        const url = shellWord(asPeer.replace(/\d+$/, (port) => (port === '2379' ? '2380' : 'PORT')));
+        // After an update, etcd 3.4 would list a learner as a voter.
+        const next = view.confState.learners.includes(id)
+          ? [`raftctl member remove ${id}`, `raftctl member add NAME=${url}`]
+          : [`raftctl member update ${id} --address ${url}`];
         yield { ...finding, what: `the peer URL of ${name} has a client port: ${asPeer}`, evidence, next, nodes: [id] };
       }
       const asClient = clientUrls.find((url) => url.endsWith(':2380'));

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import type { ClusterView } from '../../client/index.js';
 import type { VoterSets } from '../../membership/tolerance.js';
 import { type Situation, without } from '../../membership/what-if.js';
@@ -6,6 +7,7 @@ import { nameOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';
 import { readJsonFile } from '../files/read-file.js';
 import { isMapping } from '../files/yaml-file.js';
+import { escapeControl } from '../terminal/style.js';
 import { counted } from '../terminal/units.js';
 
 /** The failures that `what-if` assumes. Everything else stays as it is now. */
@@ -38,7 +40,9 @@ export function applyAssumption(view: ClusterView, assumption: Assumption): (Sit
   const now = situationOf(view);
   const lost = [...down, ...zones.flatMap((zone) => nodesIn(view, zone)), ...(leaderLost ? [now.leader] : [])];
   const ids = view.nodes.map(({ id }) => id);
-  const dead = Array.from({ length: addDead }, (_, at) => Math.max(...ids) + 1 + at);
+  const dead = Array.from({ length: addDead }, (_, at) =>
+    view.etcd ? standInForName(`new${at + 1}`) : Math.max(...ids) + 1 + at,
+  );
   const phases = during ?? [{ name: 'now', sets: now.sets }];
   if (addDead > 0 && (phases.length > 1 || now.sets.length > 1)) {
     const hint = 'raftctl wait config=stable';
@@ -106,7 +110,8 @@ export function* describeAssumption(view: ClusterView, assumption: Assumption): 
  * @throws RaftctlError E_USAGE if the file cannot be read or contains no plan
  */
 export async function readPlannedPhases(file: string): Promise<readonly Phase[]> {
-  const phases = findSafetyTable(await readJsonFile(file))?.map(toPhase);
+  const document = await readJsonFile(file);
+  const phases = findSafetyTable(document)?.map(toPhase) ?? phasesOfSteps(document);
   if (phases?.length && phases.every((phase) => phase !== undefined)) return phases;
   const hint = 'raftctl member change --voters 1,3,4 --dry-run --json >plan.json';
   throw new RaftctlError('E_USAGE', `${file} holds no plan of a membership change`, { hint });
@@ -116,6 +121,28 @@ function findSafetyTable(document: unknown, depth = 3): unknown[] | undefined {
   if (!isMapping(document) || depth === 0) return undefined;
   const { safety, plan, data } = document;
   return Array.isArray(safety) ? safety : (findSafetyTable(plan, depth - 1) ?? findSafetyTable(data, depth - 1));
+}
+
+/** A plan of single steps has one phase before them, and one after each. */
+function phasesOfSteps(document: unknown): (Phase | undefined)[] {
+  const plan = isMapping(document) ? (document['data'] ?? document) : undefined;
+  const { members, steps } = isMapping(plan) ? plan : {};
+  if (!Array.isArray(members) || !Array.isArray(steps) || !members.every(isMapping) || !steps.every(isMapping))
+    return [];
+  const idOf = ({ id, name }: Readonly<Record<string, unknown>>) =>
+    typeof id === 'string' && isWideId(id)
+      ? standInFor(`0x${id}`)
+      : standInForName(typeof name === 'string' ? escapeControl(name) : '?');
+  const voters = new Set(members.filter(({ now }) => now === 'voter').map(idOf));
+  const phase = (name: string) => (voters.size === 0 ? undefined : { name, sets: [[...voters]] });
+  const phases = [phase('now')];
+  for (const { action, member } of steps) {
+    if (!isMapping(member) || typeof action !== 'string' || typeof member['name'] !== 'string') return [];
+    if (action === 'promote') voters.add(idOf(member));
+    if (action === 'remove') voters.delete(idOf(member));
+    phases.push(phase(`${action} ${member['name']}`));
+  }
+  return phases;
 }
 
 function toPhase(row: unknown): Phase | undefined {

@@ -95,9 +95,12 @@ function replication({ view, members, maxLag }: Facts): Measurement {
   const check = { id: 'replication', ok: `no member lags more than ${maxLag} entries`, threshold: maxLag } as const;
   if (view.leader === undefined) return { ...check, unknown: 'only the leader knows the lag', value: null };
   const unheard = members.filter(({ progress }) => progress?.lag === null);
+  const names = unheard.map(({ name }) => name).join(', ');
   return {
     ...check,
-    unknown: unheard.length > 0 && `the leader has not heard from ${unheard.map(({ name }) => name).join(', ')} yet`,
+    unknown:
+      unheard.length > 0 &&
+      (view.etcd ? `no index is known of ${names}` : `the leader has not heard from ${names} yet`),
     value: Math.max(0, ...members.map(({ progress }) => progress?.lag ?? 0)),
     nodes: unheard.map(({ id }) => id),
   };

@@ -30,14 +30,9 @@ interface Part {
  */
 export async function writeBundle(file: string, client: Adapter, cluster: Assessment, clientVersion: string) {
   const { view, now } = cluster;
-  const eventsOf = async (types: EventType[]) =>
-    (await (client.listEvents?.({ since: 0, types, limit: 0 }) ?? notServed())).events;
   const parts = await Promise.all([
     reports(cluster),
-    fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf([]), now.getTime()) })),
-    fetchPart('the audit trail', async () => ({
-      'audit.json': (await eventsOf(parseEventTypes('audit'))).flatMap((event) => toAuditData(event) ?? []),
-    })),
+    ...eventParts(client, now),
     ...view.nodes.map((node) => nodePart(node, client)),
   ]);
   const missing = parts.flatMap((part) => part.missing ?? []);
@@ -46,6 +41,18 @@ export async function writeBundle(file: string, client: Adapter, cluster: Assess
   const archive = await pack(files, now);
   await writeWholeFile(file, 0o600, (handle) => handle.writeFile(archive));
   return { file, bytes: archive.length, files: Object.keys(files), missing };
+}
+
+function eventParts(client: Adapter, now: Date): Promise<Part>[] {
+  const list = client.listEvents?.bind(client);
+  if (list === undefined) return [];
+  const eventsOf = async (types: EventType[]) => (await list({ since: 0, types, limit: 0 })).events;
+  return [
+    fetchPart('the history', async () => ({ 'history.json': toHistory(await eventsOf([]), now.getTime()) })),
+    fetchPart('the audit trail', async () => ({
+      'audit.json': (await eventsOf(parseEventTypes('audit'))).flatMap((event) => toAuditData(event) ?? []),
+    })),
+  ];
 }
 
 async function reports(cluster: Assessment): Promise<Part> {
@@ -67,17 +74,15 @@ async function reports(cluster: Assessment): Promise<Part> {
 }
 
 async function nodePart({ id, name, address, status, error }: NodeView, client: Adapter): Promise<Part> {
+  const diagnostics = client.diagnostics?.bind(client);
+  if (diagnostics === undefined) return { files: status ? { [`node-${id}/status.json`]: status } : {} };
   const what = `the settings and log of ${name}`;
   if (status === undefined) return { missing: { what, reason: error?.message ?? `no member answered at ${address}` } };
   const part = await fetchPart(what, async () => {
-    const { settings, logLines } = await (client.diagnostics?.(id) ?? notServed());
+    const { settings, logLines } = await diagnostics(id);
     return { [`node-${id}/settings.json`]: settings, [`node-${id}/log.txt`]: logLines.map(escapeControl).join('\n') };
   });
   return { ...part, files: { [`node-${id}/status.json`]: status, ...part.files } };
-}
-
-function notServed(): never {
-  throw new RaftctlError('E_NOT_FOUND', 'this cluster has no call for that');
 }
 
 async function fetchPart(what: string, fetch: () => Promise<Files>): Promise<Part> {

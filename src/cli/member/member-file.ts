@@ -1,4 +1,6 @@
-import { RaftctlError } from '../../base/errors.js';
+import { normalizeAddress, normalizeEndpoint } from '../../base/address.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { isWideId, shownId } from '../../base/wide-ids.js';
 import {
   addressAt,
   fieldsOf,
@@ -12,20 +14,22 @@ import {
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import type { MemberData, MemberListData } from './members.js';
-import { asFlags } from './target.js';
 
 /** The content of a member file. Undefined fields are not compared. */
 type MemberSpec = ReturnType<typeof toSpec>;
 type SpecMember = ReturnType<typeof memberOf>;
+
+/** A number, or for etcd a hexadecimal id. etcd chooses the ids itself, so a new member goes by its name. */
+type SpecId = number | string;
 
 /** Describes the current members. */
 export function specOf({ members }: MemberListData, clusterId: string): MemberSpec {
   const inSets = (...sets: string[]) =>
     members
       .filter(({ set }) => sets.includes(set))
-      .map(({ id, name, address, zone, priority }) => ({
-        id,
-        name,
+      .map(({ id, name, role, address, zone, priority }) => ({
+        id: shownId(id),
+        name: role === 'not started' ? undefined : name,
         address,
         zone: zone ?? undefined,
         priority: priority ?? undefined,
@@ -81,15 +85,20 @@ function membersOf(value: unknown, set: string, refuse: Refuse): SpecMember[] {
 
 function memberOf(value: unknown, place: Place, refuse: Refuse) {
   const fields = fieldsOf(value, memberFields, place, refuse);
-  const { id, priority } = fields;
-  if (!isWhole(id) || id < 1) return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
+  const name = textOf(fields['name'], [...place, 'name'], refuse);
+  const address = textOf(fields['address'], [...place, 'address'], refuse);
+  const { id = address?.includes('://') ? name : undefined, priority } = fields;
+  if (!(isWhole(id) && id >= 1) && !(typeof id === 'string' && (isWideId(id) || fields['id'] === undefined)))
+    return refuse([...place, 'id'], 'a member needs an id: a number from 1 to 2^53-1');
   if (priority !== undefined && !isWhole(priority))
     return refuse([...place, 'priority'], 'a priority is a whole number');
-  const address = textOf(fields['address'], [...place, 'address'], refuse);
   return {
     id,
-    name: textOf(fields['name'], [...place, 'name'], refuse),
-    address: address === undefined ? undefined : addressAt(address, [...place, 'address'], refuse),
+    name,
+    address: address
+      ?.split(/,(?=https?:)/)
+      .map((url) => addressAt(url, [...place, 'address'], refuse, normalizeEndpoint))
+      .join(','),
     zone: textOf(fields['zone'], [...place, 'zone'], refuse),
     priority,
   };
@@ -108,7 +117,7 @@ export interface MemberDiffData {
 }
 
 interface MemberDifference {
-  readonly id: number;
+  readonly id: SpecId;
   readonly kind: 'add' | 'remove' | 'change';
   readonly now: DescribedMember | null;
   readonly wanted: DescribedMember | null;
@@ -129,13 +138,38 @@ export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: s
       facts: [`described ${spec.clusterId}`, `this one  ${clusterId}`],
     });
   }
-  const now = new Map(list.members.map((member) => [member.id, describedNow(member)]));
-  const wanted = new Map<number, DescribedMember>();
-  for (const member of spec.voters) wanted.set(member.id, describedIn('voter', member, now.get(member.id)));
-  for (const member of spec.learners) wanted.set(member.id, describedIn('learner', member, now.get(member.id)));
-  const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort((a, b) => a - b);
+  const now = new Map(list.members.map((member) => [shownId(member.id), describedNow(member)]));
+  const wanted = new Map<SpecId, DescribedMember>();
+  for (const set of ['voter', 'learner'] as const) {
+    for (const member of spec[`${set}s`].map((listed) => fitted(listed, list.members))) {
+      wanted.set(member.id, describedIn(set, member, now.get(member.id)));
+    }
+  }
+  const ids = [...new Set([...now.keys(), ...wanted.keys()])].sort(byId);
   const differences = ids.flatMap((id) => difference(id, now.get(id) ?? null, wanted.get(id) ?? null));
   return { same: differences.length === 0, differences, commands: commandsFor(differences, wanted) };
+}
+
+function byId(a: SpecId, b: SpecId): number {
+  return String(a).localeCompare(String(b), 'en', { numeric: true });
+}
+
+/** A member of the file in the terms of the cluster. @throws RaftctlError E_USAGE if the cluster cannot have it */
+function fitted(member: SpecMember, members: readonly MemberData[]): SpecMember {
+  const { id, name, address, zone, priority } = member;
+  if (!members.some(({ clientUrls }) => clientUrls)) {
+    if (typeof id === 'string') throw usageError(`member ${id} needs an id: a number from 1 to 2^53-1`, hint);
+    return { ...member, address: address && normalizeAddress(address) };
+  }
+  // A member that was replaced has a new id. One that has not started has no name.
+  const known =
+    members.find((other) => shownId(other.id) === id) ??
+    members.find((other) => (other.role === 'not started' ? other.address === address : other.name === name));
+  const isRenamed = known !== undefined && known.role !== 'not started' && (name ?? known.name) !== known.name;
+  if (isRenamed || zone !== undefined || priority !== undefined) {
+    throw usageError(`member ${id}: etcd has no zones or priorities, and takes the name from --name`, hint);
+  }
+  return known ? { ...member, id: shownId(known.id), name: undefined } : { ...member, id: name ?? id };
 }
 
 /** One line for each member that differs, then the commands. */
@@ -171,7 +205,7 @@ function describedIn(set: DescribedMember['set'], member: SpecMember, known?: De
   };
 }
 
-function difference(id: number, now: DescribedMember | null, wanted: DescribedMember | null): MemberDifference[] {
+function difference(id: SpecId, now: DescribedMember | null, wanted: DescribedMember | null): MemberDifference[] {
   if (now === null) return [{ id, kind: 'add', now, wanted }];
   if (wanted === null) return [{ id, kind: 'remove', now, wanted }];
   return changedFields(now, wanted).length === 0 ? [] : [{ id, kind: 'change', now, wanted }];
@@ -196,27 +230,27 @@ function wordsOf(member: DescribedMember | null): string {
 }
 
 /** Updates existing members, then changes the sets, then updates the new members. */
-function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyMap<number, DescribedMember>): string[] {
+function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyMap<SpecId, DescribedMember>): string[] {
   const updates = differences.flatMap(({ id, now, wanted: next }) => (now && next ? updateCommand(id, now, next) : []));
   const moved = differences.some(({ now, wanted: next }) => now?.set !== next?.set);
   if (!moved) return updates;
-  const ids = (set: string) => [...wanted.keys()].filter((id) => wanted.get(id)?.set === set).sort((a, b) => a - b);
+  const ids = (set: string) => [...wanted.keys()].filter((id) => wanted.get(id)?.set === set).sort(byId);
   const peers = differences.flatMap(({ id, kind, wanted: next }) =>
-    kind === 'add' && next?.address ? [`--peer ${id}=${next.address}`] : [],
+    kind === 'add' && next?.address ? [`--peer ${shellWord(String(id))}=${next.address}`] : [],
   );
-  const sets = asFlags({ voters: ids('voter'), learners: ids('learner') });
+  const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
   return [...updates, ['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
 }
 
 /** `member change` sets only the address of a new member. */
 function newcomers(differences: readonly MemberDifference[]): string[] {
   return differences.flatMap(({ id, kind, wanted }) => {
-    if (kind !== 'add' || wanted === null) return [];
+    if (kind !== 'add' || wanted === null || typeof id === 'string') return [];
     return updateCommand(id, { ...wanted, name: null, zone: null, priority: null }, wanted);
   });
 }
 
-function updateCommand(id: number, now: DescribedMember, wanted: DescribedMember): string[] {
+function updateCommand(id: SpecId, now: DescribedMember, wanted: DescribedMember): string[] {
   const flags = changedFields(now, wanted)
     .filter((field) => field !== 'set')
     .map((field) => `--${field} ${shellWord(String(wanted[field] ?? ''))}`);

@@ -237,7 +237,7 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
 }
 
 /** `--voters 1,2 --learners none`. */
-export function asFlags({ voters, learners }: SetsData): string {
+function asFlags({ voters, learners }: SetsData): string {
   return `--voters ${voters.join(',')} --learners ${learners.length === 0 ? 'none' : learners.join(',')}`;
 }
 

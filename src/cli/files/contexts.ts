@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { normalizeEndpoint } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { addressAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
+import { addressAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
 
 /** A named cluster in the configuration file. */
 export interface Context {
@@ -125,7 +125,7 @@ function toContext(name: string, value: unknown, file: string, refuse: Refuse): 
   if (typeof isProtected !== 'boolean') return refuse([...place, 'protected'], 'protected must be true or false');
   const kind = textOf(context['kind'], [...place, 'kind'], refuse);
   if (kind !== undefined && kind !== 'raftctl' && kind !== 'etcd')
-    return refuse([...place, 'kind'], 'kind must be raftctl or etcd');
+    return refuse([...place, 'kind'], 'kind must be etcd or raftctl');
   return {
     name,
     kind,

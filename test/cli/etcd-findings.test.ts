@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest';
+import { standInFor } from '../../src/base/wide-ids.js';
+import { assess } from '../../src/cli/findings/assess.js';
+import { type Metrics, parseMetrics } from '../../src/etcd/metrics.js';
+import type { SurveyedMember } from '../../src/etcd/survey.js';
+import { toView } from '../../src/etcd/view.js';
+import { StatusResponse } from '../../src/gen/etcdserverpb/etcd.js';
+
+interface Fault {
+  readonly member?: Partial<SurveyedMember>;
+  readonly status?: Partial<StatusResponse>;
+  readonly metrics?: Metrics | { certificateEndsMs: number };
+  readonly endpoints?: string[];
+}
+
+/** The findings about three members, of which infra3 has the fault. The ids differ only in their lowest bits. */
+function findingsWith(fault: Fault): string[] {
+  const idOf = (n: number) => `1844674407370955161${n}`;
+  const healthy = {
+    leader: idOf(1),
+    raftTerm: 2,
+    raftIndex: 5000,
+    raftAppliedIndex: 5000,
+    version: '3.6.1',
+    dbSizeQuota: 1000,
+  };
+  const members = [1, 2, 3].map((n) => ({
+    id: standInFor(idOf(n)),
+    name: `infra${n}`,
+    peerUrls: [`http://h${n}:2380`],
+    clientUrls: [`http://h${n}:2379`],
+    isLearner: false,
+    url: `http://h${n}:2379`,
+    error: undefined,
+    status: StatusResponse.create({ ...healthy, ...(n === 3 && fault.status) }),
+    ...(n === 3 && fault.member),
+  }));
+  const metrics = [undefined, undefined, { ...parseMetrics(''), ...fault.metrics }];
+  const view = toView({ clusterId: 'c', members, leader: members[0], strangers: [] }, metrics, {
+    endpoints: fault.endpoints ?? [],
+  });
+  return assess(view).causes.flatMap(({ severity, what, next }) =>
+    severity === 'note' ? [] : `${what} -> ${next?.[0]}`,
+  );
+}
+
+const flushes = (fast: number) =>
+  parseMetrics(
+    Object.entries({ '0.001': fast, '0.256': fast, '0.512': 1000, '+Inf': 1000 })
+      .map(([end, count]) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${end}"} ${count}`)
+      .join('\n'),
+  );
+
+test('a few slow flushes and a database at 80% are no findings', () => {
+  expect(findingsWith({ metrics: flushes(995), status: { dbSize: 800, dbSizeInUse: 700 } })).toEqual([]);
+});
+
+test.each<[string, Fault]>([
+  ['can be promoted -> raftctl member promote infra3', { member: { isLearner: true } }],
+  ['infra3 lags 4990 entries', { member: { isLearner: true }, status: { raftAppliedIndex: 10 } }],
+  ['infra3 takes more than 80% of its quota', { status: { dbSize: 801, dbSizeInUse: 800 } }],
+  ['infra3 is mostly free space -> raftctl cluster maintain', { status: { dbSize: 600, dbSizeInUse: 100 } }],
+  ['different versions: 3.5.9, 3.6.1', { status: { version: '3.5.9' } }],
+  ['infra3 has no leader in term 9, but infra1 leads in term 2', { status: { leader: '0', raftTerm: 9 } }],
+  [
+    'CORRUPT for infra2',
+    { status: { raftAppliedIndex: 5001, errors: ['memberID:18446744073709551612 alarm:CORRUPT '] } },
+  ],
+  ['the disk of infra3 is slow', { metrics: flushes(900) }],
+  ['the certificate of infra3 expires', { metrics: { certificateEndsMs: Date.now() + 86_400_000 } }],
+  ['raftctl member update infra3 --address http://h3:2380', { member: { peerUrls: ['http://h3:2379'] } }],
+  ['the client URL of infra3 has a peer port', { member: { clientUrls: ['http://h3:2380'] } }],
+  ['is the peer URL of infra3 -> use http://h3:2379', { endpoints: ['http://h3:2380'] }],
+])('the only finding is: %s', (text, fault) => {
+  expect(findingsWith(fault)).toEqual([expect.stringContaining(text)]);
+});
