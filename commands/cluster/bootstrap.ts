@@ -7,7 +7,7 @@ import { memberAddressFlag, nameFlag, wholeClusterFlags } from '../../src/cli/co
 export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBootstrap> {
   static override summary = 'form a cluster from new nodes';
   static override description =
-    'Checks every node first, and writes nothing unless all can join. Running it again is safe, and finishes an interrupted bootstrap.';
+    'Checks every node first, and writes nothing unless all can join. Waits for nodes that are still starting, within --timeout. Running it again is safe, and finishes an interrupted bootstrap.';
   static override examples = [
     'raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --peer 2=127.0.0.1:7402 --peer 3=127.0.0.1:7403',
     'raftctl cluster bootstrap --peer 1=10.0.0.1:7400 --name prod --cacert certs/ca.pem --cert certs/ops.pem --key certs/ops-key.pem',

@@ -19,7 +19,7 @@ export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
     const data = await offlineHash(this.flags['data-dir']);
     const { state } = data;
     const line =
-      state && `index ${state.index}   ${state.records} keys, ${formatBytes(state.bytes)}   sha256 ${state.hash}`;
+      state && `index ${state.index}   ${state.records} keys, ${formatBytes(state.bytes)}\nsha256 ${state.hash}`;
     return {
       data,
       value: state?.hash,

@@ -3,7 +3,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
 import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
-import { refuseTerminal, saveSnapshotFile, snapshotFileLine, streamSnapshot, withProgress } from '../../src/cli/snapshot/save.js';
+import { refuseTerminal, saveSnapshotFile, snapshotFileText, streamSnapshot, withProgress } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';
@@ -41,6 +41,6 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
       ? await streamSnapshot(process.stdout, parts)
       : await saveSnapshotFile(file, parts, checkSnapshotFile);
     const data = { ...saved, stale };
-    return { data, text: snapshotFileLine(data, 'saved and verified'), paths: isStreamed ? [] : [file] };
+    return { data, text: snapshotFileText(data, 'saved and verified'), paths: isStreamed ? [] : [file] };
   }
 }

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
-import { fileSha256, type SnapshotFileData, snapshotFileLine } from '../../src/cli/snapshot/save.js';
+import { fileSha256, type SnapshotFileData, snapshotFileText } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override summary = 'verify snapshot files';
@@ -23,7 +23,7 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
       const { size: bytes } = await stat(path);
       files.push({ path, index, term, bytes, sha256: await fileSha256(path), verified: true, stale: null });
     }
-    const text = files.map((file) => snapshotFileLine(file, 'verified')).join('\n');
+    const text = files.map((file) => snapshotFileText(file, 'verified')).join('\n');
     return { data: { files }, text, paths: this.args.files };
   }
 }

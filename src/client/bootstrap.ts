@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
@@ -38,6 +39,8 @@ type ProbedNode = BootstrapNode & { readonly status: NodeStatus };
 
 /** The last log index after a bootstrap. A longer log means that the cluster has elected a leader. */
 const bootstrapIndex = 1;
+/** The pause between two attempts to reach a node that is starting. */
+const redialMs = 100;
 
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
@@ -54,7 +57,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     name: name ?? `n${id}`,
   }));
   const probed = await onEach(nodes, 'no', async (node) => {
-    const status = await getStatus(context.connect(node.address), dialDeadline());
+    const status = await statusOnceStarted(context, node.address, deadlineMs);
     return { ...node, name: planned.find(({ id }) => id === node.id)?.name ?? (status.name || node.name), status };
   });
   const spec: BootstrapSpec = {
@@ -99,6 +102,20 @@ function refuseLateVoters(nodes: readonly ProbedNode[], agreed: BootstrapSpec): 
   });
 }
 
+/** Waits for a node that does not listen yet. The last quarter of the timeout is left for the bootstrap itself. */
+async function statusOnceStarted(context: ClientContext, address: string, deadlineMs: number): Promise<NodeStatus> {
+  const giveUpMs = deadlineMs - context.settings.timeoutMs / 4;
+  for (;;) {
+    try {
+      return await getStatus(context.connect(address), context.dialDeadline(deadlineMs));
+    } catch (thrown) {
+      const isRefused = thrown instanceof RaftctlError && thrown.code === 'E_CONN_REFUSED';
+      if (!isRefused || performance.now() + redialMs > giveUpMs) throw thrown;
+      await pause(redialMs);
+    }
+  }
+}
+
 /** With TLS, the certificates of the nodes already name the cluster. */
 async function newClusterId(context: ClientContext, [first]: readonly BootstrapNode[], deadlineMs: number) {
   const answer = first && (await context.connect(first.address).unary(Auth.whoAmI, {}, deadlineMs));
@@ -126,7 +143,9 @@ async function onEach<Node extends BootstrapNode, Result>(
   const cause: unknown = errors.find((error) => error !== undefined);
   if (cause === undefined) return Promise.all(calls);
   if (!(cause instanceof RaftctlError)) throw cause;
-  const facts = nodes.map(({ name, address }, at) => `${name}  ${address}  ${errors[at]?.message ?? 'ok'}`);
+  const facts = nodes.map(
+    ({ name, address }, at) => `${name}  ${address}  ${errors[at]?.message.replace(`${address} `, '') ?? 'ok'}`,
+  );
   const hint = changed === 'no' ? cause.hint : 'run the same command again: it finishes what is missing';
   throw new RaftctlError(cause.code, cause.message, { facts, changed, hint, cause });
 }

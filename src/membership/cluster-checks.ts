@@ -7,7 +7,7 @@ import { except, memberIds } from './target.js';
 import { quorumSets, STOPPED, voterSets } from './tolerance.js';
 import { amount, braces, counted, describeCuts, listIds, nodeName } from './words.js';
 
-export function toleranceLoss({ safety }: CheckInput): Verdict {
+export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   const [now, ...ahead] = safety;
   const before = now?.tolerates ?? STOPPED;
   const worst = ahead.find((phase) => phase.tolerates === Math.min(...ahead.map(({ tolerates }) => tolerates)));
@@ -18,8 +18,8 @@ export function toleranceLoss({ safety }: CheckInput): Verdict {
   const drop = `failure tolerance drops ${before} -> ${Math.max(worst.tolerates, 0)}`;
   if (worst.tolerates === STOPPED) return warn(`${drop}: ${when}, too few voters are live, and writes stop`);
   const cuts = worst.minimalCuts.map(({ ids }) => ids);
-  const single = cuts.filter((cut) => cut.length === 1);
-  const lost = single.length > 0 ? `node ${single.join(' or node ')}` : describeCuts(cuts);
+  const single = cuts.filter((cut) => cut.length === 1).flat();
+  const lost = single.length > 0 ? single.map((id) => nodeName(facts, id)).join(' or ') : describeCuts(cuts);
   return warn(`${drop}: ${when}, losing ${lost} stops writes`);
 }
 

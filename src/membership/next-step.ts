@@ -2,7 +2,7 @@ import { ConfChangeTransition, type ConfChangeV2, type ConfState } from '../gen/
 import { ChangePhase, type ChangeRecord, ChangeResult } from '../gen/raftctl/v1/member.js';
 import { isReleased, promotionText, sparesOf, watchedVoters } from './promotion.js';
 import { confChange, difference, sameSets, settledSets, simple, type Transition, transition } from './target.js';
-import { braces, listIds } from './words.js';
+import { braces, listIds, nodeName } from './words.js';
 
 /** The next action of a running change. After a hand-over or a wait, the executor calls `nextStep` again. */
 export type NextStep = Readonly<
@@ -90,7 +90,8 @@ function goForward(situation: ChangeSituation): NextStep {
   // Ready learners are checked again only at their promotion, so a spare may be down in between.
   if (isHeld && record.phase === ChangePhase.READY) return waitForPromotion(record, changes.catchUp);
   if (!situation.isCaughtUp()) {
-    const text = 'waiting until the new voters have caught up';
+    const names = changes.catchUp.map((id) => nodeName(record, id)).join(', ');
+    const text = `waiting for ${names || 'a majority of the new voters'} to catch up`;
     const waitsFor = changes.catchUp.length > 0 ? 'catching-up' : 'majority';
     return { kind: 'wait', for: waitsFor, phase: ChangePhase.CATCHING_UP, text };
   }

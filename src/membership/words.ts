@@ -24,18 +24,21 @@ export function amount(count: number, one: string, many = `${one}s`): string {
 }
 
 /** The name of a node, or `n` and its id. */
-export function nodeName(facts: Pick<PlanningFacts, 'members' | 'announced'>, id: number): string {
-  return [...facts.members, ...facts.announced].find((member) => member.id === id)?.name || `n${id}`;
+export function nodeName(
+  { members, announced = [] }: Pick<PlanningFacts, 'members'> & Partial<Pick<PlanningFacts, 'announced'>>,
+  id: number,
+): string {
+  return [...members, ...announced].find((member) => member.id === id)?.name || `n${id}`;
 }
 
-/** `any 2 of 1,2,3`, `1 alone, 3 alone`, `1+2, 2+3` */
+/** `any 2 of 1,2,3`, `1 or 3`, `1+2, 2+3` */
 export function describeCuts(cuts: readonly (readonly number[])[]): string {
   const size = cuts[0]?.length ?? 0;
   const ids = [...new Set(cuts.flat())].sort((left, right) => left - right);
   const isEvery = cuts.every((cut) => cut.length === size) && cuts.length === binomial(ids.length, size);
   if (isEvery && size > 1) return `any ${size} of ${listIds(ids)}`;
-  const named = cuts.slice(0, CUTS_SHOWN_MAX).map((cut) => (cut.length === 1 ? `${cut[0]} alone` : cut.join('+')));
-  return `${named.join(', ')}${cuts.length > CUTS_SHOWN_MAX ? ', …' : ''}`;
+  const named = cuts.slice(0, CUTS_SHOWN_MAX).map((cut) => cut.join('+'));
+  return `${named.join(cuts.some(({ length }) => length === 1) ? ' or ' : ', ')}${cuts.length > CUTS_SHOWN_MAX ? ', …' : ''}`;
 }
 
 /** `812 MiB` */

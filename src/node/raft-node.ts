@@ -86,11 +86,11 @@ export class RaftNode implements NodeApi {
   leaveJoint: NodeApi['leaveJoint'] = (id, call) => this.parts.changes.steps.leaveJoint(id, call);
 
   transferLeader: NodeApi['transferLeader'] = async (target, maxLag, call) => {
-    requireNoActiveChange(this.parts.changes.records.running);
+    requireNoActiveChange(this.parts.changes.records.running, this.parts.changes.absent());
     return transferLeadership(this.context, target, maxLag, call);
   };
   stepDown: NodeApi['stepDown'] = async (cooldownMs, call) => {
-    requireNoActiveChange(this.parts.changes.records.running);
+    requireNoActiveChange(this.parts.changes.records.running, this.parts.changes.absent());
     return this.parts.candidacy.stepDown(cooldownMs, call);
   };
   drain: NodeApi['drain'] = (call) => this.parts.candidacy.drain(call);

@@ -308,7 +308,7 @@ describe('member change abort', () => {
     nodes[0].on('abortChange', () => ({ change: record(), notedOnly: false }));
     const run = await abort();
     expect(run.exitCode).toBe(5);
-    expect(run.stderr).toContain('is stuck: it waits for node 3, node 4');
+    expect(run.stderr).toContain('is stuck: it waits for n3, n4');
     expect(run.stdout).toContain('  abort requested\n');
   });
 });

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberChange from '../../commands/member/change.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { canAsk, confirmName } from '../../src/cli/terminal/confirm.js';
-import { type ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
+import { type ChangeMembersRequest, ChangePhase, CheckStatus } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
 import { event, plan, storyOf, telling } from './change-fixture.js';
@@ -79,6 +79,16 @@ describe('a membership change with a warning', () => {
     sitAt(['stdin', 'stderr']);
     expect((await change(...flags)).exitCode).toBe(11);
     expect((await change(...flags, '--yes')).exitCode).toBe(0);
+  });
+
+  test('does not prompt if another check refuses it anyway', async () => {
+    const failed = { id: 'no-change-in-flight', status: CheckStatus.FAIL, message: 'change C1 is running' };
+    const planned = event(ChangePhase.PLANNED, 'planned', { plan: { ...plan, checks: [...plan.checks, failed] } });
+    nodes[0]?.onStream('changeMembers', ({ dryRun }: ChangeMembersRequest) =>
+      telling(dryRun ? planned : new RaftctlError('E_CHANGE_RUNNING', failed.message)),
+    );
+    sitAt(streams, 'n\n');
+    expect(await change()).toMatchObject({ exitCode: 10, stderr: expect.not.stringContaining('[y/N]') });
   });
 
   test('shows the plan and prompts on a terminal, also with -q', async () => {

@@ -54,7 +54,7 @@ describe('the doctor', () => {
   test('finds nothing in a healthy cluster, and says what it checked', () => {
     const data = examined(steady());
     expect(data).toMatchObject({ looked: { nodes: 4, reachable: 4, leader: 1 }, findings: [] });
-    expect(doctorText(data, plainStyle, 80)).toBe('nothing found: 4 nodes checked, 4 reachable, node 1 leads');
+    expect(doctorText(data, plainStyle, 80)).toBe('nothing found: 4 nodes checked, 4 reachable, n1 leads');
     expect(doctorError(data)).toBeUndefined();
   });
 
@@ -79,6 +79,19 @@ describe('the doctor', () => {
       ].join('\n'),
     );
     expect(doctorError(data)?.exitCode).toBe(5);
+  });
+
+  test('reports a node that a change waits for once, and suggests no second change', () => {
+    const view = saying(oneDown(), 1, {
+      runningChange: 'C1',
+    });
+    const [down] = examined(view).findings;
+    expect(down?.next).toContain('gone for good? first finish or abort change C1');
+    const change = GetChangeResponse.fromPartial({
+      stuck: true,
+      catchUp: [{ id: down?.nodes[0] ?? 0, required: true }],
+    });
+    expect(ids(view, { change })).toEqual([['change-stuck', 'acts-now']]);
   });
 
   test('does not fail on warnings', () => {

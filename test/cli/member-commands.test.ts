@@ -181,7 +181,7 @@ describe('a repeated command', () => {
       }),
     );
     const late = await runCommand(MemberRemove, 'member:remove', ['3', ...at]);
-    expect(late).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('there is no member 3') });
+    expect(late).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('node 3 is not a member') });
   });
 });
 

@@ -46,7 +46,7 @@ describe('a data directory', () => {
     expect(entries.stdout).toMatch(env);
     expect(entries.stdout).toMatch(/^3 .*committed {2}put "key-3"/m);
     const hash = await runCommand(OfflineHash, 'offline hash', ['--data-dir', dataDir]);
-    expect(hash.stdout).toMatch(/^index 3 {3}\d+ keys, .* sha256 [0-9a-f]{64}$/m);
+    expect(hash.stdout).toMatch(/^index 3 {3}\d+ keys, .*\nsha256 [0-9a-f]{64}$/m);
     const check = await runCommand(OfflineFsck, 'offline fsck', ['--data-dir', dataDir]);
     expect([check.exitCode, check.stdout]).toEqual([0, expect.stringMatching(/^sound: 2 entries, \d+ records of/m)]);
   });

@@ -140,7 +140,7 @@ test('member change status shows the promotion settings of a waiting change', as
   const run = await status();
   expect(run.exitCode).toBe(8);
   expect(run.stdout).toContain(`  ${waits}\n`);
-  expect(run.stdout).toContain('  node 4  replicate  lag 0, ready\n');
+  expect(run.stdout).toContain('  n4  replicate  lag 0, ready\n');
   expect(documentOf(await status('--json')).data).toMatchObject({
     phase: 'ready',
     promoteWhen: 'manual',

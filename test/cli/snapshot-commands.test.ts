@@ -60,7 +60,7 @@ describe('snapshot save to standard output', () => {
     const content = readFileSync(monday);
     const text = await save(content);
     expect([text.exitCode, text.stdout]).toEqual([0, content.toString('latin1')]);
-    expect(text.stderr).toMatch(/^saved and verified {2}- .* index 50 {2}term 2 /);
+    expect(text.stderr).toMatch(/^saved and verified {2}-\n.* index 50 {2}term 2\n {2}sha256 \w{64}\n/);
     const json = await save(content, '--json');
     expect(json.stdout).toBe(content.toString('latin1'));
     expect(JSON.parse(json.stderr)).toMatchObject({ ok: true, data: { path: '-', index: 50, verified: true } });

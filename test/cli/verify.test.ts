@@ -36,6 +36,11 @@ describe('comparing the states of nodes', () => {
     expect(data.nodes.map(({ ok }) => ok)).toEqual([null, true, true]);
   });
 
+  test('fits 80 columns', async () => {
+    const text = await verifyText(compare(1, done(1, 'a'.repeat(64))), { headers: true, width: 80 });
+    expect(text).not.toMatch(/.{81}/);
+  });
+
   test('lets the leader break a tie', () => {
     expect(compare(2, done(1, 'aa'), done(2, 'bb')).nodes.map(({ ok }) => ok)).toEqual([false, true]);
   });

@@ -42,11 +42,18 @@ describe('bootstrap', () => {
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId, changed: false });
   });
 
+  test('waits for a node that is still starting', async () => {
+    const late = nodes[1]!;
+    const refusals = [1, 2].map(() => new RaftctlError('E_CONN_REFUSED', 'refused the connection'));
+    late.on('getStatus', () => refusals.pop() ?? { status: late.status });
+    expect(await client.bootstrap(plan())).toMatchObject({ changed: true });
+  });
+
   test('writes nothing if one node does not answer', async () => {
     nodes[1]?.stop();
     const error = await errorOf(client.bootstrap(plan()));
     expect([error.code, error.changed]).toEqual(['E_CONN_REFUSED', 'no']);
-    expect(error.facts[1]).toContain(nodes[1]?.address);
+    expect(error.facts[1]).toBe(`n2  ${nodes[1]?.address}  refused the connection`);
     expect(nodes[0]?.requests('bootstrap')).toEqual([]);
   });
 

@@ -159,7 +159,7 @@ describe('recipes for scripts', () => {
     const { stdout, exitCode } = await shell(
       'raftctl snapshot save "prod-$(date +%F).snap" --reason nightly && raftctl snapshot verify prod-*.snap',
     );
-    expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^saved and verified .*\nverified /)]);
+    expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^saved and verified .*\nverified /s)]);
   });
 
   test('save on a schedule, verify, and keep the newest files', async () => {

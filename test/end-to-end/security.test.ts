@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { ClusterStatus } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
@@ -60,6 +62,16 @@ describe('a cluster with mutual TLS', () => {
     expect(whoami.data).toMatchObject({ name: 'ci', role: 'operator', via: 'certificate' });
     expect((await run('ci', 'auth', 'can-i', 'node', 'drain')).exitCode).toBe(0);
     expect((await run('ci', 'auth', 'can-i', 'member', 'change')).exitCode).toBe(4);
+  });
+
+  test('a support bundle has the log of every node, and no private key', async () => {
+    const file = join(cluster.folder, 'case.tar.gz');
+    await run('ci', 'doctor', '--out', file);
+    const archive = gunzipSync(readFileSync(file)).toString();
+    for (const id of ids) {
+      expect(archive).toContain(`node-${id}/log.txt`);
+      expect(archive).not.toContain(readFileSync(certificate(`node-${id}-key`), 'utf8').split('\n')[1]);
+    }
   });
 
   test('the audit trail records the caller on any node, and can be read from a sequence number', async () => {

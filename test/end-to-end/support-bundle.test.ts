@@ -57,7 +57,7 @@ describe('doctor --out', () => {
 
   test('gives a viewer all but settings and logs, and names the role for those', async () => {
     const { files, json, stdout } = await bundle('viewer');
-    const denied = { reason: expect.stringContaining('needs the role operator') };
+    const denied = { reason: expect.stringContaining('may not read settings and logs: that needs the role operator') };
     expect(json('manifest.json').missing).toMatchObject([denied, denied]);
     expect([files.has('audit.json'), files.has('node-1/log.txt')]).toEqual([true, false]);
     expect(stdout).toContain('without the settings and log of n1');
@@ -82,5 +82,8 @@ describe('doctor --out', () => {
     await cluster.startNode(2, { clientTokens: path('tokens') });
     const { json } = await bundle('operator');
     expect(json('doctor.json').findings.slice(0, 2)).toMatchObject([{ id: 'no-quorum' }, { id: 'wiped-node' }]);
+    const { stderr } = await run('admin', 'kv', 'put', 'colour', 'green');
+    expect(stderr).toContain('up, but its data is gone');
+    expect(stderr).toContain('hint: raftctl doctor ');
   });
 });

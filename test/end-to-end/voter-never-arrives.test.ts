@@ -159,7 +159,7 @@ describe('a new voter that never arrives', () => {
     );
     expect(json.errors[0]).toMatchObject({
       code: 'E_CHANGE_STUCK',
-      message: expect.stringContaining(`it waits for node ${absent}, node ${frozen}`),
+      message: expect.stringContaining(`it waits for n${absent}, n${frozen}`),
     });
     expect(json.data).toMatchObject({ stuck: true, canAbort: false, result: 'running' });
     expect(json.data?.quorums).toMatchObject([

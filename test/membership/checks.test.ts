@@ -97,14 +97,14 @@ const table: CheckRow[] = [
     three,
     {},
     { voters: [1, 3] },
-    'warn: failure tolerance drops 1 -> 0: with voters 1,3, losing node 1 or node 3 stops writes',
+    'warn: failure tolerance drops 1 -> 0: with voters 1,3, losing n1 or n3 stops writes',
   ],
   [
     'tolerance-loss',
     { voters: [1, 2, 3], learners: [4, 5] },
     live(1, 2, 3, 4),
     { voters: [3, 4, 5] },
-    'warn: failure tolerance drops 1 -> 0: during the change, losing node 3 or node 4 stops writes',
+    'warn: failure tolerance drops 1 -> 0: during the change, losing n3 or n4 stops writes',
   ],
 
   ['even-voters', three, {}, { learners: [4], peers: [4] }, 'ok: 3 voters, an odd number'],

@@ -131,7 +131,7 @@ export async function certsText(data: CertsData, options: TableOptions): Promise
     rows,
     options,
   );
-  return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext: raftctl cluster bootstrap --peer ID=HOST:PORT …   unless the cluster exists`;
+  return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext, for an empty cluster: raftctl cluster bootstrap --peer ID=HOST:PORT …`;
 }
 
 /** Writes a token to a new file. The result has the line for the nodes, and never the token itself. */

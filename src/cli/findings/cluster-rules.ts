@@ -54,6 +54,8 @@ export const clusterRules = {
     const seemsStuck = isStuck || !quorum.available || (stillMs > changeIdleMsMax && !isStandby);
     const step = [text.startsWith(phase) ? '' : phase, text].filter(Boolean).join(', ');
     const short = quorum.sets.filter(({ live, needed }) => live < needed).map(({ name }) => name);
+    const awaited =
+      extra?.change?.catchUp.filter(({ required, ready }) => required && !ready).map(({ id }) => id) ?? [];
 
     let what = `change ${change} ${runsMs === null ? 'is running' : `has been running for ${formatDuration(runsMs)}`}`;
     if (seemsStuck && stillMs > 0) what += `, without a step for ${formatDuration(stillMs)}`;
@@ -67,6 +69,7 @@ export const clusterRules = {
       evidence: extra?.change ? changeEvidence(extra.change) : [],
       next: ['raftctl member change status', ...(extra?.change?.canAbort ? ['raftctl member change abort'] : [])],
       nodes: [...new Set(extra?.change?.quorums.flatMap(({ missing }) => missing))],
+      ...(isStuck && awaited.length > 0 && { nodes: awaited, explains: ['W_UNREACHABLE'] }),
       checks: isStandby ? {} : { configuration: 'warn' },
       forMs: runsMs,
     };
@@ -135,7 +138,7 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
   const missing = members.filter(({ id }) => !situation.live.has(id) && short.some((set) => set.voters.includes(id)));
   const counts = short.map(({ voters, live, needed }) => {
     const set = config.joint ? ` of {${voters.toSorted((a, b) => a - b)}}` : '';
-    return `${live} of ${voters.length} voters${set} ${live === 1 ? 'is' : 'are'} reachable, ${needed} are needed`;
+    return `${live} of ${voters.length} voters${set} ${live === 1 ? 'is' : 'are'} reachable, ${needed} ${needed === 1 ? 'is' : 'are'} needed`;
   });
   const startable = missing.filter(({ error }) => error !== null).map(({ name }) => name);
   // Recovering one side of a partition would make a second cluster.
@@ -172,7 +175,7 @@ function failedElection({ view, members }: Facts): Cause {
   const brokenLinks = view.nodes.flatMap(({ name, status }) =>
     (status?.links ?? [])
       .filter(({ id, connected }) => !connected && nodes.includes(id))
-      .map(({ id, error }) => `${name} does not reach node ${id}${error && `: ${error}`}`),
+      .map(({ id, error }) => `${name} does not reach ${nameOf(id, view)}${error && `: ${error}`}`),
   );
   if (brokenLinks.length > 0) {
     const what = 'the voters answer this client, but do not reach each other';

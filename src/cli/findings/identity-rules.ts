@@ -61,7 +61,8 @@ export const identityRules: Rules = {
         const what =
           member?.id === id ? `${member.name} runs at ${address}, but its data is gone` : `${belongs} no cluster`;
         const evidence = ['it was started with an empty data directory'];
-        const next = [member ? replaceCommand(member.id) : 'raftctl member add --help'];
+        const command = member ? replaceCommand(member.id) : 'raftctl member add --help';
+        const next = [data.quorum.available ? command : `once there is a leader: ${command}`];
         yield { ...finding, id: 'wiped-node', code: 'W_WIPED', what, evidence, next };
       } else if (clusterId !== view.clusterId) {
         const what = `${belongs} cluster ${clusterId}, not ${view.clusterId}`;

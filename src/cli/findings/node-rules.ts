@@ -29,7 +29,8 @@ export const nodeRules = {
         const what = `${name} is unreachable${duration}${reason}`;
         const start = error?.code === 'E_CONN_TIMEOUT' ? `start ${name}, or resume it if it hangs` : `start ${name}`;
         const next = [start, `raftctl wait node=${id}:caught-up`];
-        if (data.quorum.available) next.push(`gone for good? ${replaceCommand(id)}`);
+        const replace = data.change === null ? replaceCommand(id) : `first finish or abort change ${data.change}`;
+        if (data.quorum.available) next.push(`gone for good? ${replace}`);
         const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
         yield {
           ...finding,

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import { compareClocks } from '../cluster/clocks.js';
-import { statusesOf, toStatusData } from '../cluster/cluster-data.js';
+import { nameOf, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import type { Adapter } from '../command/adapter.js';
 import { type Assessment, assess } from '../findings/assess.js';
 import { escapeControl, type Style } from '../terminal/style.js';
@@ -44,7 +44,12 @@ async function optional<Answer>(request: Promise<Answer> | undefined): Promise<A
 /** Ranks the findings that are causes. */
 export function diagnose({ view, data, causes, extra }: Assessment) {
   return {
-    looked: { nodes: data.nodes.length, reachable: statusesOf(view).length, leader: data.leader?.id ?? null },
+    looked: {
+      nodes: data.nodes.length,
+      reachable: statusesOf(view).length,
+      leader: data.leader?.id ?? null,
+      leaderName: data.leader && nameOf(data.leader.id, view),
+    },
     findings: causes
       .filter(({ severity }) => severity !== 'note')
       .map(({ id, severity, what, evidence = [], next = [], nodes = [] }, at) => {
@@ -63,7 +68,7 @@ export function doctorError({ findings }: DoctorData): RaftctlError | undefined 
 
 /** Each finding with its evidence and next steps. */
 export function doctorText({ looked, findings }: DoctorData, style: Style, width: number | undefined): string {
-  const leader = looked.leader === null ? 'no leader' : `node ${looked.leader} leads`;
+  const leader = looked.leaderName === null ? 'no leader' : `${escapeControl(looked.leaderName)} leads`;
   const summary = `${counted(looked.nodes, 'node')} checked, ${looked.reachable} reachable, ${leader}`;
   if (findings.length === 0) return `nothing found: ${summary}`;
   const blocks = findings.map(({ rank, severity, what, evidence, next }) => {

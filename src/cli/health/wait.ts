@@ -112,8 +112,9 @@ function isHealthy({ health, findings }: Assessment): State {
   return { met: false, detail: findings.find(degrades)?.what ?? health };
 }
 
-function isStable({ data: { config, change } }: Assessment): State {
-  if (change !== null) return { met: false, detail: `change ${change} is running` };
+function isStable({ data: { config, change, changeState } }: Assessment): State {
+  const step = changeState?.text ? `: ${changeState.text}` : '';
+  if (change !== null) return { met: false, detail: `change ${change} is running${step}` };
   return { met: !config.joint, detail: phaseText(config) };
 }
 

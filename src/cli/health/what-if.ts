@@ -105,7 +105,7 @@ export async function whatIfText(
     yesNo(writes),
     yesNo(election),
     String(tolerates ?? '-'),
-    cuts.every(({ length }) => length === 1) ? cuts.join(' or ') || '-' : describeCuts(cuts),
+    describeCuts(cuts) || '-',
   ]);
   const matrix = data.matrix.map(({ failures, writes, tolerates, losses }) => {
     const nodes = losses.map((ids) => ids.join('+')).join(', ');

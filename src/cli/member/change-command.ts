@@ -159,7 +159,8 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     for await (const event of client.changeMembers({ ...request, dryRun: true })) {
       if (event.plan === undefined || event.unchanged) return false;
       const data = toChangeData(event.plan, event, true);
-      if (!data.checks.some(({ status }) => status === 'warn')) return false;
+      const isRefused = data.checks.some(({ id, status }) => status === 'fail' && !request.acceptRisks.includes(id));
+      if (isRefused || !data.checks.some(({ status }) => status === 'warn')) return false;
       process.stderr.write(`${await this.#planText(data)}\n`);
       this.#hasShownPlan = true;
       await confirm(`Apply to ${this.context?.name ?? 'this cluster'}?`);

@@ -7,6 +7,7 @@ import type {
   ConfState,
   GetChangeResponse,
 } from '../../client/index.js';
+import { nodeName } from '../../membership/words.js';
 import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../command/wire-names.js';
 import { isoTime } from '../terminal/units.js';
 
@@ -113,7 +114,7 @@ export function toChangeStatusData(record: ChangeRecord, answer: GetChangeRespon
   return {
     ...toRecordData(record),
     quorums,
-    catchUp: catchUp.map(toCatchUpData),
+    catchUp: catchUp.map((node) => ({ ...toCatchUpData(node), name: nodeName(record, node.id) })),
     stuck,
     canAbort,
     abortObstacle: abortObstacle || null,
@@ -192,7 +193,10 @@ export function checkWarning({ id, message }: { readonly id: string; readonly me
 /** E_REFUSED if a check of the plan failed. */
 export function planRefusal({ checks }: ChangeData): RaftctlError | undefined {
   const facts = checks.filter(({ status }) => status === 'fail').map(({ id, message }) => `${id}: ${message}`);
-  return facts.length === 0 ? undefined : new RaftctlError('E_REFUSED', 'the change would be refused', { facts });
+  if (facts.length === 0) return undefined;
+  const isBlocked = checks.some(({ id, status }) => id === 'no-change-in-flight' && status === 'fail');
+  const hint = isBlocked ? 'see what the running change waits for: raftctl member change status' : undefined;
+  return new RaftctlError('E_REFUSED', 'the change would be refused', { facts, hint });
 }
 
 /** E_UNHEALTHY unless the cluster tolerates `required` failures during and after the change. */

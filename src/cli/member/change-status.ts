@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
-import type { Client } from '../../client/index.js';
+import type { ChangeRecord, Client } from '../../client/index.js';
+import { nodeName } from '../../membership/words.js';
 import { localUser } from '../command/connection.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
@@ -26,12 +27,17 @@ export async function fetchChange(client: Client, id: string) {
     throw new RaftctlError('E_NOT_FOUND', id === '' ? 'there was no change yet' : `no node remembers a change ${id}`);
   }
   const data = toChangeStatusData(record, answer);
-  return { record, data, end: data.stuck ? stuckError(data) : endOf(record) };
+  return { record, data, end: data.stuck ? stuckError(record, data) : endOf(record) };
 }
 
-function stuckError(data: ChangeStatusData): RaftctlError {
+function stuckError(record: ChangeRecord, data: ChangeStatusData): RaftctlError {
   const missing = [...new Set(data.quorums.flatMap((set) => set.missing))].sort((a, b) => a - b);
-  const nodes = missing.map((id) => `node ${id}`).join(', ') || 'unreachable nodes';
+  const behind = data.catchUp.filter(({ required, ready }) => required && !ready).map(({ id }) => id);
+  // A dead voter does not hold up a change as long as its set has a majority.
+  const hasQuorum = data.quorums.every((set) => set.voters.length - set.missing.length >= set.needed);
+  const nodes =
+    (hasQuorum && behind.length > 0 ? behind : missing).map((id) => nodeName(record, id)).join(', ') ||
+    'unreachable nodes';
   const facts = [...data.advice, ...abortObstacleFacts(data)];
   return new RaftctlError('E_CHANGE_STUCK', `change ${data.id} is stuck: it waits for ${nodes}`, { facts });
 }
@@ -52,7 +58,7 @@ export function changeStatusOutput(data: ChangeStatusData, width: number | undef
   if (text !== '') lines.push(`  ${escapeControl(text)}`);
   if (abortRequested && running) lines.push(`  abort requested${because(data.abortReason)}`);
   lines.push(...data.quorums.map((set) => `  ${quorumText(set)}`));
-  lines.push(...data.catchUp.map((node) => `  node ${node.id}  ${node.state}  ${catchUpNumbers(node)}`));
+  lines.push(...data.catchUp.map((node) => `  ${escapeControl(node.name)}  ${node.state}  ${catchUpNumbers(node)}`));
   if (running && !fromLeader) lines.push('  no leader answers: acknowledgements are unknown');
   lines.push(...advice.map((sentence) => `  do: ${escapeControl(sentence)}`));
   if (running && !canAbort && !abortRequested && abortObstacle !== null)

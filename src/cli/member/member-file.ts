@@ -186,7 +186,7 @@ export function memberDiffText({ same, differences, commands }: MemberDiffData, 
 /** The error for `--detailed-exitcode`. */
 export function differenceError({ differences }: MemberDiffData, file: string): RaftctlError {
   const ids = differences.map(({ id }) => id).join(', ');
-  return new RaftctlError('E_DIFFERS', `the cluster is not what ${file} describes: members ${ids} differ`);
+  return new RaftctlError('E_DIFFERS', `the cluster is not what ${file} describes: nodes ${ids} differ`);
 }
 
 function describedNow({ set, name, address, zone, priority }: MemberData): DescribedMember {

@@ -103,7 +103,7 @@ export function memberOutput({ members, removed, announced }: MemberListData, id
     return { data: { ...found, removed: 'removedIndex' in found }, text: memberText(found), names: [`member/${id}`] };
   }
   const waiting = announced.find((candidate) => candidate.id === id);
-  throw new RaftctlError('E_NOT_FOUND', `there is no member ${id}`, {
+  throw new RaftctlError('E_NOT_FOUND', `node ${id} is not a member`, {
     facts:
       waiting === undefined
         ? [`members: ${members.map((candidate) => candidate.id).join(', ')}`]
@@ -161,7 +161,7 @@ export async function updateMember(
     }
   }
   const { member, changed } = await client.updateMember(request);
-  if (member === undefined) throw new RaftctlError('E_NOT_FOUND', `there is no member ${id}`);
+  if (member === undefined) throw new RaftctlError('E_NOT_FOUND', `node ${id} is not a member`);
   const data = {
     id,
     name: nameOf(member),

@@ -93,7 +93,7 @@ export function demotion(current: ListMembersResponse, ids: readonly number[]): 
 export function addition(current: ListMembersResponse, member: Member, asVoter: boolean): ChangeTarget {
   const known = current.members.find(({ id }) => id === member.id);
   if (known !== undefined && known.address !== member.address) {
-    throw new RaftctlError('E_CONFLICT', `member ${member.id} has the address ${known.address}`, {
+    throw new RaftctlError('E_CONFLICT', `node ${member.id} has the address ${known.address}`, {
       facts: [`wanted ${member.address}`],
       hint: `to move it there: raftctl member update ${member.id} --address ${member.address}`,
     });
@@ -148,7 +148,7 @@ function requireMembers({ members, removed }: ListMembersResponse, ids: readonly
   const stranger = ids.find((id) => !members.some((member) => member.id === id));
   if (stranger === undefined) return;
   const gone = removed.find(({ member }) => member?.id === stranger);
-  throw new RaftctlError('E_NOT_FOUND', `there is no member ${stranger}`, {
+  throw new RaftctlError('E_NOT_FOUND', `node ${stranger} is not a member`, {
     facts: [
       ...(gone === undefined ? [] : [`it left with the change @${gone.removedIndex}`]),
       `members: ${members.map(({ id }) => id).join(', ')}`,
@@ -214,6 +214,7 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   const { id, members } = record;
   if (resultNames[record.result] === 'running') {
     throw new RaftctlError('E_CHANGE_RUNNING', `change ${id} is running`, {
+      facts: record.text === '' ? [] : [record.text],
       hint: `raftctl member change abort ${id}`,
     });
   }

@@ -112,9 +112,9 @@ export async function fileSha256(path: string): Promise<string> {
   return hash.digest('hex');
 }
 
-/** A snapshot file in one line. */
-export function snapshotFileLine({ path, index, term, bytes, sha256, stale }: SnapshotFileData, done: string): string {
-  const note = stale === true ? '  stale: newer writes may be missing' : '';
+/** Describes a snapshot file. */
+export function snapshotFileText({ path, index, term, bytes, sha256, stale }: SnapshotFileData, done: string): string {
+  const note = stale === true ? '\n  stale: newer writes may be missing' : '';
   const position = index === null ? '' : `  index ${index}  term ${term}`;
-  return `${done}  ${path}  ${formatBytes(bytes)}${position}  sha256 ${sha256}${note}`;
+  return `${done}  ${path}\n  ${formatBytes(bytes)}${position}\n  sha256 ${sha256}${note}`;
 }

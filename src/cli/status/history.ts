@@ -66,6 +66,7 @@ const resultWords = new Map([
   ['ok', 'ok'],
   ['E_ABORTED', 'aborted'],
   ['E_CHANGE_FAILED', 'failed'],
+  ['E_CHANGE_RUNNING', 'refused (a change was running)'],
   ['E_NOT_CONFIRMED', 'not confirmed'],
   ['E_OUTCOME_UNKNOWN', 'outcome unknown'],
   ['E_PENDING', 'pending'],

@@ -58,7 +58,7 @@ function noMemberAnswers(probes: readonly Probe[]): RaftctlError {
       facts: answers.map(({ address, status }) => `node ${status.id} at ${address} belongs to ${status.clusterId}`),
     });
   }
-  const others = errors.filter((error) => error !== worst).map(({ message }) => message);
+  const others = [...new Set(errors.map(({ message }) => message))].filter((message) => message !== worst.message);
   if (others.length === 0 || !worst.retryable) return worst.with({ facts: [...worst.facts, ...others] });
   const details = { facts: [worst.message, ...others], retryable: true, hint: worst.hint };
   return new RaftctlError(worst.code, `none of the ${errors.length} addresses answers`, details);
@@ -83,8 +83,16 @@ function noLeader(
     const needed = majority(set.length);
     if (up >= needed || !everyVoterAsked) continue;
     const voters = `${up} of ${set.length} voters${sets.length === 1 ? '' : ` of {${set.join(',')}}`}`;
-    const message = `no leader — ${voters} ${up === 1 ? 'is' : 'are'} reachable, ${needed} are needed`;
-    const start = `start ${missing.map((id) => memberOf(id, known).name).join(' or ')}`;
+    const message = `no leader — ${voters} ${up === 1 ? 'is' : 'are'} reachable, ${needed} ${needed === 1 ? 'is' : 'are'} needed`;
+    // Starting does not help a node that already runs, without its data or in another cluster.
+    const stopped = missing.filter(
+      (id) =>
+        !probes.some(
+          (probe) => isAnswer(probe) && probe.status.id === id && probe.address === memberOf(id, known).address,
+        ),
+    );
+    const names = stopped.map((id) => memberOf(id, known).name);
+    const start = up + stopped.length < needed ? 'raftctl doctor' : `start ${names.join(' or ')}`;
     return new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint: hint ?? start });
   }
   const details = { facts, retryable: true, hint: hint ?? 'raftctl wait leader --timeout 30s' };
@@ -102,6 +110,9 @@ function voterFacts({ voters, votersOutgoing }: ConfState, known: NodeStatus, pr
   return ids.map((id) => {
     const { name, address = '?' } = memberOf(id, known);
     const answer = answersOf(probes).find(({ status }) => status.id === id);
+    if (answer?.status.clusterId === '' && !isRunning(id, address, probes)) {
+      return `${name}  ${answer.address}  up, but its data is gone`;
+    }
     if (answer !== undefined) return `${name}  ${answer.address}  up, ${stateText(answer.status)}`;
     const probe = probes.find((candidate) => candidate.address === address);
     return `${name}  ${address}  ${probe === undefined ? 'not asked' : whyMissing(probe, known)}`;

@@ -39,6 +39,7 @@ const actions: readonly (readonly [path: RegExp, action: string])[] = [
   [/MemberService/, 'change members'],
   [/LeaderService/, 'move the leadership'],
   [/SetElections$/, 'pause or resume elections'],
+  [/GetDiagnostics$/, 'read settings and logs'],
   [/NodeService/, 'drain or undrain nodes'],
   [/SnapshotService/, 'take or save snapshots'],
   [/KvService/, 'write keys'],

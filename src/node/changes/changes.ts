@@ -25,7 +25,7 @@ import {
   sameChange,
 } from './planning.js';
 import { isPaused, requireNoChange, waitLimits } from './refusals.js';
-import { situationOf } from './situation.js';
+import { absentNodes, situationOf } from './situation.js';
 
 /**
  * Plans and begins membership changes. A change is a replicated record (state/change-records.ts) that the leader
@@ -80,7 +80,7 @@ export class MembershipChanges {
     const first = events.planned(plan, planned.unchanged);
     requirePlan(request, plan);
     if (request.dryRun) return yield first;
-    requireNoChange(records.running);
+    requireNoChange(records.running, this.absent());
     if (planned.refusal !== undefined) {
       yield first;
       throw planned.refusal;
@@ -102,6 +102,11 @@ export class MembershipChanges {
     const { context, records } = this;
     const latest = id === '' ? (this.steps.unmanagedJoint() ?? records.list(1)[0]) : undefined;
     return situationOf(context, latest ?? records.require(id), records.stillMs, this.executor.catchUp);
+  }
+
+  /** The unreachable nodes that the running change waits for. */
+  absent(): string[] {
+    return absentNodes(this.context, this.executor.catchUp);
   }
 
   /** Appends the record. If another caller began an equivalent change first, returns that change. */

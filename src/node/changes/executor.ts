@@ -7,6 +7,7 @@ import {
   PromoteWhen,
 } from '../../gen/raftctl/v1/member.js';
 import { isBeyondAbort, isTarget, type NextStep, nextStep, watchedVoters } from '../../membership/index.js';
+import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
 import { bestSuccessor, transferLeadership } from '../leadership/transfer.js';
@@ -165,7 +166,8 @@ class ChangeRun {
       const { all, behind } = this.watch(record).poll();
       const nodes = behind.map(({ id }) => {
         const link = this.context.linkTo(id);
-        return link?.error && !link.connected ? `${id} (${link.error})` : id;
+        const name = nodeName(this.context, id);
+        return link?.error && !link.connected ? `${name} (${link.error})` : name;
       });
       const text = isForNodes ? `waiting for ${nodes.join(', ')}` : step.text;
       this.events.publishProgress(record, { text, catchUp: all });

@@ -16,8 +16,15 @@ export function isPaused(record: ChangeRecord): boolean {
   return staysJoint(record) || waitsForPromotion(record);
 }
 
-/** @throws RaftctlError E_CHANGE_RUNNING if a change is running, or `jointCode` if it stays joint */
-export function requireNoChange(running: ChangeRecord | undefined, jointCode: ErrorCode = 'E_CHANGE_RUNNING'): void {
+/**
+ * @param absent the unreachable nodes that the change waits for
+ * @throws RaftctlError E_CHANGE_RUNNING if a change is running, or `jointCode` if it stays joint
+ */
+export function requireNoChange(
+  running: ChangeRecord | undefined,
+  absent: readonly string[] = [],
+  jointCode: ErrorCode = 'E_CHANGE_RUNNING',
+): void {
   if (running === undefined) return;
   const { id } = running;
   if (staysJoint(running)) {
@@ -30,12 +37,18 @@ export function requireNoChange(running: ChangeRecord | undefined, jointCode: Er
     throw new RaftctlError('E_CHANGE_RUNNING', `${message}: ${running.text}`, { hint });
   }
   const undo = running.phase === ChangePhase.CATCHING_UP ? `, or undo it: raftctl member change abort ${id}` : '';
+  if (running.phase === ChangePhase.CATCHING_UP && absent.length > 0) {
+    throw new RaftctlError('E_CHANGE_RUNNING', message, {
+      facts: absent.map((node) => `it waits for ${node}, which does not answer`),
+      hint: `start ${absent.length === 1 ? 'that node' : 'those nodes'}, or undo the change: raftctl member change abort ${id}`,
+    });
+  }
   throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}${undo}` });
 }
 
 /** Refuses a leadership transfer during a change, unless the change is only waiting for promotion. */
-export function requireNoActiveChange(running: ChangeRecord | undefined): void {
-  if (running !== undefined && !waitsForPromotion(running)) requireNoChange(running, 'E_JOINT');
+export function requireNoActiveChange(running: ChangeRecord | undefined, absent: readonly string[]): void {
+  if (running !== undefined && !waitsForPromotion(running)) requireNoChange(running, absent, 'E_JOINT');
 }
 
 /** The error for an abort that comes too late. */

@@ -1,5 +1,11 @@
 import { majority } from '../../base/majority.js';
-import { ChangePhase, type ChangeRecord, GetChangeResponse, type QuorumAcks } from '../../gen/raftctl/v1/member.js';
+import {
+  type CatchUp,
+  ChangePhase,
+  type ChangeRecord,
+  GetChangeResponse,
+  type QuorumAcks,
+} from '../../gen/raftctl/v1/member.js';
 import { isBeyondAbort } from '../../membership/index.js';
 import type { NodeContext } from '../context.js';
 import { isRunning } from '../state/change-records.js';
@@ -15,7 +21,7 @@ export function situationOf(context: NodeContext, record: ChangeRecord, stillMs:
   const quorums = quorumAcks(context);
   const isCatchingUp = record.phase === ChangePhase.CATCHING_UP || record.phase === ChangePhase.READY;
   const nodes = isCatchingUp ? watch?.poll() : undefined;
-  const absent = nodes?.behind.map(({ id }) => id).filter((id) => !context.linkTo(id)?.connected) ?? [];
+  const absent = unconnected(context, nodes?.behind);
   const hasLeader = context.core.raft.leaderId !== 0;
   const isMissing = quorums.some(isBroken) || absent.length > 0;
   const stuck = (isMissing && stillMs > context.electionTimeoutMs) || (context.isJoint && !hasLeader);
@@ -54,6 +60,15 @@ export function isAcknowledged(quorums: readonly QuorumAcks[]): boolean {
   return quorums.every(({ acked, needed }) => acked.length >= needed);
 }
 
+/** The names and addresses of the unreachable nodes that a change waits for. Only the leader has a `watch`. */
+export function absentNodes(context: NodeContext, watch: CatchUpWatch | undefined): string[] {
+  return unconnected(context, watch?.poll().behind).map((id) => describeNode(context, id));
+}
+
+function unconnected(context: NodeContext, nodes: readonly CatchUp[] = []): number[] {
+  return nodes.map(({ id }) => id).filter((id) => !context.linkTo(id)?.connected);
+}
+
 function isBroken({ voters, needed, missing }: QuorumAcks): boolean {
   return voters.length - missing.length < needed;
 }
@@ -80,7 +95,7 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     const half = set === 'voters' ? 'voters' : `${set} voters`;
     return `bring back ${which}${describe(missing)}: the ${half} need ${needed} of {${voters.join(',')}}`;
   });
-  if (absent.length > 0) advice.push(`bring back ${describe(absent)}, which the change needs as a voter`);
+  if (absent.length > 0) advice.push(`start ${describe(absent)}, which the change needs as a voter`);
   if (quorums.some(isBroken)) {
     if (context.isJoint) advice.push('if they are lost for good, as a last resort: raftctl recover --help');
     return advice;

@@ -208,6 +208,24 @@ describe('a new voter that stalls', () => {
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
   });
 
+  it('is named by the calls that its change blocks, with the way out', async () => {
+    cluster = await MemoryCluster.bootstrapped([1]);
+    const leader = await cluster.leader();
+    const id = await begin(
+      leader,
+      { voters: sets(1, 2), peers: peers(2), waitForStart: true },
+      ChangePhase.CATCHING_UP,
+    );
+    const refusal = {
+      code: 'E_CHANGE_RUNNING',
+      facts: ['it waits for n2 at 127.0.0.1:7002, which does not answer'],
+      hint: `start that node, or undo the change: raftctl member change abort ${id}`,
+    };
+    await expect(change(leader, { learners: sets(3), peers: peers(3) })).rejects.toMatchObject(refusal);
+    await expect(leader.node.stepDown(0)).rejects.toMatchObject(refusal);
+    expect(leader.node.getChange(id).change?.text).toBe('waiting for n2 to catch up');
+  });
+
   it('is reported with its progress, and as required', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
@@ -222,7 +240,7 @@ describe('a new voter that stalls', () => {
       { id: 4, match: 0, required: true },
       { id: 5, match: 0, required: false },
     ]);
-    expect(situation.advice[0]).toContain('bring back n4 at 127.0.0.1:7004');
+    expect(situation.advice[0]).toContain('start n4 at 127.0.0.1:7004');
     // Watchers get the same report.
     for await (const event of leader.node.watchChange('')) {
       expect(event).toMatchObject({ changeId: id, phase: ChangePhase.CATCHING_UP, plan: { changeId: id } });
