@@ -3,7 +3,13 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idFlag, overwriteFlag, reasonFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { refuseToOverwrite, standardOutput } from '../../src/cli/files/write-file.js';
 import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
-import { refuseTerminal, saveSnapshotFile, snapshotFileText, streamSnapshot, withProgress } from '../../src/cli/snapshot/save.js';
+import {
+  refuseTerminal,
+  saveSnapshotFile,
+  snapshotFileText,
+  streamSnapshot,
+  withProgress,
+} from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
   static override summary = 'save a verified backup of the cluster';

@@ -26,7 +26,12 @@ export async function collectHashes(client: Adapter, view: ClusterView, index: n
 }
 
 /** Compares the state hashes at an index. The most common hash counts as correct, and the leader breaks a tie. */
-export function toVerifyData(index: number, leader: number | undefined, answers: ReadonlyMap<number, HashAnswer>, unit = 'index') {
+export function toVerifyData(
+  index: number,
+  leader: number | undefined,
+  answers: ReadonlyMap<number, HashAnswer>,
+  unit = 'index',
+) {
   const starts = [...answers.values()].flatMap((answer) => ('compactedTo' in answer ? answer.compactedTo : []));
   const sharing = (start: number) => starts.filter((other) => other === start).length;
   const [usualStart] = starts.toSorted((a, b) => sharing(b) - sharing(a));
@@ -42,7 +47,11 @@ export function toVerifyData(index: number, leader: number | undefined, answers:
   const [best] = nodes.toSorted(
     (a, b) => count(b.hash) - count(a.hash) || Number(b.id === leader) - Number(a.id === leader),
   );
-  return { index, unit, nodes: nodes.map((node) => ({ ...node, ok: node.hash === null ? null : node.hash === best?.hash })) };
+  return {
+    index,
+    unit,
+    nodes: nodes.map((node) => ({ ...node, ok: node.hash === null ? null : node.hash === best?.hash })),
+  };
 }
 
 function whySkipped(index: number, answer: StateHash): string {

@@ -36,10 +36,7 @@ export function saveSnapshotFile(
 }
 
 /** Streams a snapshot. Each chunk is checked first, so nothing is written after damage is found. */
-export async function streamSnapshot(
-  out: Writable,
-  parts: AsyncIterable<SaveSnapshotResponse>,
-) {
+export async function streamSnapshot(out: Writable, parts: AsyncIterable<SaveSnapshotResponse>) {
   let check: SnapshotCheck | undefined;
   const { bytes, sha256 } = await writeParts(parts, async (chunk) => {
     check ??= await checkFor(chunk);
@@ -58,7 +55,10 @@ const progressMs = 2000;
 /** Passes the parts on, and reports every two seconds how much has arrived. */
 export async function* withProgress(parts: AsyncIterable<SaveSnapshotResponse>, report: (line: string) => void) {
   let [bytes, total] = [0, 0];
-  const timer = setInterval(() => total && report(`received ${formatBytes(bytes)} of ${formatBytes(total)}`), progressMs);
+  const timer = setInterval(
+    () => total && report(`received ${formatBytes(bytes)} of ${formatBytes(total)}`),
+    progressMs,
+  );
   try {
     for await (const response of parts) {
       if (response.part?.$case === 'snapshot') total = response.part.value.bytes;
