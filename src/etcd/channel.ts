@@ -6,7 +6,7 @@ import { channelOptions, codecOf, type Method } from '../client/routing/connecti
 import { MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import { fromEtcdStatus, isFromEtcd, orError } from './errors.js';
 
-/** How to reach an etcd cluster. */
+/** The options of a connection to etcd. */
 export interface EtcdOptions {
   /** Client URLs: `http://HOST:PORT`, `https://HOST:PORT` or `unix:PATH`. */
   readonly endpoints: readonly string[];

@@ -6,10 +6,12 @@ import { Channel, type EtcdOptions } from './channel.js';
 import { orError } from './errors.js';
 import { type Survey, type SurveyedMember, survey } from './survey.js';
 
-/** Who gets a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
+/** The receiver of a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
 export type Receiver = number | 'leader' | 'voter';
 
 const electionPollMs = 200;
+/** A login is lost if it is forwarded to a leader that has just failed. */
+const loginTries = 2;
 
 /**
  * Calls to the members of one etcd cluster. All methods throw `RaftctlError`. A call is never sent again if it may
@@ -115,9 +117,11 @@ export class EtcdConnection {
   }
 
   /** The password goes only to the endpoints, never to an advertised URL. */
-  async #authenticate(login: NonNullable<EtcdOptions['login']>): Promise<void> {
+  async #authenticate(login: NonNullable<EtcdOptions['login']>, triesLeft = loginTries): Promise<void> {
     const { endpoints, timeoutMs } = this.options;
-    const attempts = endpoints.map((url) => this.#channel(url).unary(AuthService.authenticate, login, timeoutMs));
+    const attempts = endpoints.map((url) =>
+      this.#channel(url).unary(AuthService.authenticate, login, timeoutMs / loginTries),
+    );
     try {
       this.#token = (await Promise.any(attempts)).token;
     } catch (thrown) {
@@ -125,6 +129,7 @@ export class EtcdConnection {
       const facts = errors.map(({ message }) => message);
       const hint = 'etcd checks passwords only with a quorum; a client certificate needs none';
       const refusal = errors.find(({ code }) => code === 'E_PERMISSION');
+      if (refusal === undefined && triesLeft > 1) return this.#authenticate(login, triesLeft - 1);
       throw (
         refusal ?? new RaftctlError('E_NO_QUORUM', `cannot log in as ${login.name}`, { facts, hint, retryable: true })
       );

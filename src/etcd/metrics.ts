@@ -5,7 +5,7 @@ import { TLSSocket } from 'node:tls';
 import { standInFor } from '../base/wide-ids.js';
 import type { EtcdOptions } from './channel.js';
 
-/** What a member tells only on its page `/metrics`. A value is undefined if the page lacks it. */
+/** Figures from the page `/metrics`. A value is undefined if the page lacks it. */
 export type Metrics = ReturnType<typeof parseMetrics> & { readonly certificateEndsMs?: number | undefined };
 
 const pageCharsMax = 8 * 1024 * 1024;

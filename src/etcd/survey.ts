@@ -6,18 +6,18 @@ import { ClusterService, MaintenanceService, type Member, type StatusResponse } 
 import type { EtcdOptions } from './channel.js';
 import { orError } from './errors.js';
 
-/** A member with its own status, or the reason why there is none. */
+/** A member with its own status, or an error. */
 export interface SurveyedMember extends Omit<Member, 'id'> {
   /** The stand-in of its id. */
   readonly id: number;
-  /** Where it answers this client. */
+  /** The URL at which it answers this client. */
   readonly url: string | undefined;
   readonly status: StatusResponse | undefined;
   /** Undefined if it answers, or was not asked. */
   readonly error: RaftctlError | undefined;
 }
 
-/** What the members of a cluster say, with or without a quorum. */
+/** The answers of the members, with or without a quorum. */
 export interface Survey {
   /** Hexadecimal. */
   readonly clusterId: string;
@@ -133,5 +133,6 @@ function noAnswer(probes: Probes, clusterId: string): RaftctlError {
   });
   // A refusal explains more than a member that is down.
   const worst = errors.reduce((first, next) => (first.retryable && !next.retryable ? next : first));
-  return worst.with({ changed: 'no', facts: errors.filter((error) => error !== worst).map(({ message }) => message) });
+  const others = errors.filter((error) => error !== worst).map(({ message }) => message);
+  return worst.with({ changed: 'no', facts: [...new Set([...worst.facts, ...others])] });
 }

@@ -63,7 +63,7 @@ function toNode(listed: SurveyedMember, metrics: Metrics | undefined, isSeen: bo
   const { id, status: own, error, peerUrls, clientUrls } = listed;
   const name = listed.name || String(shownId(id));
   const address = listed.url ?? clientUrls[0] ?? '';
-  // A negative quota means that there is none.
+  // A negative value disables the quota.
   const quotaBytes = Math.max(0, own?.dbSizeQuota || metrics?.quotaBytes || 0) || undefined;
   return {
     id,

@@ -103,6 +103,12 @@ describeWithEtcd('a secured etcd cluster', () => {
     expect(await etcd.raftctl(['status', ...flags], noEndpoints)).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
+  test('logs in although the leader has just died', async () => {
+    const etcd = await startEtcd({ password: 'secret' });
+    await etcd.kill(await etcd.leader());
+    expect(await etcd.raftctl(['leader', 'show', '--timeout=20s'])).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
   test('takes the right password only', async () => {
     const etcd = await startEtcd({ members: 1, password: 'a:b' });
     const save = (env: NodeJS.ProcessEnv) => etcd.raftctl(['snapshot', 'save', 'backup.db'], env);

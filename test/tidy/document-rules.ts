@@ -67,10 +67,8 @@ const etcdFlags = [
   '--force-new-cluster',
   '--initial-cluster',
   '--initial-cluster-state',
-  '--max-learners',
   '--quota-backend-bytes',
   '--snapshot-count',
-  '--strict-reconfig-check',
 ];
 
 /** Flags that a text names and that are in no man page. `pages` is the text of all man pages. */

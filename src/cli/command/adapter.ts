@@ -1,8 +1,17 @@
-import type { Client, ClusterSight, ClusterView, GetStateHashResponse, LeaderSight, ListMembersResponse, SaveSnapshotResponse, TransferLeaderResponse } from '../../client/index.js';
+import type {
+  Client,
+  ClusterSight,
+  ClusterView,
+  GetStateHashResponse,
+  LeaderSight,
+  ListMembersResponse,
+  SaveSnapshotResponse,
+  TransferLeaderResponse,
+} from '../../client/index.js';
 import type { Roster, RosterMember } from '../../membership/single-steps/goal.js';
 
 /**
- * What commands can ask of any cluster. `Client` is the adapter for raftctl's own nodes, and `EtcdCluster` the one for
+ * The interface between commands and a cluster. `Client` is the adapter for raftctl's own nodes, and `EtcdCluster` the one for
  * etcd. An optional member is an ability that only some clusters have. Commands test for the ability, never for the kind.
  */
 export interface Adapter

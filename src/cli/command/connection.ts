@@ -40,7 +40,7 @@ export interface ChosenCluster {
   readonly endpoints: readonly string[];
   /** The endpoints with their schemes, if they were given with one. */
   readonly urls: readonly string[];
-  /** Where the endpoints came from: `--endpoints`, a variable, or `context NAME`. */
+  /** The source of the endpoints: `--endpoints`, a variable, or `context NAME`. */
   readonly source: string;
   /** Undefined if the endpoints must be asked. */
   readonly kind: Context['kind'];

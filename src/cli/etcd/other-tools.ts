@@ -4,7 +4,7 @@ const noHistory = 'etcd keeps no history, so read its log: journalctl -u etcd';
 const noRecord =
   'etcd keeps no record of changes. To continue one, type it again. To see how far it is: raftctl member list';
 
-/** What to do instead on etcd, by command or topic. */
+/** Alternatives on etcd, by command or topic. */
 const otherTools: Readonly<Record<string, string>> = {
   audit: noHistory,
   auth: 'etcdctl user get NAME --detail',

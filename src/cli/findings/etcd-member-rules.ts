@@ -15,7 +15,9 @@ export const etcdMemberRules: Rules = {
     const cause = isShort
       ? `${live} of ${voters.length} voters ${live === 1 ? 'is' : 'are'} reachable, ${needed} are needed`
       : 'enough voters run, but they have not agreed on a leader';
-    const mayBeCut = leader !== null || down.some(({ error }) => error?.code === 'E_CONN_TIMEOUT');
+    const mayBeCut = down.some(
+      (node) => !isNotStarted(node) && (leader !== null || node.error?.code === 'E_CONN_TIMEOUT'),
+    );
     const restore = [
       ...(mayBeCut ? ['the others may run out of reach: check first with etcdctl endpoint health'] : []),
       `start ${down.map(({ name }) => name).join(' or ')}`,
