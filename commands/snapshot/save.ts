@@ -41,11 +41,12 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     } else {
       await refuseToOverwrite(file, overwrite);
     }
+    const { SnapshotDecoder, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const sent = await (await this.adapter()).saveSnapshot(stale, reason, from);
     const parts = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
     const saved = isStreamed
-      ? await streamSnapshot(process.stdout, parts)
-      : await saveSnapshotFile(file, parts, checkSnapshotFile);
+      ? await streamSnapshot(process.stdout, parts, new SnapshotDecoder())
+      : await saveSnapshotFile(file, parts, (partial) => checkSnapshotFile(partial, verifySnapshotFile));
     const data = { ...saved, stale };
     return { data, text: snapshotFileText(data, 'saved and verified'), paths: isStreamed ? [] : [file] };
   }

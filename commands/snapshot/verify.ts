@@ -1,4 +1,3 @@
-import { stat } from 'node:fs/promises';
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { checkSnapshotFile } from '../../src/cli/snapshot/check.js';
@@ -17,10 +16,10 @@ export default class SnapshotVerify extends BaseCommand<typeof SnapshotVerify> {
   static override kind = 'SnapshotFileList';
 
   async execute() {
+    const { verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
     const files: SnapshotFileData[] = [];
     for (const path of this.args.files) {
-      const { index, term } = (await checkSnapshotFile(path)).info;
-      const { size: bytes } = await stat(path);
+      const { index, term, bytes } = (await checkSnapshotFile(path, verifySnapshotFile)).info;
       files.push({ path, index, term, bytes, sha256: await fileSha256(path), verified: true, stale: null });
     }
     const text = files.map((file) => snapshotFileText(file, 'verified')).join('\n');

@@ -19,7 +19,7 @@ export function describeWithEtcd(name: string, tests: () => void): void {
 }
 
 interface EtcdOptions {
-  /** They are named infra1, infra2 and so on. Default: 3. */
+  /** The members are named infra1, infra2 and so on. Default: 3. */
   readonly members?: number;
   readonly quotaBytes?: number;
   /** Clients need TLS and a certificate. */

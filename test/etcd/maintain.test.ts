@@ -54,7 +54,9 @@ describeWithEtcd('cluster maintain', () => {
     expect(await cluster.raftctl([...maintain, '--yes'])).toMatchObject(succeeded);
     await cluster.etcdctl(['put', 'colour', 'green']);
   });
+});
 
+describeWithEtcd('cluster maintain, if it must skip a member,', () => {
   test('with a dead member needs --force or an alarm, and keeps the alarm until the member is back', async () => {
     const cluster = await startEtcd({ quotaBytes });
     const [dead = ''] = await cluster.followers();

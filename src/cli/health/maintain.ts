@@ -54,7 +54,7 @@ function whySkipped({ confState }: ClusterView, { id, status }: NodeView): strin
   return confState.voters.includes(id) ? undefined : 'a learner cannot be defragmented';
 }
 
-/** What a run needs. `timeoutMs` applies to each call. */
+/** The inputs of a run. `timeoutMs` applies to each call. */
 interface Run {
   readonly cluster: Pick<Adapter, 'view' | 'transferLeader'>;
   readonly databases: Databases;

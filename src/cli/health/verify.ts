@@ -61,7 +61,7 @@ function whySkipped(index: number, answer: StateHash): string {
   return answer.reason || 'has no hash for that index';
 }
 
-/** Whether the states consist of records that raftctl can count and compare. */
+/** Whether the states consist of records that `snapshot diff` can compare. */
 const hasRecords = (nodes: VerifyData['nodes']) => nodes.some(({ records }) => records !== null);
 
 /** The error to exit with, unless all nodes have the same state. */

@@ -6,7 +6,7 @@ import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
 import { reasonOf } from '../files/read-file.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
 import { formatBytes } from '../terminal/units.js';
-import { type Checked, checkFor, type SnapshotCheck } from './check.js';
+import { checkFor, type SnapshotCheck } from './check.js';
 
 /** `data` of `snapshot save` and `snapshot verify`. */
 export interface SnapshotFileData {
@@ -26,7 +26,7 @@ export interface SnapshotFileData {
 export function saveSnapshotFile(
   path: string,
   parts: AsyncIterable<SaveSnapshotResponse>,
-  verify: (partial: string) => Promise<Checked>,
+  verify: (partial: string) => Promise<{ readonly info: Pick<SnapshotFileData, 'index' | 'term'> }>,
 ): Promise<Omit<SnapshotFileData, 'stale'>> {
   return writeWholeFile(path, 0o600, async (file, partial) => {
     const { bytes, sha256 } = await writeParts(parts, (chunk) => file.appendFile(chunk));
@@ -35,11 +35,11 @@ export function saveSnapshotFile(
   });
 }
 
-/** Streams a snapshot. Each chunk is checked first, so nothing is written after damage is found. */
-export async function streamSnapshot(out: Writable, parts: AsyncIterable<SaveSnapshotResponse>) {
+/** Streams a snapshot. Nothing is written after damage is found. etcd has only one checksum, at the end. */
+export async function streamSnapshot(out: Writable, parts: AsyncIterable<SaveSnapshotResponse>, own: SnapshotCheck) {
   let check: SnapshotCheck | undefined;
   const { bytes, sha256 } = await writeParts(parts, async (chunk) => {
-    check ??= await checkFor(chunk);
+    check ??= checkFor(chunk, own);
     check.push(chunk);
     await new Promise<void>((resolve, reject) => {
       out.write(chunk, (error) => (error ? reject(error) : resolve()));

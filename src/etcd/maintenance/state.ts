@@ -74,7 +74,7 @@ export async function awaitStateHash(connection: EtcdConnection, id: number, rev
       return { phase: DONE, hash: String(answer.hash), compactedTo: answer.compactRevision };
     }
     if (!answer.message.includes('future revision')) throw answer;
-    // It has applied the entries that made the revision, so it has lost writes.
+    // The member has applied the entries that made the revision, so it has lost writes.
     if (raftAppliedIndex >= commit) return { phase: DONE, hash: `ends at revision ${header?.revision}` };
     if (performance.now() >= deadlineMs) return { phase: WAITING, hash: '', appliedIndex: header?.revision ?? 0 };
   }
