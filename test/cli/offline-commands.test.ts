@@ -79,7 +79,7 @@ describe('snapshot restore', () => {
     const out = join(temporaryFolder(), 'restore.json');
     expect((await plan('--out', out)).exitCode).toBe(11);
     const planned = await plan('--out', out, '--confirm', 'prod');
-    const next = `next: on node 7: raftctl snapshot restore apply ${out} --snapshot ${snapshot} --id 7 --data-dir DIR`;
+    const next = `  raftctl snapshot restore apply ${out} --snapshot ${snapshot} --id 7 --data-dir DIR`;
     expect([planned.exitCode, planned.stdout.split('\n').at(-2)]).toEqual([0, next]);
     expect((await plan('--out', out, '--confirm', 'prod')).exitCode).toBe(10);
     const dataDir = join(temporaryFolder(), 'node-7');

@@ -44,7 +44,7 @@ function header({ view, data, health }: Assessment, { style, width, wide }: Scre
       : '';
   const leads = leader ? `${escapeControl(nameOf(leader.id, view))}, term ${leader.term}${since}` : style.red('none');
   const oneLine = fitParts([top, `LEADER  ${leads}`], width, '   ', '');
-  const timing = `election ${data.electionTimeoutMs}ms   heartbeat ${data.heartbeatIntervalMs}ms`;
+  const timing = `election ${data.electionTimeoutMs ?? 0}ms   heartbeat ${data.heartbeatIntervalMs ?? 0}ms`;
   return [
     oneLine.includes('\n') ? `${top}\nLEADER   ${leads}` : oneLine,
     !view.etcd && wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
