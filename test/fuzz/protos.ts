@@ -14,9 +14,11 @@ export interface Method {
 /** Works from the sources and from `dist`. */
 const protos = fileURLToPath(new URL('../../proto', import.meta.url)).replace('/dist/proto', '/proto');
 
-/** Reads all methods of all services from the proto files. */
+/** Reads all methods that a node serves from the proto files. */
 export function allMethods(): Method[] {
-  const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.proto'));
+  const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter(
+    (file) => file.endsWith('.proto') && !file.startsWith('etcdserverpb'),
+  );
   const definition = withLinkedDescriptors(loadSync(files, { includeDirs: [protos], keepCase: true }));
   const byName = new Map<string, FileDescriptorProto>();
   for (const described of Object.values(definition)) {
