@@ -1,7 +1,8 @@
 import { RaftctlError } from '../../src/base/errors.js';
+import { whyNotReady } from '../../src/base/readiness.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { onlyEndpoint, whyNotReady } from '../../src/cli/node/leading.js';
+import { onlyEndpoint } from '../../src/cli/node/leading.js';
 
 export default class NodeReady extends ClusterCommand<typeof NodeReady> {
   static override summary = 'check whether a node is ready to serve';

@@ -6,7 +6,7 @@
  *     address, kv-limits, majority         rules that client and server must apply alike
  *     certificate-identity, permissions    identities, roles, and the role that each method requires
  *     fair-share, quiet-log, file-access   protection against untrusted callers and local users
- *     peer-facts                           features, data directory and lost entries of a node
+ *     peer-facts, readiness                features, data directory, lost entries and readiness of a node
  *     logger, random                       injected dependencies
  *     deferred, renewed-map                data structures
  *

@@ -2,6 +2,7 @@ import type { Server as HttpServer } from 'node:http';
 import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
+import { whyNotReady } from '../base/readiness.js';
 import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
 import type { HistoryEvent } from '../gen/raftctl/v1/history.js';
 import { noMetrics, selfAbilities } from '../node/options.js';
@@ -17,7 +18,8 @@ import { describeSettings, LogTail } from './diagnostics.js';
 import { IntervalTicker, monotonicClock, processMemoryBytes, processorTimeMs } from './host.js';
 import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
-import { metricsServer, PrometheusMetrics } from './metrics.js';
+import { monitoringServer } from './monitoring/http-server.js';
+import { PrometheusMetrics } from './monitoring/metrics.js';
 import { Announcer, forwardAudit, peerTls } from './peers.js';
 import type { TlsMaterial } from './tls-files.js';
 
@@ -125,7 +127,8 @@ class RunningDaemon implements Daemon {
     this.#control = addControlServices(dispatcher, node, trail, diagnostics, credentials.tls?.identity.clusterId);
     if (metrics !== undefined && this.#prometheus !== undefined) {
       this.#prometheus.observe(() => node.status(), logger);
-      this.#metricsServer = metricsServer(this.#prometheus.registry, logger);
+      const reasons = () => (this.#stopping === undefined ? whyNotReady(node.status()) : ['it is stopping']);
+      this.#metricsServer = monitoringServer(this.#prometheus.registry, reasons, logger);
       this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer, metrics));
     }
     await node.start();

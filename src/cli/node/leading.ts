@@ -1,8 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
-import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
-import type { Client, NodeStatus, TransferLeaderResponse } from '../../client/index.js';
+import type { Client, TransferLeaderResponse } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
-import { roleNames } from '../command/wire-names.js';
 
 /** Output of `leader transfer` and `leader step-down`. `to` is null if there is no new leader yet. */
 export function transferOutput(
@@ -21,23 +19,6 @@ export async function setElections(client: Client, id: number, paused: boolean):
   const { unchanged, leader } = await client.setElections(id, paused);
   const text = `elections are ${unchanged ? 'already ' : ''}${paused ? 'paused' : 'enabled'} on node ${id}`;
   return { data: { id, paused, unchanged, leader: leader || null }, text, names: [`node/${id}`] };
-}
-
-/** A ready node may have this many committed entries left to apply. */
-const applyLagMax = 1000;
-
-/** The reasons why a node is not ready to serve; empty if it is ready. */
-export function whyNotReady(status: NodeStatus): string[] {
-  const { id, clusterId, leader, drained, log, lost } = status;
-  const { commit = 0, applied = 0 } = log ?? {};
-  return [
-    ...(clusterId === '' ? ['it belongs to no cluster yet'] : []),
-    ...(clusterId !== '' && roleNames[status.role] === 'removed' ? ['it is not a member'] : []),
-    ...(lost === undefined ? [] : [`${describeLoss('it', lost)}: ${replaceCommand(id)}`]),
-    ...(clusterId !== '' && leader === 0 && lost === undefined ? ['it knows no leader'] : []),
-    ...(drained ? ['it is drained'] : []),
-    ...(commit - applied > applyLagMax ? [`it has applied ${applied} of ${commit}`] : []),
-  ];
 }
 
 /** The node to ask if no id is given. @throws RaftctlError E_USAGE if there are several endpoints */

@@ -35,7 +35,7 @@ const network = inGroup('NETWORK', {
     required: true,
   }),
   advertise: addressFlag({ description: 'address that others connect to [default: --listen]' }),
-  metrics: Flags.string({ description: 'serve Prometheus metrics here, at /metrics', helpValue: 'HOST:PORT' }),
+  metrics: Flags.string({ description: 'serve /metrics, /livez and /readyz here, over HTTP', helpValue: 'HOST:PORT' }),
   reflection: Flags.boolean({ description: 'enable gRPC reflection' }),
   'tls-cert': fileFlag({ description: 'certificate of this node', dependsOn: ['tls-key', 'tls-ca'] }),
   'tls-key': fileFlag({ description: 'private key of --tls-cert', dependsOn: ['tls-cert', 'tls-ca'] }),

@@ -1,13 +1,7 @@
-import { createServer, type Server } from 'node:http';
-import type { Socket } from 'node:net';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
-import { messageOf } from '../base/errors.js';
-import type { Logger } from '../base/logger.js';
-import { QuietLog } from '../base/quiet-log.js';
-import { type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
-import type { Metrics } from '../node/ports.js';
-import { type ConnectionLimits, ConnectionTable } from './connections/connection-table.js';
-import { monotonicClock } from './host.js';
+import type { Logger } from '../../base/logger.js';
+import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
+import type { Metrics } from '../../node/ports.js';
 
 const secondsBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
@@ -154,36 +148,4 @@ function addStatusGauges(registry: Registry, status: () => NodeStatus): void {
     const { version, id, clusterId, stateMachine } = status();
     gauge.set({ version, node: String(id), cluster: clusterId, state_machine: stateMachine }, 1);
   });
-}
-
-/** Idle connections are evicted for new ones. */
-const connectionLimits: ConnectionLimits = {
-  reservedMax: 0,
-  connectionsMax: 50,
-  connectionsPerAddressMax: 50,
-  idleMs: 2000,
-  extraMax: 10,
-  extraMs: 5000,
-};
-
-/** `GET /metrics` on a port of its own, for Prometheus. */
-export function metricsServer(registry: Registry, logger: Logger): Server {
-  const server = createServer({ requestTimeout: 10_000 }, (request, response) => {
-    if (request.url !== '/metrics' || request.method !== 'GET') {
-      response.writeHead(request.url === '/metrics' ? 405 : 404).end();
-      return;
-    }
-    registry.metrics().then(
-      (text) => response.writeHead(200, { 'content-type': registry.contentType }).end(text),
-      (error) => {
-        logger.error('the metrics cannot be read', { error: messageOf(error) });
-        response.writeHead(500).end();
-      },
-    );
-  });
-  const quietLog = new QuietLog(logger, monotonicClock);
-  const connections = new ConnectionTable(connectionLimits, monotonicClock, (from, reason) =>
-    quietLog.warn(reason, 'connection for metrics refused', { from, reason }),
-  );
-  return server.on('connection', (socket: Socket) => connections.add(socket));
 }

@@ -1,0 +1,31 @@
+import { describeLoss, type LostEntries, replaceCommand } from './peer-facts.js';
+
+/** The fields of a `NodeStatus` that decide whether the node is ready. */
+interface Status {
+  readonly id: number;
+  readonly clusterId: string;
+  readonly role: number;
+  readonly leader: number;
+  readonly drained?: boolean | undefined;
+  readonly log?: { readonly commit: number; readonly applied: number } | undefined;
+  readonly lost?: LostEntries | undefined;
+}
+
+/** `ROLE_NONE` of the protocol. Importing the enum would load gRPC. */
+const roleNone = 6;
+/** A ready node may have this many committed entries left to apply. */
+const applyLagMax = 1000;
+
+/** The reasons why a node is not ready to serve; empty if it is ready. For `node ready` and `/readyz`. */
+export function whyNotReady(status: Status): string[] {
+  const { id, clusterId, leader, drained, log, lost } = status;
+  const { commit = 0, applied = 0 } = log ?? {};
+  return [
+    ...(clusterId === '' ? ['it belongs to no cluster yet'] : []),
+    ...(clusterId !== '' && status.role === roleNone ? ['it is not a member'] : []),
+    ...(lost === undefined ? [] : [`${describeLoss('it', lost)}: ${replaceCommand(id)}`]),
+    ...(clusterId !== '' && leader === 0 && lost === undefined ? ['it knows no leader'] : []),
+    ...(drained ? ['it is drained'] : []),
+    ...(commit - applied > applyLagMax ? [`it has applied ${applied} of ${commit}`] : []),
+  ];
+}

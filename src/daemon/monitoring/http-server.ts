@@ -1,0 +1,64 @@
+import { createServer, type Server } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Registry } from 'prom-client';
+import { messageOf } from '../../base/errors.js';
+import type { Logger } from '../../base/logger.js';
+import { QuietLog } from '../../base/quiet-log.js';
+import { type ConnectionLimits, ConnectionTable } from '../connections/connection-table.js';
+import { monotonicClock } from '../host.js';
+
+/** Idle connections are evicted for new ones. */
+const connectionLimits: ConnectionLimits = {
+  reservedMax: 0,
+  connectionsMax: 50,
+  connectionsPerAddressMax: 50,
+  idleMs: 2000,
+  extraMax: 10,
+  extraMs: 5000,
+};
+
+interface Page {
+  readonly status: number;
+  readonly text: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+const ok: Page = { status: 200, text: 'ok\n' };
+
+/**
+ * Serves `/livez`, `/readyz` and `/metrics`. None of them waits for a peer. A node is live while its event loop runs:
+ * a restart cannot bring back a quorum, and a node that fails exits by itself.
+ */
+export function monitoringServer(registry: Registry, whyNotReady: () => readonly string[], logger: Logger): Server {
+  const quietLog = new QuietLog(logger, monotonicClock);
+  const pageAt = async (method = '', url = ''): Promise<Page> => {
+    if (method !== 'GET' && method !== 'HEAD')
+      return { status: 405, text: 'use GET\n', headers: { allow: 'GET, HEAD' } };
+    switch (url.split('?', 1)[0]) {
+      case '/livez':
+        return ok;
+      case '/readyz': {
+        const text = whyNotReady()
+          .map((reason) => `not ready: ${reason}\n`)
+          .join('');
+        return text === '' ? ok : { status: 503, text };
+      }
+      case '/metrics':
+        return { status: 200, text: await registry.metrics(), headers: { 'content-type': registry.contentType } };
+      default:
+        return { status: 404, text: 'this port serves /livez, /readyz and /metrics\n' };
+    }
+  };
+  const failed = (error: unknown): Page => {
+    quietLog.warn('failed', 'a request to the metrics port failed', { error: messageOf(error) });
+    return { status: 500, text: 'the log of the node has the reason\n' };
+  };
+  const server = createServer({ requestTimeout: 10_000 }, async (request, response) => {
+    const { status, text, headers } = await pageAt(request.method, request.url).catch(failed);
+    response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', ...headers }).end(text);
+  });
+  const connections = new ConnectionTable(connectionLimits, monotonicClock, (from, reason) =>
+    quietLog.warn(reason, 'connection for metrics refused', { from, reason }),
+  );
+  return server.on('connection', (socket: Socket) => connections.add(socket));
+}
