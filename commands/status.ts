@@ -26,9 +26,9 @@ export default class Status extends WatchCommand<typeof Status> {
     // view() has already warned of nodes of another cluster.
     for (const warning of screen.warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);
     // The screen already says why there is no leader.
-const { absence, ledBy } = view;
-const isShown = absence && ledBy === undefined && (this.format === 'table' || this.wide);
-this.fail(isShown ? new RaftctlError(absence.code, 'the cluster is unavailable', { hint: absence.hint }) : absence);
+    const { absence, ledBy } = view;
+    const isShown = absence && ledBy === undefined && (this.format === 'table' || this.wide);
+    this.fail(isShown ? new RaftctlError(absence.code, 'the cluster is unavailable', { hint: absence.hint }) : absence);
     return screen;
   }
 }

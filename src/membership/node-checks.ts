@@ -75,7 +75,8 @@ export function zoneSpof({ facts, now, target }: CheckInput): Verdict {
       .find(({ ids }) => voters.length - ids.length < majority(voters.length));
   if (target.voters.every((id) => zoneOf(id) === undefined)) return ok('the zones of the new voters are not known');
   const after = fatalZone(target);
-  if (after === undefined) return ok(`no zone is a single point of failure for the new voters ${braces(target.voters)}`);
+  if (after === undefined)
+    return ok(`no zone is a single point of failure for the new voters ${braces(target.voters)}`);
   const holds = `zone ${after.zone} has ${listIds(after.ids)} of the new voters ${braces(target.voters)}`;
   if (fatalZone(now) !== undefined) return ok(`${holds}; one zone is already a single point of failure`);
   return warn(`${holds}: it becomes a single point of failure`);

@@ -67,7 +67,7 @@ export class LmdbStore implements LogStore {
   /** Index up to which the database has the state. */
   #settledApplied: number;
   #hardState: HardState;
-  #identityWritten: Promise<void> = Promise.resolve();
+  #filesWritten: Promise<void> = Promise.resolve();
   #writes = 0;
   #closing: Promise<void> | undefined;
   #stats: DatabaseStats = { dbBytes: 0, mapBytes: 0, readers: 0 };
@@ -197,18 +197,16 @@ export class LmdbStore implements LogStore {
   }
 
   noteFindings(found: Partial<NodeIdentity>): Promise<void> {
-    // One write at a time, so that none undoes another.
-    const written = this.#identityWritten.then(async () => {
-      const identity = { ...this.identity, ...found };
-      this.identity = await this.parts.failure.watch(writeIdentity(this.parts.dataDir, identity));
+    return this.#writeFile(async () => {
+      this.identity = await writeIdentity(this.parts.dataDir, { ...this.identity, ...found });
     });
-    this.#identityWritten = written.catch(() => {});
-    return written;
   }
 
-  async saveSettings(settings: NodeSettings): Promise<void> {
-    await this.parts.failure.watch(writeSettings(this.parts.dataDir, settings));
-    this.settings = settings;
+  saveSettings(settings: NodeSettings): Promise<void> {
+    return this.#writeFile(async () => {
+      await writeSettings(this.parts.dataDir, settings);
+      this.settings = settings;
+    });
   }
 
   async compact(index: number): Promise<void> {
@@ -256,7 +254,16 @@ export class LmdbStore implements LogStore {
     this.status();
     await environment.close();
     await commits.journal.close(isSettled);
+    await this.#filesWritten;
     await lock?.release();
+  }
+
+  /** Writes one small file at a time, so that none undoes another, and none after the lock is released. */
+  #writeFile(write: () => Promise<void>): Promise<void> {
+    if (this.#closing !== undefined) return Promise.reject(new RaftctlError('E_STOPPED', 'the store is closed'));
+    const written = this.#filesWritten.then(() => this.parts.failure.watch(write()));
+    this.#filesWritten = written.catch(() => {});
+    return written;
   }
 
   get #liveTable(): Table {

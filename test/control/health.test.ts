@@ -102,8 +102,11 @@ test('at the limit, a new watcher evicts an old one', async () => {
     });
     return { watch, first };
   };
-  const watchers = Array.from({ length: healthWatchersMax }, open);
-  for (const { first } of watchers) expect(await first).toEqual({ status: 'SERVICE_UNKNOWN' });
+  const watchers: ReturnType<typeof open>[] = [];
+  while (watchers.length < healthWatchersMax) {
+    watchers.push(open());
+    expect(await watchers.at(-1)?.first).toEqual({ status: 'SERVICE_UNKNOWN' });
+  }
   const ended = new Promise((resolve) => watchers[0]?.watch.once('error', resolve));
   expect(await open().first).toEqual({ status: 'SERVICE_UNKNOWN' });
   expect(await ended).toMatchObject({ code: status.RESOURCE_EXHAUSTED });

@@ -18,10 +18,15 @@ const shellCommand = /^#![\s\S]*|^[^\s#](?:<<'?(\w+)[\s\S]*?\n\1$|.|\n+(?=[ )}]|
  * @throws if a command is in a block without a language, where it would go untested
  */
 export function examplesIn(markdown: string): Step[] {
-  const unmarked = markdown.replace(fencedBlock, (block, _, language) => (language ? '' : block.replace(/^/gm, '    ')));
+  const unmarked = markdown.replace(fencedBlock, (block, _, language) =>
+    language ? '' : block.replace(/^/gm, '    '),
+  );
   const [stray] = /^ {4,}(\$|raftctl|npm|ssh|export) .*/m.exec(unmarked) ?? [];
   if (stray !== undefined) throw new Error(`put this into an sh or console block: ${stray.trim()}`);
-  const step = (command: string, shown = command) => ({ command, exit: Number(/\(exit (\d+)\)/.exec(shown)?.[1] ?? 0) });
+  const step = (command: string, shown = command) => ({
+    command,
+    exit: Number(/\(exit (\d+)\)/.exec(shown)?.[1] ?? 0),
+  });
   return [...markdown.matchAll(fencedBlock)].flatMap(([, indent, language = '', body = '']) => {
     const text = body.replace(new RegExp(`^${indent}`, 'gm'), '');
     if (/^(sh|bash|shell)$/.test(language)) return (text.match(shellCommand) ?? []).map((command) => step(command));

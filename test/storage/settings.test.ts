@@ -20,6 +20,15 @@ describe('the settings of a node', () => {
     expect((await restart(store)).settings).toEqual({ drained: false, electionsPaused: true });
   });
 
+  test('are written before the store has closed, or not at all', async () => {
+    const store = await openTestStore(temporaryFolder());
+    const drained = { drained: true, electionsPaused: false };
+    void store.saveSettings(drained);
+    await store.close();
+    expect(store.settings).toEqual(drained);
+    await expect(store.saveSettings(drained)).rejects.toMatchObject({ code: 'E_STOPPED' });
+  });
+
   test('keep their old values if a crash interrupts the save', async () => {
     const folder = temporaryFolder();
     await (await openTestStore(folder)).saveSettings({ drained: true, electionsPaused: true });

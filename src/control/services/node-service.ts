@@ -15,16 +15,20 @@ import { type Handlers, read, stream, unary } from '../server/handler.js';
 const switchStates = { drained: ['serving', 'drained'], electionsPaused: ['electable', 'paused'] } as const;
 
 /** Draining this node, pausing its elections, and its diagnostics. */
-export function nodeService(node: NodeApi, trail: AuditTrail, diagnostics: () => GetDiagnosticsResponse): Handlers<NodeServiceService> {
+export function nodeService(
+  node: NodeApi,
+  trail: AuditTrail,
+  diagnostics: () => GetDiagnosticsResponse,
+): Handlers<NodeServiceService> {
   const begin = (call: Call, verb: string, nodeId: number, setting: keyof typeof switchStates, isOn: boolean) => {
     const [before, after] = [node.status()[setting], isOn].map((value) => switchStates[setting][value ? 1 : 0]);
     const target = `node ${nodeId} ${before === after ? `already ${after}` : `${before} -> ${after}`}`;
     // E_PENDING: the node is drained, but the caller did not wait for the calls in flight.
     trail.record(call, { verb, target, outcome: (result) => (result === 'E_PENDING' ? { result: 'ok' } : {}) });
-requireSelf(nodeId);
-};
-const requireSelf = (nodeId: number) => {
-if (nodeId === node.id) return;
+    requireSelf(nodeId);
+  };
+  const requireSelf = (nodeId: number) => {
+    if (nodeId === node.id) return;
     throw new RaftctlError('E_WRONG_NODE', `node ${node.id} answers here, not node ${nodeId}`, {
       hint: 'raftctl member list',
     });

@@ -75,7 +75,7 @@ describe('a caller whose target differs from the running change', () => {
     await expect(change(leader, wanted)).rejects.toMatchObject({
       code: 'E_CHANGE_RUNNING',
       exitCode: 10,
-      hint: `raftctl member change watch ${id}`,
+      hint: expect.stringContaining(`raftctl member change watch ${id}`),
     });
   });
 

@@ -81,7 +81,11 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
       });
     }
     if (changed) {
-      const lines = [await this.clusterLine(roster.clusterId), `  peer URL of ${name || id}`, `  ${peerUrls} -> ${address}`];
+      const lines = [
+        await this.clusterLine(roster.clusterId),
+        `  peer URL of ${name || id}`,
+        `  ${peerUrls} -> ${address}`,
+      ];
       if (isLive) this.caution({ code: 'W_LIVE', message: `${name} is running, and must listen at the new URL` });
       await this.#confirm(lines.map(escapeControl).join('\n'), roster, this.#settings.reason);
       await cluster.setPeerUrl(id, address);
