@@ -69,13 +69,13 @@ describe('a caller whose target differs from the running change', () => {
       'to be the one who promotes',
       { voters: sets(1, 2, 3, 4), peers: peers(4), promotion: { when: PromoteWhen.MANUAL, voterDownMs: 0 } },
     ],
-  ])('(%s) is refused, and told how to watch it', async (_, wanted) => {
+  ])('(%s) is refused, and told how to end it', async (_, wanted) => {
     const leader = await leaderBeside();
     const id = await begin(leader, { voters: sets(1, 2, 3, 4), peers: peers(4) }, ChangePhase.CATCHING_UP);
     await expect(change(leader, wanted)).rejects.toMatchObject({
       code: 'E_CHANGE_RUNNING',
       exitCode: 10,
-      hint: expect.stringContaining(`raftctl member change watch ${id}`),
+      hint: `start that node, or undo the change: raftctl member change abort ${id}`,
     });
   });
 
