@@ -12,8 +12,9 @@ let next = Math.floor(Math.random() * portsOfWorker);
 /** Finds consecutive free ports on the loopback interface. */
 export async function freePorts(count: number): Promise<number[]> {
   for (;;) {
-    const from = first + Math.min(next, portsOfWorker - count);
-    next = (next + count) % portsOfWorker;
+    if (next + count > portsOfWorker) next = 0;
+    const from = first + next;
+    next += count;
     const ports = Array.from({ length: count }, (_, at) => from + at);
     const listeners = await Promise.all(ports.map((port) => listen(port).catch(() => undefined)));
     await Promise.all(listeners.map((listener) => listener?.close()));
