@@ -109,11 +109,8 @@ const contexts = `A context is a name for a cluster and your credentials. Define
       tls: { mode: required, ca: ca.pem, cert: ops.pem, key: ops-key.pem }
       auth: { tokenFile: ops.token }                # instead of cert and key
       protected: true              # a membership change needs a --reason
-    lab:
-      endpoints: [127.0.0.1:7401]
-    kube:
-      kind: etcd                   # by default, the endpoints are asked
-      endpoints: [https://10.0.1.1:2379]
+    lab: { endpoints: [127.0.0.1:7401] }
+    kube: { endpoints: [https://10.0.1.1:2379], kind: etcd }  # default: detect
 
 Only endpoints is required. Paths are relative to the file. tls.mode is auto,
 required or off; tls.serverName sets the name to expect in node certificates.
