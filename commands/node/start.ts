@@ -1,10 +1,11 @@
+import type { RaftctlError } from '../../src/base/errors.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { nodeFlags, settingsArguments } from '../../src/cli/node/start-flags.js';
+import { checkNodeVariables, nodeFlags, settingsArguments, unparsedSetting } from '../../src/cli/node/start-flags.js';
 
 export default class NodeStart extends BaseCommand<typeof NodeStart> {
   static override summary = 'run a node in the foreground';
   static override description =
-    'Prints one line on stdout when it is serving, and logs to stderr. On SIGTERM or SIGINT it gives up leadership and stops cleanly; a second signal stops it at once. SIGHUP reloads certificates and tokens. The node keeps running if it cannot write to stderr. A new node waits for cluster bootstrap or member add.';
+    'Prints one line on stdout when it is serving, and logs to stderr. On SIGTERM or SIGINT it gives up leadership and stops cleanly; a second signal stops it at once. SIGHUP reloads certificates and tokens. The node keeps running if it cannot write to stderr. A new node waits for cluster bootstrap or member add. Each flag has a variable, such as RAFTCTL_NODE_DATA_DIR. The node waits up to a minute for a host name in --listen or --metrics to resolve to this machine.';
   static override examples = [
     'raftctl node start --id 1 --data-dir data/1 --listen 127.0.0.1:7401',
     'raftctl node start --id 4 --data-dir data/4 --listen 127.0.0.1:7404 --join 127.0.0.1:7401',
@@ -14,12 +15,20 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
   static override flags = nodeFlags;
 
   override async init(): Promise<void> {
-    const at = this.argv.findIndex((argument) => /^--config(=|$)/.test(argument));
-    const file = this.argv[at]?.split('=', 2)[1] ?? this.argv[at + 1];
-    if (at !== -1 && file !== undefined) {
+    const file = unparsedSetting('config', this.argv);
+    if (file !== undefined) {
       this.argv.unshift(...(await settingsArguments(file, this.argv, Object.keys(nodeFlags))));
     }
+    checkNodeVariables(process.env);
     await super.init();
+  }
+
+  /** In a JSON log, the error that ends the node is one more line of JSON. */
+  protected override async reportThrown(error: RaftctlError, stack: string): Promise<void> {
+    if (unparsedSetting('log-format', this.argv) !== 'json') return super.reportThrown(error, stack);
+    const { logFatal, makeLogger } = await import('../../src/daemon/index.js');
+    const logger = makeLogger({ level: 'error', format: 'json', base: { node: this.values['id'] } }, process.stderr);
+    logFatal(logger, error, this.verbose || error.code === 'E_INTERNAL' ? stack : undefined);
   }
 
   async execute() {

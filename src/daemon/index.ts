@@ -14,4 +14,5 @@
  */
 export { type Daemon, startDaemon } from './daemon.js';
 export { type DaemonOptions, type LogLevel, logLevels, type TlsFiles } from './daemon-options.js';
+export { logFatal, makeLogger } from './log.js';
 export { runDaemon } from './run-daemon.js';

@@ -45,6 +45,12 @@ export function makeLogger(options: LogOptions, out: DestinationStream): Logger 
   return options.format === 'json' ? jsonLogger(options, out) : humanLogger(options, out);
 }
 
+/** Logs the error that ends the process. */
+export function logFatal(logger: Logger, error: RaftctlError, stack: string | undefined): void {
+  const { message, code, exitCode, facts, hint } = error;
+  logger.error(message, { code, exitCode, facts, hint, stack });
+}
+
 function jsonLogger({ level, base }: LogOptions, out: DestinationStream): Logger {
   const writer = pino(
     { level, base, timestamp: stdTimeFunctions.isoTime, formatters: { level: (label) => ({ level: label }) } },

@@ -1,10 +1,13 @@
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { deferred } from '../base/deferred.js';
+import { messageOf, RaftctlError } from '../base/errors.js';
+import type { Logger } from '../base/logger.js';
+import { waitForOwnNames } from './connections/own-names.js';
 import { type Daemon, startDaemon } from './daemon.js';
-import type { DaemonOptions } from './daemon-options.js';
+import { checkOptions, type DaemonOptions } from './daemon-options.js';
 import { LineOutput, unblocked } from './line-output.js';
-import { stderrLogger } from './log.js';
+import { logFatal, stderrLogger } from './log.js';
 
 const signalExit = { SIGINT: 130, SIGTERM: 143 } as const;
 type StopSignal = keyof typeof signalExit;
@@ -34,6 +37,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   process.on('unhandledRejection', onUnhandledRejection);
   const { id, logLevel = 'info', logFormat = 'human' } = options;
   const logger = stderrLogger({ level: logLevel, format: logFormat, base: { node: id } });
+  if (logFormat === 'json') process.on('uncaughtException', (thrown) => crash(logger, thrown));
   process.removeAllListeners('warning');
   process.on('warning', ({ message }) => logger.warn('warning of Node', { message }));
   process.once('exit', closeLostTerminals);
@@ -47,6 +51,8 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   });
   // Without a listener this signal ends the process.
   process.on('SIGUSR2', () => {});
+  const { listen, metrics } = checkOptions(options);
+  if ((await waitForOwnNames([listen, metrics], logger, stop.requested)) === 'stopped') return stop.release();
   daemon = await startDaemon(options, logger);
   Buffer.allocUnsafeSlow(mallocThresholdBytes);
   new LineOutput(unblocked(process.stdout), lineBytesMax).write(`node ${id} listening on ${daemon.address}\n`);
@@ -70,6 +76,13 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
 function onUnhandledRejection(reason: unknown): void {
   if (!(reason instanceof Error && 'commitError' in reason && reason.commitError instanceof Promise)) throw reason;
   reason.commitError.catch(() => undefined);
+}
+
+/** Ends the process at once, as Node would, but writes the stack as one line of the log. */
+function crash(logger: Logger, thrown: unknown): never {
+  const error = new RaftctlError('E_INTERNAL', `unexpected: ${messageOf(thrown)}`);
+  logFatal(logger, error, thrown instanceof Error ? thrown.stack : undefined);
+  process.exit(error.exitCode);
 }
 
 function exitSoon(): void {

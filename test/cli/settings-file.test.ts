@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Parser } from '@oclif/core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { nodeFlags, settingsArguments } from '../../src/cli/node/start-flags.js';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { checkNodeVariables, nodeFlags, settingsArguments, unparsedSetting } from '../../src/cli/node/start-flags.js';
 
 const known = Object.keys(nodeFlags);
 let folder: string;
@@ -75,5 +75,47 @@ describe('a settings file', () => {
       code: 'E_USAGE',
       message: expect.stringContaining(missing),
     });
+  });
+});
+
+describe('the variables of a node', () => {
+  afterEach(() => void vi.unstubAllEnvs());
+
+  test('override the file unless they are empty, and flags override them', async () => {
+    const variables = { ID: '4', DATA_DIR: '/data', INSECURE: 'false', REFLECTION: 'TRUE', TICK: '', JOIN: 'a:1,b:2' };
+    for (const [name, value] of Object.entries(variables)) vi.stubEnv(`RAFTCTL_NODE_${name}`, value);
+    const { flags } = await Parser.parse([...(await settings(whole, ['--id=5'])), '--id=5'], { flags: nodeFlags });
+    expect(flags).toMatchObject({
+      id: 5,
+      'data-dir': '/data',
+      insecure: false,
+      reflection: true,
+      tick: 50,
+      join: ['a:1', 'b:2'],
+    });
+  });
+
+  test('name the settings file, which is not that of the client', () => {
+    vi.stubEnv('RAFTCTL_CONFIG', 'client.yaml');
+    expect(unparsedSetting('config', [])).toBeUndefined();
+    vi.stubEnv('RAFTCTL_NODE_CONFIG', 'node.yaml');
+    expect(unparsedSetting('config', [])).toBe('node.yaml');
+    expect(unparsedSetting('config', ['--config=id=1.yaml'])).toBe('id=1.yaml');
+  });
+
+  test.each(['PORT', 'PORT_7400_TCP', 'PORT_7400_TCP_ADDR', 'SERVICE_HOST', 'SERVICE_PORT', 'SERVICE_PORT_GRPC'])(
+    'do not clash with the %s that Kubernetes sets for a service',
+    (suffix) => {
+      expect(Object.values(nodeFlags).filter(({ env }) => env?.endsWith(`_${suffix}`))).toEqual([]);
+      const env = { [`RAFTCTL_NODE_${suffix}`]: 'x', [`RAFTCTL_NODE_METRICS_${suffix}`]: 'x' };
+      expect(() => checkNodeVariables(env)).not.toThrow();
+    },
+  );
+
+  test('are refused with a wrong name, or an unclear switch', () => {
+    expect(() => checkNodeVariables({ RAFTCTL_NODE_CLIENT_TOKEN: 'tokens' })).toThrow(
+      expect.objectContaining({ code: 'E_USAGE', hint: 'did you mean RAFTCTL_NODE_CLIENT_TOKENS?' }),
+    );
+    expect(() => checkNodeVariables({ RAFTCTL_NODE_INSECURE: 'on' })).toThrow('must be true or false');
   });
 });

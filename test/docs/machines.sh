@@ -40,7 +40,7 @@ command -v etcdutl >/dev/null || etcdutl() { etcdctl "$@"; }
 
 # The remaining functions are for settings.ts.
 
-# machines HOST…: new machines. They get the unit file of docs/install.md, if that page has written it.
+# machines HOST…: new machines. They get the unit file of docs/install.md, if that page has run.
 machines() {
   local host
   for host; do

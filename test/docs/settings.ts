@@ -1,3 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { binary } from '../end-to-end/binary.js';
+
 /** The setting of a page’s examples. Shell code runs in the page's shell, and can use the functions of machines.sh. */
 export interface Setting {
   /** The page whose examples run first, or null for none. The default, docs/install.md, gives three nodes with TLS. */
@@ -14,6 +18,7 @@ export interface Setting {
   readonly check?: string;
 }
 
+const unit = readFileSync(join(binary, '../../contrib/systemd/raftnode.service'), 'utf8');
 const write = 'raftctl kv put answer 42';
 const read = 'prints 42 raftctl kv get answer';
 const members = (ids: string) => `prints '${ids}' raftctl member list -q`;
@@ -33,10 +38,12 @@ export const settings: Readonly<Record<string, Setting>> = {
   },
   'docs/install.md': {
     follows: null,
-    given: 'machines n1 n2 n3',
+    given: `machines n1 n2 n3; cat >raftnode.service <<'EOF'\n${unit}EOF`,
     before: { bootstrap: 'listening 10.0.0.{1,2,3}:7400' },
     excused: { 'npm install -g': 'it needs root and a registry; `npm run verify` checks the content of the package' },
   },
+  'docs/containers.md': { excused: { docker: 'it needs Docker; .ci/deploy/container tries the image' } },
+  'docs/kubernetes.md': { excused: { '': '.ci/deploy/kubernetes runs the whole page' } },
   'docs/etcd.md': {
     follows: null,
     needsEtcd: true,

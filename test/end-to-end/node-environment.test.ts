@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
@@ -132,4 +132,20 @@ test('SIGTERM during startup stops a node cleanly', async () => {
   await logged(node, 'the log is verified');
   node.kill('SIGTERM');
   expect(await ended).toEqual({ exitCode: 0, signal: null });
+});
+
+test.each([
+  ['a bad variable', { RAFTCTL_NODE_TICK: 'soon' }, 'E_USAGE', 'RAFTCTL_NODE_TICK'],
+  ['a failed start', { RAFTCTL_NODE_DATA_DIR: '/dev/null/data' }, 'E_USAGE', 'data directory'],
+  ['a crash', { RAFTCTL_NODE_STATE_MACHINE: './crash.mjs' }, 'E_INTERNAL', 'planted'],
+])('a JSON log stays JSON after %s', (_, variables, code, text) => {
+  const crash = 'await new Promise(() => setImmediate(() => { throw new Error("planted"); }));';
+  writeFileSync(join(folder.path, 'crash.mjs'), crash);
+  writeFileSync(join(folder.path, 'json.yaml'), '{id: 1, data-dir: json, listen: "127.0.0.1:0", log-format: json}');
+  const env = { RAFTCTL_NODE_CONFIG: 'json.yaml', ...variables };
+  const { status, stderr } = spawnSync(process.execPath, [binary, 'node', 'start'], { cwd: folder.path, env });
+  const lines = String(stderr).trim().split('\n');
+  expect(lines.map((line) => JSON.parse(line))).toContainEqual(
+    expect.objectContaining({ level: 'error', code, exitCode: status, msg: expect.stringContaining(text) }),
+  );
 });

@@ -161,12 +161,14 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     const error = withRecoveryHint(toRaftctlError(thrown, this.ctor, this.argv), this.recovery);
     process.exitCode = error.exitCode;
     await this.#writeDocument(null, error);
+    const cause = error.cause instanceof Error ? error.cause : error;
+    await this.reportThrown(error, cause.stack ?? cause.message);
+  }
+
+  /** Prints the error that ended the command on stderr. */
+  protected async reportThrown(error: RaftctlError, stack: string): Promise<void> {
     this.#explain(error);
-    if (this.verbose) {
-      const cause = error.cause instanceof Error ? error.cause : error;
-      const lines = (cause.stack ?? cause.message).split('\n').map(escapeControl);
-      process.stderr.write(`${lines.join('\n')}\n`);
-    }
+    if (this.verbose) process.stderr.write(`${stack.split('\n').map(escapeControl).join('\n')}\n`);
   }
 
   /** Read from `argv`, so that it also works if parsing fails. */

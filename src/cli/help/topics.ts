@@ -61,6 +61,7 @@ function environmentText(): string {
   );
   const others: Row[] = [
     ['RAFTCTL_CONFIG', 'the only configuration file that is read'],
+    ['RAFTCTL_NODE_*', 'set the flags of node start: RAFTCTL_NODE_DATA_DIR'],
     ['NO_COLOR', 'no colour, whatever its value is'],
     ['RAFTCTL_NO_COLOR', 'sets --no-color, unless it is 0, false or no'],
     ['CI', 'never prompt, as in a script'],

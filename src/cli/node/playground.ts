@@ -19,6 +19,7 @@ import { openClient } from '../command/cluster-command.js';
 import { clusterVariables, outputVariable } from '../command/flags.js';
 import { canAsk } from '../terminal/confirm.js';
 import { shellWord } from '../terminal/shell.js';
+import { withoutNodeVariables } from './start-flags.js';
 
 /** The folder of the playground. The default is in the user's state directory. */
 export function playgroundDir(given: string | undefined, env: NodeJS.ProcessEnv): string {
@@ -205,7 +206,11 @@ export class LocalCluster {
     const identity = ['--id', String(id), '--name', `n${id}`, '--data-dir', node.dataDir, '--listen', node.address];
     const args = [resolve(program), 'node', 'start', ...identity, ...(flags?.(id) ?? [])];
     // In a separate process group, Ctrl-C reaches only the parent, which then stops the nodes cleanly.
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', log, 'ipc'], detached: true });
+    const child = spawn(process.execPath, args, {
+      stdio: ['ignore', 'pipe', log, 'ipc'],
+      detached: true,
+      env: withoutNodeVariables(process.env),
+    });
     closeSync(log);
     this.running.set(id, child);
     child.once('exit', () => {

@@ -1,5 +1,6 @@
-import { Flags } from '@oclif/core';
+import { Flags, type Interfaces } from '@oclif/core';
 import { type RaftctlError, usageError } from '../../base/errors.js';
+import { closest } from '../command/errors.js';
 import {
   addressFlag,
   addressListFlag,
@@ -17,7 +18,7 @@ import { isMapping, readYaml } from '../files/yaml-file.js';
 const identity = {
   id: idFlag({ description: 'permanent id of the node', required: true }),
   join: addressListFlag({ description: 'announce this node to an existing cluster' }),
-  config: fileFlag({ description: 'YAML file with these flags; typed flags override it' }),
+  config: fileFlag({ description: 'YAML file with these flags; flags and variables override it' }),
   name: nameFlag({ description: 'name of the node', defaultHelp: async () => 'n and the id' }),
   'data-dir': dirFlag({ description: 'data directory; created if it is missing', required: true }),
   'state-machine': Flags.string({
@@ -84,12 +85,55 @@ const log = inGroup('LOG', {
   trace: fileFlag({ description: 'append events of the Raft core to this file, in etcd/raft’s trace format' }),
 });
 
+/** A node has its own prefix, because RAFTCTL_CONFIG and others belong to the client in the same shell or container. */
+const prefix = 'RAFTCTL_NODE_';
+/** Kubernetes sets such variables for each service, such as `raftctl-node` or `raftctl-node-metrics`. */
+const serviceLink = /_(?:SERVICE_HOST|SERVICE_PORT_\w+|PORT|PORT_\d+_\w+)$/;
+
+const variableOf = (flag: string) => prefix + flag.toUpperCase().replaceAll('-', '_');
+
+function withVariables<All extends Interfaces.FlagInput>(flags: All): All {
+  const entries = Object.entries(flags).map(([name, flag]) => [name, { ...flag, env: variableOf(name) }]);
+  return Object.fromEntries(entries) as All;
+}
+
 /** Flags of `node start`. */
-export const nodeFlags = { ...identity, ...network, ...tuning, ...log };
+export const nodeFlags = withVariables({ ...identity, ...network, ...tuning, ...log });
+
+/** The environment for a node that must not inherit the settings of another. */
+export function withoutNodeVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith(prefix)));
+}
+
+/**
+ * Finds the mistakes that the parser would ignore: a misspelt variable, and a switch that is neither on nor off.
+ * @throws RaftctlError E_USAGE
+ */
+export function checkNodeVariables(env: NodeJS.ProcessEnv): void {
+  for (const [variable, value] of Object.entries(env)) {
+    if (!variable.startsWith(prefix) || serviceLink.test(variable) || !value) continue;
+    const flag = Object.values(nodeFlags).find((known) => known.env === variable);
+    if (flag === undefined) {
+      const near = closest(variable.slice(prefix.length).toLowerCase().replaceAll('_', '-'), Object.keys(nodeFlags));
+      const hint = near ? `did you mean ${variableOf(near)}?` : 'unset it, or see raftctl node start --help';
+      throw usageError(`${variable} is not a setting of a node`, hint);
+    }
+    if (flag.type === 'boolean' && !/^(?:true|false|1|0|yes|no)$/i.test(value)) {
+      throw usageError(`${variable}=${value}: must be true or false`);
+    }
+  }
+}
+
+/** The value of a flag or its variable, for use before the parser has run, or after it has failed. */
+export function unparsedSetting(name: keyof typeof nodeFlags, argv: readonly string[]): string | undefined {
+  const at = argv.findIndex((argument) => argument.split('=')[0] === `--${name}`);
+  if (at === -1) return process.env[variableOf(name)] || undefined;
+  return argv[at] === `--${name}` ? argv[at + 1] : argv[at]?.slice(`--${name}=`.length);
+}
 
 /**
  * Converts a settings file into arguments, so that the normal parser validates it. `election-ticks: 10` becomes
- * `--election-ticks=10`. Flags that are already in `argv` are skipped.
+ * `--election-ticks=10`. Flags that are already in `argv` or in the environment are skipped.
  * @param known names of the flags that the file may set
  * @throws RaftctlError E_USAGE
  */
@@ -99,7 +143,7 @@ export async function settingsArguments(file: string, argv: readonly string[], k
   if (!isMapping(settings)) throw refusal(file, 'it must be "name: value" lines');
   return Object.entries(settings).flatMap(([name, value]) => {
     if (!known.includes(name) || name === 'config') throw refusal(file, `there is no setting "${name}"`);
-    return named.has(name) || value === false ? [] : toArguments(file, name, value);
+    return named.has(name) || process.env[variableOf(name)] || value === false ? [] : toArguments(file, name, value);
   });
 }
 
