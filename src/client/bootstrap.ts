@@ -5,6 +5,7 @@ import { type Changed, RaftctlError } from '../base/errors.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { ClientContext } from './routing/context.js';
+import { isUnconnected } from './routing/no-leader.js';
 import { getStatus } from './routing/survey.js';
 
 /** A node of the new cluster. */
@@ -102,15 +103,15 @@ function refuseLateVoters(nodes: readonly ProbedNode[], agreed: BootstrapSpec): 
   });
 }
 
-/** Waits for a node that does not listen yet. The last quarter of the timeout is left for the bootstrap itself. */
+/** Waits for a node that cannot be reached yet. The last quarter of the timeout is left for the bootstrap itself. */
 async function statusOnceStarted(context: ClientContext, address: string, deadlineMs: number): Promise<NodeStatus> {
   const giveUpMs = deadlineMs - context.settings.timeoutMs / 4;
   for (;;) {
     try {
       return await getStatus(context.connect(address), context.dialDeadline(deadlineMs));
     } catch (thrown) {
-      const isRefused = thrown instanceof RaftctlError && thrown.code === 'E_CONN_REFUSED';
-      if (!isRefused || performance.now() + redialMs > giveUpMs) throw thrown;
+      const mayBeStarting = thrown instanceof RaftctlError && isUnconnected(thrown);
+      if (!mayBeStarting || performance.now() + redialMs > giveUpMs) throw thrown;
       await pause(redialMs);
     }
   }
@@ -143,9 +144,10 @@ async function onEach<Node extends BootstrapNode, Result>(
   const cause: unknown = errors.find((error) => error !== undefined);
   if (cause === undefined) return Promise.all(calls);
   if (!(cause instanceof RaftctlError)) throw cause;
-  const facts = nodes.map(
-    ({ name, address }, at) => `${name}  ${address}  ${errors[at]?.message.replace(`${address} `, '') ?? 'ok'}`,
-  );
+  const facts = nodes.map(({ name, address }, at) => {
+    const text: string = errors[at]?.message ?? 'ok';
+    return `${name}  ${address}  ${text.startsWith(`${address} `) ? text.slice(address.length + 1) : text}`;
+  });
   const hint = changed === 'no' ? cause.hint : 'run the same command again: it finishes what is missing';
   throw new RaftctlError(cause.code, cause.message, { facts, changed, hint, cause });
 }

@@ -44,7 +44,8 @@ describe('bootstrap', () => {
 
   test('waits for a node that is still starting', async () => {
     const late = nodes[1]!;
-    const refusals = [1, 2].map(() => new RaftctlError('E_CONN_REFUSED', 'refused the connection'));
+    const codes = ['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS'] as const;
+    const refusals = codes.map((code) => new RaftctlError(code, 'not started yet'));
     late.on('getStatus', () => refusals.pop() ?? { status: late.status });
     expect(await client.bootstrap(plan())).toMatchObject({ changed: true });
   });

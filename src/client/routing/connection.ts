@@ -27,6 +27,8 @@ export const channelOptions: ChannelOptions = {
   'grpc.keepalive_timeout_ms': 4000,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.min_reconnect_backoff_ms': 100,
+  // A restarted container has a new IP address. By default, grpc-js keeps the old one for 30 s.
+  'grpc.dns_min_time_between_resolutions_ms': 500,
   'grpc.max_reconnect_backoff_ms': 500,
   'grpc.max_receive_message_length': messageBytesMax,
   'grpc.max_send_message_length': messageBytesMax,

@@ -105,7 +105,7 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   if (/ECONNREFUSED/.test(details)) return transient('E_CONN_REFUSED', `${address} refused the connection`, startHint);
   if (/ENOENT/.test(details)) return transient('E_CONN_REFUSED', `there is no socket at ${address}`);
   if (/Name resolution failed|ENOTFOUND|EAI_AGAIN/.test(details)) {
-    return new RaftctlError('E_DNS', `the host name of ${address} has no address`);
+    return new RaftctlError('E_DNS', `${address} has an unknown host name`);
   }
   if (/wrong version number|http request|packet length too long/.test(details)) {
     const hint = 'the node is listening without TLS: --insecure talks to it in plain text';
