@@ -14,14 +14,23 @@ if (major < 20 || (major === 20 && minor < 19)) stop(`raftctl needs Node 20.19 o
 
 const lock = digest(readFileSync('package-lock.json'), process.version);
 once('installing packages', 'node_modules/.raftctl-installed', lock, () => {
-  run('npm', ['ci', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error']);
+  // `npm pack --dry-run` passes its flag on through the environment.
+  run('npm', [
+    'ci',
+    '--no-dry-run',
+    '--include=dev',
+    '--no-audit',
+    '--no-fund',
+    '--ignore-scripts',
+    '--loglevel=error',
+  ]);
 });
 
 const protos = digest(...['buf.gen.yaml', ...filesBelow('proto')].map((file) => readFileSync(file)));
 once('generating code from proto/', 'src/gen/.stamp', protos, () => run(bin('buf'), ['generate']));
 
 const sources = ['src', 'commands', 'test', 'bench', 'docs'].flatMap(filesBelow).filter((file) => file.endsWith('.ts'));
-const settings = ['tsconfig.json', 'package.json', 'man/generate.js', '.ci/bundle.js'];
+const settings = ['tsconfig.json', 'package.json', 'man/generate.js', '.ci/bundle.js', '.ci/library-files.js'];
 const state = digest(...sources, ...[...sources, ...settings].map((file) => readFileSync(file)));
 const sourceList = digest(...sources);
 // tsc does not remove the output of deleted files.
@@ -31,6 +40,7 @@ once('compiling, which takes half a minute', 'dist/.built', state, () => {
   writeFileSync('dist/.sources', sourceList);
   run(bin('tsc'), ['-p', 'tsconfig.json']);
   run(process.execPath, ['.ci/bundle.js']);
+  run(process.execPath, ['.ci/library-files.js']);
   run(bin('oclif'), ['manifest']);
   run(process.execPath, ['man/generate.js']);
 });

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Bundles the program with its packages, because a few files load much faster than hundreds.
 // Each command is an entry in dist/bundle. The library in dist/src is not bundled.
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 
@@ -17,11 +17,33 @@ const nodeStart = 'commands/node/start.ts';
 
 rmSync('dist/bundle', { recursive: true, force: true });
 // Minified commands start a tenth faster. A node is not minified, so that its stack traces and profiles are readable.
-await bundle([...commands.filter((file) => file !== nodeStart), ...loadedByName], {
+const program = await bundle([...commands.filter((file) => file !== nodeStart), ...loadedByName], {
   chunkFileNames: 'shared/[name].cjs',
   minify: { compress: true, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
 });
-await bundle([nodeStart], { chunkFileNames: 'node/[name].cjs' });
+const node = await bundle([nodeStart], { chunkFileNames: 'node/[name].cjs' });
+
+const modules = [...program.output, ...node.output].flatMap(({ moduleIds = [] }) => moduleIds);
+const packages = new Set(modules.flatMap((id) => id.match(/^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/)?.[0] ?? []));
+writeFileSync('dist/bundle/LICENSES.txt', [...new Set([...packages].map(licenceOf))].sort().join('\n'));
+
+/** The licence and notices of a bundled package. Its licence requires that they accompany each copy. */
+function licenceOf(folder) {
+  const read = (file) => readFileSync(`${folder}/${file}`, 'utf8');
+  const { name, version, license } = JSON.parse(read('package.json'));
+  const texts = readdirSync(folder)
+    .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
+    .map(read);
+  if (texts.length === 0) texts.push(...copyrightHeaders(folder));
+  if (texts.length === 0) throw new Error(`${name} has no licence text: add it to the external packages`);
+  return `==== ${name} ${version}${license ? `: ${license}` : ''}\n\n${texts.join('\n').trim()}\n`;
+}
+
+/** For a package without a licence file. The Apache licence that such headers refer to is in LICENSE. */
+function copyrightHeaders(folder) {
+  const sources = modules.filter((id) => id.startsWith(`${folder}/`)).map((id) => readFileSync(id, 'utf8'));
+  return new Set(sources.flatMap((source) => source.match(/^\/\/ Copyright.*\n(\/\/.*\n)*/m)?.[0] ?? []));
+}
 
 function bundle(entries, output) {
   return build({

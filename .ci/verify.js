@@ -16,7 +16,7 @@ const checks = {
   'nothing is unused': () => tool('knip'),
   'man pages say what the commands say': () => node('man/generate.js', '--check'),
   'transcripts agree': () => node('dist/test/transcripts/run.js'),
-  'the package holds what it should': packageContent,
+  'the package is complete, and works': () => node('.ci/check-package.js'),
 };
 
 const failed = [];
@@ -39,35 +39,4 @@ function run(command, args) {
   const { status, stdout, stderr, signal, error } = spawnSync(command, args, { encoding: 'utf8', timeout: 300_000 });
   if (status === 0) return '';
   return [stdout, stderr, error?.message, signal].filter(Boolean).join('\n') || `exit ${status}`;
-}
-
-/** Checks that the package has every file it needs, and no others. */
-function packageContent() {
-  const args = ['pack', '--dry-run', '--json', '--ignore-scripts', '--loglevel=error'];
-  const { status, stdout, stderr } = spawnSync('npm', args, { encoding: 'utf8', timeout: 120_000 });
-  if (status !== 0) return stderr;
-  const files = JSON.parse(stdout)[0].files.map(({ path }) => path);
-  const needed = [
-    'README.md',
-    'LICENSE',
-    'CHANGELOG.md',
-    'package.json',
-    'oclif.manifest.json',
-    'bin/raftctl.js',
-    'dist/bundle/commands/status.cjs',
-    'dist/bundle/src/cli/program.cjs',
-    'dist/src/raft/index.d.ts',
-    'dist/src/raft/index.js',
-    'dist/src/node/index.js',
-    'dist/src/client/index.js',
-    'man/raftctl.1',
-    'proto/raft/v1/raft.proto',
-  ];
-  const missing = needed.filter((path) => !files.includes(path)).map((path) => `missing: ${path}`);
-  const allowed =
-    /^(bin|dist\/(src|bundle)|man|proto)\/|^(README|CHANGELOG)\.md$|^(LICENSE|package\.json|oclif\.manifest\.json)$/;
-  const surplus = files
-    .filter((path) => !allowed.test(path) || /\.map$/.test(path))
-    .map((path) => `should not be there: ${path}`);
-  return [...missing, ...surplus].join('\n');
 }

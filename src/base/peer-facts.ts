@@ -1,4 +1,32 @@
-/** Facts that decide whether a node may take part in a cluster: its features, its data directory, its lost entries. */
+/** Facts that decide whether a node may take part in a cluster: format, features, data directory, lost entries. */
+
+/**
+ * The format of log, state, data directory and snapshots. Nodes of different formats refuse each other. Raise it if a
+ * file's layout changes, or if an existing kind of entry gets another effect (test/node/golden-log.test.ts).
+ */
+export const DATA_FORMAT = 4;
+
+/** The oldest format of data directories and snapshots that this version opens. */
+export const DATA_FORMAT_MIN = 3;
+
+/** For example `data format 4`. Nodes before format 4 do not report theirs. */
+export function describeFormat(format: number | undefined): string {
+  return `data format ${format ?? '3 or older'}`;
+}
+
+/** The reason why two nodes refuse each other; undefined if their formats are equal. */
+export function formatMismatch(
+  node: string,
+  format: number | undefined,
+  other: string,
+  otherFormat: number | undefined,
+): string | undefined {
+  if (format === otherFormat) return undefined;
+  return `${node} has ${describeFormat(format)}, but ${other} has ${describeFormat(otherFormat)}`;
+}
+
+/** The remedy for different formats. */
+export const sameReleaseHint = 'run the same release on all nodes; see docs/upgrade.md';
 
 /**
  * Extensions of the log format, which nodes announce in `NodeAbilities`. Replicas must apply every entry identically.

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
+import { describeFormat, sameReleaseHint } from '../base/peer-facts.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { ClientContext } from './routing/context.js';
@@ -46,7 +47,7 @@ const redialMs = 100;
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
  * @throws RaftctlError E_ALREADY_BOOTSTRAPPED if a node belongs to a different cluster; E_REFUSED if a voter may have
- * lost its data
+ * lost its data, or if the data formats differ
  */
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
@@ -61,6 +62,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     const status = await statusOnceStarted(context, node.address, deadlineMs);
     return { ...node, name: planned.find(({ id }) => id === node.id)?.name ?? (status.name || node.name), status };
   });
+  requireOneFormat(probed);
   const spec: BootstrapSpec = {
     clusterId: plan.clusterId ?? existingClusterId(probed) ?? (await newClusterId(context, nodes, dialDeadline())),
     name: plan.name,
@@ -85,6 +87,14 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     changed: results.some(({ changed }) => changed),
     nodes: probed.map(({ status: _, ...node }) => node),
   };
+}
+
+function requireOneFormat(nodes: readonly ProbedNode[]): void {
+  if (new Set(nodes.map(({ status }) => status.dataFormat)).size <= 1) return;
+  throw new RaftctlError('E_REFUSED', 'the nodes have different data formats', {
+    facts: nodes.map(({ name, address, status }) => `${name}  ${address}  ${describeFormat(status.dataFormat)}`),
+    hint: sameReleaseHint,
+  });
 }
 
 /** After the first election, an empty voter is safe only if it has the data directory that the bootstrap recorded. */

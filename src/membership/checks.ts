@@ -41,6 +41,7 @@ const mandatory: ReadonlyMap<string, ErrorCode> = new Map<CheckId, ErrorCode>([
   ['no-change-in-flight', 'E_CHANGE_RUNNING'],
   ['no-transfer-in-flight', 'E_TRANSFER_IN_PROGRESS'],
   // Replicas that interpret the log differently would diverge.
+  ['version-compat', 'E_REFUSED'],
   ['feature-compat', 'E_REFUSED'],
 ]);
 

@@ -1,7 +1,7 @@
 /** Checks of the identity and resources of each node. A fact that is unknown never fails a check. */
 
 import { majority } from '../base/majority.js';
-import type { Feature } from '../base/peer-facts.js';
+import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
 import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';
@@ -53,15 +53,16 @@ export function nodeIdentity(input: CheckInput): Verdict {
   return okIfReported(input, 'clusterId', 'of no other cluster');
 }
 
-/** Nodes of the same major version are compatible. */
+/** Nodes of the same data format are compatible, whatever their versions. */
 export function versionCompat(input: CheckInput): Verdict {
   const { facts } = input;
-  const major = (version: string) => version.split('.')[0];
-  const problems = saidByAdded(input).flatMap(({ id, said: { version } }) =>
-    version === undefined || major(version) === major(facts.version) ? [] : `${nodeName(facts, id)} runs ${version}`,
+  const leader = `the leader (${facts.version})`;
+  const problems = saidByAdded(input).flatMap(
+    ({ id, said: { abilities } }) =>
+      (abilities && formatMismatch(nameAndVersion(facts, id), abilities.dataFormat, leader, DATA_FORMAT)) ?? [],
   );
-  if (problems.length > 0) return fail(`${problems.join('; ')}, the leader ${facts.version}: another major version`);
-  return okIfReported(input, 'version', `of the leader's major version, ${facts.version}`);
+  if (problems.length > 0) return fail(`${problems.join('; ')}: ${sameReleaseHint}`);
+  return okIfReported(input, 'abilities', `with ${describeFormat(DATA_FORMAT)}`);
 }
 
 /** Warns if the change makes one zone a single point of failure. */

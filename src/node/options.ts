@@ -1,5 +1,5 @@
 import type { Logger } from '../base/logger.js';
-import { features } from '../base/peer-facts.js';
+import { DATA_FORMAT, features } from '../base/peer-facts.js';
 import type { Random } from '../base/random.js';
 import type { NodeAbilities } from '../gen/raftctl/v1/member.js';
 import type { Tracer } from '../raft/trace.js';
@@ -140,7 +140,7 @@ export const noMetrics: Metrics = {
   snapshotInstalled: nothing,
 };
 
-/** The features and certificate names that a node advertises. */
+/** The format, features and certificate names that a node advertises. */
 export function selfAbilities({ certificate }: Pick<NodeOptions, 'certificate'>): NodeAbilities {
-  return { features: [...features], certificateNames: [...(certificate?.names ?? [])] };
+  return { dataFormat: DATA_FORMAT, features: [...features], certificateNames: [...(certificate?.names ?? [])] };
 }

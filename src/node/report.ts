@@ -1,3 +1,4 @@
+import { DATA_FORMAT } from '../base/peer-facts.js';
 import { Entry, EntryType } from '../gen/raft/v1/raft.js';
 import { type LogStatus, type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import type { TermRun } from '../gen/raftctl/v1/log.js';
@@ -30,6 +31,7 @@ export function nodeStatus(context: NodeContext) {
     clusterName: store.bootstrapSpec?.name ?? '',
     incarnation: store.identity.incarnation,
     version,
+    dataFormat: DATA_FORMAT,
     stateMachine: stateMachine.name,
     role: roleOf(context),
     hardState: { ...context.core.status().hs },

@@ -1,5 +1,6 @@
 import { AssertionError } from '../base/assert.js';
 import { type ErrorDetails, messageOf, RaftctlError } from '../base/errors.js';
+import { DATA_FORMAT, DATA_FORMAT_MIN } from '../base/peer-facts.js';
 
 /** How to rebuild a node from its peers. It needs a new id, because it has forgotten its votes. */
 export function rebuildHint(emptying = 'raftctl node reset --data-dir DIR'): string {
@@ -44,10 +45,14 @@ export function damagedSnapshot(reason: string): RaftctlError {
   return new RaftctlError('E_CORRUPT', `the snapshot file is damaged: ${reason}`);
 }
 
-/** Says that a file has a format that this version cannot read. */
-export function otherFormat(name: string, found: number, supported: number): string {
-  const writer = found > supported ? 'a newer' : 'an older';
-  return `${name} was written by ${writer} raftctl: its format is ${found}, this one reads ${supported}`;
+/** @throws RaftctlError with `code` if this version cannot read a file of this format */
+export function requireReadableFormat(code: RaftctlError['code'], name: string, format: number): void {
+  if (format >= DATA_FORMAT_MIN && format <= DATA_FORMAT) return;
+  const writer = format > DATA_FORMAT ? 'a newer' : 'an older';
+  const formats = `its format is ${format}, this one reads ${DATA_FORMAT_MIN} to ${DATA_FORMAT}`;
+  throw new RaftctlError(code, `${name} was written by ${writer} raftctl: ${formats}`, {
+    hint: 'use the release that wrote it; see docs/upgrade.md',
+  });
 }
 
 /** Wraps an error of the system in E_DISK. Our own errors pass through unchanged. */

@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
+import { DATA_FORMAT } from '../base/peer-facts.js';
 import { diskError, lostDatabase } from './damage.js';
 import { DATA_FILE, type Environment, openEnvironment } from './database/environment.js';
 import { bootRecord, readStoredState, type StoredState } from './database/meta-records.js';
@@ -128,7 +129,12 @@ async function establishIdentity(options: StoreOptions): Promise<StoredIdentity>
     throw new RaftctlError('E_WRONG_STATE_MACHINE', `${dataDir} holds a ${found.stateMachine}, not a ${stateMachine}`);
   }
   if (!hasData && found.clusterId !== '') throw lostDatabase(nodeId, `${join(dataDir, DATA_FILE)} is missing or empty`);
-  return found.instance === '' ? writeIdentity(dataDir, { ...found, instance: newInstance() }) : found;
+  const from = found.formatVersion;
+  if (from === undefined && found.instance !== '') return found;
+  // The new format is recorded before any entry is applied, so that the older release refuses the directory.
+  if (from !== undefined)
+    options.logger.warn('upgrading the data format; see docs/upgrade.md', { from, to: DATA_FORMAT });
+  return writeIdentity(dataDir, { ...found, instance: found.instance || newInstance() });
 }
 
 /** A power cut during the first start can leave half a database. A node without a cluster can safely start over. */

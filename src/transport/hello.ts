@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type ServerInterceptingCallInterface, status } from '@grpc/grpc-js';
 import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
-import { describeLoss, type LostEntries, otherInstance } from '../base/peer-facts.js';
+import { describeLoss, formatMismatch, type LostEntries, otherInstance, sameReleaseHint } from '../base/peer-facts.js';
 import type { EntryId, PeerHello } from '../gen/raftctl/v1/transport.js';
 import type { PeerIdentity, TransportEvents } from '../node/ports.js';
 
@@ -76,6 +76,7 @@ export function checkHello(hello: PeerHello, identity: PeerIdentity, facts: Send
     checkCertificate(hello, identity, facts) ??
     checkIds(hello, identity, facts) ??
     (isEitherFresh ? undefined : checkCluster(hello, identity)) ??
+    checkFormat(hello, identity) ??
     checkStateMachine(hello, identity) ??
     checkInstances(hello, identity) ??
     checkMember(hello, identity) ??
@@ -139,6 +140,12 @@ function otherIncarnation(hello: PeerHello, identity: PeerIdentity): Refusal {
     `node ${id} has incarnation ${old}, but the cluster is at ${current} now: ` +
     'it was recovered without that node, or that node has not applied the recovery or restore plan';
   return { ...refused(reason), incarnations: { speaker, hearer } };
+}
+
+/** Nodes of different formats would apply the same entry differently. */
+function checkFormat({ from, abilities }: PeerHello, { nodeId, abilities: own }: PeerIdentity): Refusal | undefined {
+  const mismatch = formatMismatch(`node ${from}`, abilities?.dataFormat, `node ${nodeId}`, own.dataFormat);
+  return mismatch === undefined ? undefined : refused(`${mismatch}: ${sameReleaseHint}`);
 }
 
 function checkStateMachine({ from, stateMachine }: PeerHello, identity: PeerIdentity): Refusal | undefined {

@@ -168,6 +168,7 @@ describe('single nodes', () => {
       'disk',
       'acts-now',
     ],
+    ['another data format', { version: '0.8.0', dataFormat: 99 }, 'other-format', 'acts-now'],
     ['another version', { version: '0.8.0' }, 'version-skew', 'warning'],
     ['a certificate that has ended', { certificateEndsMs: now.getTime() - 1 }, 'certificate', 'acts-now'],
     ['one that ends soon', { certificateEndsMs: now.getTime() + 86_400_000 }, 'certificate', 'warning'],

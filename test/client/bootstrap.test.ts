@@ -58,6 +58,13 @@ describe('bootstrap', () => {
     expect(nodes[0]?.requests('bootstrap')).toEqual([]);
   });
 
+  test('writes nothing if the data formats differ', async () => {
+    Object.assign(nodes[1]!.status, { dataFormat: 99 });
+    const { code, facts } = await errorOf(client.bootstrap(plan()));
+    expect([code, facts[1]]).toEqual(['E_REFUSED', `n2  ${nodes[1]?.address}  data format 99`]);
+    expect(nodes[0]?.requests('bootstrap')).toEqual([]);
+  });
+
   test('writes nothing if one node refuses', async () => {
     nodes[1]?.on('prepareBootstrap', () => new RaftctlError('E_ALREADY_BOOTSTRAPPED', 'it belongs to another cluster'));
     expect((await errorOf(client.bootstrap(plan()))).code).toBe('E_ALREADY_BOOTSTRAPPED');

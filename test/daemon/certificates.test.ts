@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
-import { features } from '../../src/base/peer-facts.js';
+import { DATA_FORMAT, features } from '../../src/base/peer-facts.js';
 import { createClient } from '../../src/client/index.js';
 import { type Daemon, startDaemon, type TlsFiles } from '../../src/daemon/index.js';
 import { nodeCertificate, readTlsFiles } from '../../src/daemon/tls-files.js';
@@ -79,7 +79,7 @@ describe('the certificate of a node', () => {
           MemberServiceService.announce,
           AnnounceRequest.fromPartial({
             member: { instance: 'a'.repeat(32), id: 4, address: '10.0.0.4:7400' },
-            abilities: { features: [...features], certificateNames },
+            abilities: { dataFormat: DATA_FORMAT, features: [...features], certificateNames },
           }),
         );
       const verdict = async () => {

@@ -5,6 +5,7 @@ import { connect } from 'node:tls';
 import { ChannelCredentials, Metadata, type StatusObject, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import type { ClientRole } from '../../src/base/permissions.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import type { Daemon } from '../../src/daemon/index.js';
@@ -39,7 +40,14 @@ const calm = { tickMs: 20, electionTicks: 50, heartbeatTicks: 2 };
 
 /** Opens a peer stream as node `from` of the test cluster, and says how it ended. */
 function speak(daemon: Daemon, credentials: ChannelCredentials, from: number): Promise<StatusObject> {
-  const hello = PeerHello.fromPartial({ clusterId: testClusterId, incarnation: 1, from, to: 1, configIndex: 1 });
+  const hello = PeerHello.fromPartial({
+    abilities: { dataFormat: DATA_FORMAT },
+    clusterId: testClusterId,
+    incarnation: 1,
+    from,
+    to: 1,
+    configIndex: 1,
+  });
   const frame = Buffer.from(ConnectRequest.encode({ frame: { frame: { $case: 'hello', value: hello } } }).finish());
   const call = clientOf(ClusterServiceClient, daemon, credentials).makeBidiStreamRequest(
     '/raftctl.v1.TransportService/Connect',

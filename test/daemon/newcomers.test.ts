@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { forwardAudit } from '../../src/daemon/peers.js';
 import { type ConfState, MessageType } from '../../src/gen/raft/v1/raft.js';
@@ -170,6 +171,7 @@ describe('an announcement', () => {
         client,
         MemberServiceService.announce,
         AnnounceRequest.fromPartial({
+          abilities: { dataFormat: DATA_FORMAT },
           member: { id, name: `n${id}`, address: '127.0.0.1:1', ...more },
           version: '0.1.0',
         }),

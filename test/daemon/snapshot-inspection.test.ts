@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { decodeSnapshot, diffSnapshots, inspectSnapshot } from '../../src/daemon/offline/snapshot-files.js';
 import { KvRecord } from '../../src/gen/raftctl/v1/kv.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
-import { FORMAT_VERSION } from '../../src/storage/snapshots/snapshot-file.js';
 import { canListOpenFiles, openFiles } from '../storage/open-files.js';
 import { snapshotFile } from '../storage/store-fixture.js';
 import { put, stoppedNode, temporaryFolder } from './offline-fixture.js';
@@ -132,7 +132,7 @@ describe('comparing two snapshot files', () => {
   });
 
   test.each([
-    ['a newer', FORMAT_VERSION + 1],
+    ['a newer', DATA_FORMAT + 1],
     ['an older', 1],
   ])('is refused if %s version wrote it', async (writer, formatVersion) => {
     const path = join(temporaryFolder(), 'other.snap');

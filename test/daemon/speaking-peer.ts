@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type ChannelCredentials, Client, type ClientDuplexStream, type StatusObject } from '@grpc/grpc-js';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { Message } from '../../src/gen/raft/v1/raft.js';
 import {
@@ -12,7 +13,14 @@ import {
 import { testClusterId } from './test-certificates.js';
 
 const hello = (fields: Partial<PeerHello>) =>
-  PeerHello.fromPartial({ clusterId: testClusterId, incarnation: 1, stateMachine: 'kv', configIndex: 1, ...fields });
+  PeerHello.fromPartial({
+    abilities: { dataFormat: DATA_FORMAT },
+    clusterId: testClusterId,
+    incarnation: 1,
+    stateMachine: 'kv',
+    configIndex: 1,
+    ...fields,
+  });
 
 /** A peer stream to a node, on which a test says whatever it likes. */
 export class SpeakingPeer {

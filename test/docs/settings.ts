@@ -84,6 +84,11 @@ export const settings: Readonly<Record<string, Setting>> = {
     before: { 'ssh n2': 'prints "" grep -xf old-pids ../n?/pid; raftctl node drain 2; crash n2' },
     check: 'raftctl leader transfer 2',
   },
+  'docs/upgrade.md': { given: write, check: read },
+  'docs/release.md': {
+    follows: null,
+    excused: { 'npm pack': 'it builds and needs a registry; `npm run verify` packs the package and starts it' },
+  },
   'docs/fewer-rights.md': {
     before: {
       chmod: 'unset RAFTCTL_CERT RAFTCTL_KEY; cp certs/ca.pem .',

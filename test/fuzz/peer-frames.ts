@@ -1,3 +1,4 @@
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { type EntryType, Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ConnectRequest, PeerFrame, PeerHello, SendSnapshotRequest } from '../../src/gen/raftctl/v1/transport.js';
 import type { Chance } from './chance.js';
@@ -26,6 +27,7 @@ const types = [
 /** A valid hello from a cluster member. */
 function validHello(clusterId: string): PeerHello {
   return PeerHello.fromPartial({
+    abilities: { dataFormat: DATA_FORMAT },
     clusterId,
     incarnation: 1,
     from: sender,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { CheckStatus } from '../../src/gen/raftctl/v1/member.js';
 import type { CheckId, PlannedChange, PlanningFacts } from '../../src/membership/index.js';
 import { abilityCheckRows } from './ability-check-rows.js';
@@ -282,7 +283,7 @@ describe('a plan is refused', () => {
   });
 
   it('if a node would not understand the log, even with all risks accepted', () => {
-    const old = says(4, { abilities: { features: [], certificateNames: [] } });
+    const old = says(4, { abilities: { dataFormat: DATA_FORMAT, features: [], certificateNames: [] } });
     expect(codeOf(old, { learners: [4], peers: [4] })).toBe('E_REFUSED');
     const risked = () => codeOf(old, { learners: [4], peers: [4], acceptRisks: ['feature-compat'] });
     expect(risked).toThrow('the check feature-compat cannot be accepted as a risk');

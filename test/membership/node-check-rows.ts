@@ -1,3 +1,4 @@
+import { DATA_FORMAT, sameReleaseHint } from '../../src/base/peer-facts.js';
 import type { CheckId, PlanningFacts, SaidFacts } from '../../src/membership/index.js';
 import { type healthy, member, type Wanted } from './facts.js';
 
@@ -14,6 +15,10 @@ export const left = (id: number, instance?: string): Partial<PlanningFacts> => (
 });
 /** The facts that node `id` reports. */
 export const says = (id: number, said: SaidFacts): Partial<PlanningFacts> => ({ said: new Map([[id, said]]) });
+const release = (version: string, dataFormat: number | undefined): SaidFacts => ({
+  version,
+  abilities: { dataFormat, features: [], certificateNames: [] },
+});
 const zones = (byId: Record<number, string>): Partial<PlanningFacts> => ({
   members: Object.entries(byId).map(([id, zone]) => ({ ...member(Number(id)), zone })),
 });
@@ -78,24 +83,24 @@ export const nodeCheckRows: CheckRow[] = [
   [
     'version-compat',
     three,
-    says(4, { version: '0.9.9' }),
+    says(4, release('1.0.0', DATA_FORMAT)),
     { learners: [4], peers: [4] },
-    "ok: 1 new node, of the leader's major version, 0.3.1",
+    `ok: 1 new node, with data format ${DATA_FORMAT}`,
   ],
   [
     'version-compat',
     three,
-    says(4, { version: '1.0.0' }),
+    says(4, release('0.3.0', undefined)),
     { learners: [4], peers: [4] },
-    'fail: n4 runs 1.0.0, the leader 0.3.1: another major version',
+    `fail: n4 (0.3.0) has data format 3 or older, but the leader (0.3.1) has data format ${DATA_FORMAT}: ${sameReleaseHint}`,
   ],
   // The version of an existing member is not checked.
   [
     'version-compat',
     three,
-    says(3, { version: '1.0.0' }),
+    says(3, release('1.0.0', 99)),
     { voters: [1, 3] },
-    "ok: 0 new nodes, of the leader's major version, 0.3.1",
+    `ok: 0 new nodes, with data format ${DATA_FORMAT}`,
   ],
 
   ['zone-spof', three, {}, { voters: [1, 3] }, 'ok: the zones of the new voters are not known'],

@@ -1,8 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { features } from '../../src/base/peer-facts.js';
+import { DATA_FORMAT, features } from '../../src/base/peer-facts.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
+
+const abilities = { dataFormat: DATA_FORMAT, features: [...features], certificateNames: [] };
 
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
@@ -55,7 +57,7 @@ describe('a voter that has lost its disk', () => {
     const announce = (instance: string) =>
       cluster.onLeader(async ({ node }) => {
         const member = { ...MemoryCluster.member(2), instance };
-        return node.announce({ member, version: '1', clusterId: '', incarnation: 1 });
+        return node.announce({ member, version: '1', clusterId: '', incarnation: 1, abilities });
       });
     await expect(announce('f'.repeat(32))).rejects.toThrow('node 2 has another data directory');
     expect((await announce(instanceOf(2))).isMember).toBe(true);
@@ -175,7 +177,6 @@ describe('a voter that was removed', () => {
     await cluster.wipe(3);
     await cluster.start(3);
     const member = { ...MemoryCluster.member(3), instance: instanceOf(3) };
-    const abilities = { features: [...features], certificateNames: [] };
     const announcement = { member, version: '0.0.0', clusterId: '', incarnation: 1, abilities };
     const announcedAndAdded = cluster.onLeader(async ({ node }) => {
       node.announce(announcement);
@@ -223,4 +224,24 @@ describe('a node that installed a snapshot', () => {
     expect(cluster.at(4).node.logInfo().log.first).toBeGreaterThan(2);
     expect(removedIn(cluster.at(4))).toEqual([3]);
   });
+});
+
+it('a node of another data format can neither join nor be added', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const { node } = await cluster.leader();
+  const newer = { ...abilities, dataFormat: 99 };
+  const announcement = {
+    member: MemoryCluster.member(2),
+    version: '9',
+    clusterId: '',
+    incarnation: 1,
+    abilities: newer,
+  };
+  expect(() => node.announce(announcement)).toThrow('node 2 has data format 99, but the cluster has');
+  const add = async (...acceptRisks: string[]) => {
+    const request = ChangeMembersRequest.create({ learners: { ids: [2] }, acceptRisks });
+    for await (const { phase } of node.changeMembers(request)) expect(phase).toBe(ChangePhase.PLANNED);
+  };
+  await expect(add()).rejects.toMatchObject({ code: 'E_REFUSED' });
+  await expect(add('version-compat')).rejects.toThrow('cannot be accepted as a risk');
 });

@@ -12,9 +12,9 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { silentLogger } from '../../src/base/logger.js';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
 import { openEnvironment } from '../../src/storage/database/environment.js';
-import { FORMAT_VERSION } from '../../src/storage/directory/identity.js';
 import { DirectoryLock } from '../../src/storage/directory/lock.js';
 import type { LmdbStore } from '../../src/storage/index.js';
 import { checkDirectory } from '../../src/storage/offline/check.js';
@@ -288,7 +288,7 @@ describe('a directory', () => {
     const path = join(dataDir, 'identity.json');
     const { checksum: _, ...newer } = JSON.parse(readFileSync(path, 'utf8'));
     for (const [formatVersion, writer] of [
-      [FORMAT_VERSION + 1, 'a newer'],
+      [DATA_FORMAT + 1, 'a newer'],
       [1, 'an older'],
     ]) {
       writeFileSync(path, JSON.stringify({ ...newer, formatVersion }));

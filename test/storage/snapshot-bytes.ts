@@ -1,9 +1,9 @@
 import { crc32 } from 'node:zlib';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import { SnapshotFileChunk, SnapshotFileHeader, SnapshotFileTrailer } from '../../src/gen/raftctl/v1/storage.js';
 import type { CarriedRecord } from '../../src/storage/database/sealed-record.js';
 import { encodeFrame } from '../../src/storage/snapshots/frames.js';
-import { FORMAT_VERSION } from '../../src/storage/snapshots/snapshot-file.js';
 
 export const clusterSpec = BootstrapSpec.create({
   clusterId: '0123456789abcdef0123456789abcdef',
@@ -16,7 +16,7 @@ export const clusterSpec = BootstrapSpec.create({
 /** A snapshot file of the test's cluster, as bytes. */
 export function snapshotFile(header: Partial<SnapshotFileHeader>, chunks: readonly CarriedRecord[][]): Uint8Array {
   const full = SnapshotFileHeader.create({
-    formatVersion: FORMAT_VERSION,
+    formatVersion: DATA_FORMAT,
     clusterId: clusterSpec.clusterId,
     stateMachine: 'kv',
     confState: { voters: clusterSpec.voters },

@@ -28,6 +28,15 @@ describe('a peer is refused with a reason', () => {
     );
   });
 
+  it.each([
+    [5, '5'],
+    [undefined, '3 or older'],
+  ])('because its data format is %s', async (dataFormat, shown) => {
+    const abilities = { dataFormat: 4, features: [], certificateNames: [] };
+    const error = await refusal({ identity: { abilities: { ...abilities, dataFormat } } }, { identity: { abilities } });
+    expect(error).toContain(`node 1 has data format ${shown}, but node 2 has data format 4`);
+  });
+
   it('because it runs another state machine', async () => {
     expect(await refusal({ identity: { stateMachine: 'register' } }, {})).toContain(
       'node 2 runs state machine "kv", node 1 runs "register"',

@@ -1,8 +1,9 @@
+import { sameReleaseHint } from '../../base/peer-facts.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { judgeSituation } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
-import { situationOf } from '../cluster/configuration.js';
+import { membersIn, situationOf } from '../cluster/configuration.js';
 import { counted, formatDuration, formatIds } from '../terminal/units.js';
 import { type Facts, type Finding, nodeLine, type Rules, shutOut } from './finding.js';
 
@@ -90,10 +91,10 @@ export const clusterRules = {
     };
   },
 
-  *versionSkew({ members }) {
+  *versionSkew({ view, members }) {
     const known = members.filter(({ version }) => version !== null);
     const versions = [...new Set(known.map(({ version }) => version))].sort();
-    if (versions.length < 2) return;
+    if (versions.length < 2 || hasMixedFormats(view)) return;
     yield {
       id: 'version-skew',
       code: 'W_VERSIONS',
@@ -105,6 +106,11 @@ export const clusterRules = {
     };
   },
 } satisfies Rules;
+
+/** `identityRules` names the nodes. */
+function hasMixedFormats(view: Facts['view']): boolean {
+  return new Set(membersIn(view).flatMap(({ status }) => (status ? [status.dataFormat] : []))).size > 1;
+}
 
 /** Why the cluster is unavailable. */
 type Cause = Pick<Finding, 'what'> & Partial<Finding>;
@@ -182,7 +188,7 @@ function failedElection({ view, members }: Facts): Cause {
     return {
       what,
       evidence: brokenLinks,
-      next: ['repair the network between them', wait],
+      next: [hasMixedFormats(view) ? sameReleaseHint : 'repair the network between them', wait],
       nodes,
       explains: ['W_LINK'],
     };

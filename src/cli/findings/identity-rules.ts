@@ -1,4 +1,4 @@
-import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
+import { describeFormat, describeLoss, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
 import { type Rules, shutOut } from './finding.js';
@@ -102,6 +102,33 @@ export const identityRules: Rules = {
         next,
         nodes: [id],
         explains: shutOut,
+      };
+    }
+  },
+
+  *otherFormat({ view, data }) {
+    const members = membersIn(view);
+    const statuses = members.flatMap(({ status }) => status ?? []);
+    const [newest] = statuses.toSorted((a, b) => (b.dataFormat ?? 0) - (a.dataFormat ?? 0));
+    const reference = statuses.find(({ id }) => id === data.leader?.id) ?? newest;
+    if (reference === undefined) return;
+    for (const { id, name, status } of members) {
+      // If the node does not answer this client, the refusal of its link tells.
+      const refusal = reference.links.find((link) => link.id === id && link.error.includes('data format'));
+      if (status ? status.dataFormat === reference.dataFormat : refusal === undefined) continue;
+      yield {
+        id: 'other-format',
+        code: 'W_FORMAT',
+        severity: 'acts-now',
+        what: `${name} and ${reference.name} refuse each other: their data formats differ`,
+        evidence: [
+          ...statuses.map((node) => `${node.name}  ${node.version}  ${describeFormat(node.dataFormat)}`),
+          ...(!status && refusal ? [refusal.error] : []),
+        ],
+        next: [sameReleaseHint],
+        nodes: [id],
+        explains: shutOut,
+        checks: { members: 'fail', versions: 'fail' },
       };
     }
   },

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { formatMismatch, sameReleaseHint } from '../../base/peer-facts.js';
 import type { Client, ListMembersResponse, Member, NodeStatus } from '../../client/index.js';
 import { statusIfUp } from '../command/cluster-command.js';
 
@@ -49,17 +50,18 @@ function freshId({ members, announced, removed }: ListMembersResponse): number {
 /**
  * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
  * @returns the nodes that are not running yet; the change may start, and waits for them
- * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE
+ * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format
  */
 export async function checkJoiners(client: Client, joiners: readonly Member[]): Promise<readonly Member[]> {
   if (joiners.length === 0) return [];
-  const { clusterId } = await client.listMembers();
-  const up = await Promise.all(joiners.map((joiner) => checkJoiner(client, joiner, clusterId)));
+  const cluster = await client.listMembers();
+  const up = await Promise.all(joiners.map((joiner) => checkJoiner(client, joiner, cluster)));
   return joiners.filter((_, place) => !up[place]);
 }
 
 /** @returns whether it answers */
-async function checkJoiner(client: Client, { id, address }: Member, clusterId: string): Promise<boolean> {
+async function checkJoiner(client: Client, { id, address }: Member, cluster: ListMembersResponse): Promise<boolean> {
+  const { clusterId, dataFormat } = cluster;
   const status = await statusIfUp(client, address);
   if (status === undefined) return false;
   if (status.id !== id) {
@@ -71,6 +73,8 @@ async function checkJoiner(client: Client, { id, address }: Member, clusterId: s
       hint: 'start it with an empty data directory and a new id',
     });
   }
+  const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
+  if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
   if (status.clusterId !== '') await checkIncarnation(client, status);
   return true;
 }

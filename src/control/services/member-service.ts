@@ -40,7 +40,10 @@ const certificateNameBytesMax = 512;
 export function memberService(node: NodeApi, trail: AuditTrail): Handlers<MemberServiceService> {
   const throttle = planThrottle();
   return {
-    listMembers: read(() => ({ clusterId: node.status().clusterId, ...node.listMembers() })),
+    listMembers: read(() => {
+      const { clusterId, dataFormat } = node.status();
+      return { clusterId, dataFormat, ...node.listMembers() };
+    }),
     planChange: unary('reads', ({ change }, call) => {
       const plan = async () => {
         const request = { ...requirePresent('change', change), dryRun: true };

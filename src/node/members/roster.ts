@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { otherInstance } from '../../base/peer-facts.js';
+import { DATA_FORMAT, formatMismatch, otherInstance, sameReleaseHint } from '../../base/peer-facts.js';
 import type { AnnounceRequest, AnnounceResponse, Member } from '../../gen/raftctl/v1/member.js';
 import type { SaidFacts } from '../../membership/index.js';
 import type { NodeApi } from '../api.js';
@@ -45,7 +45,10 @@ export class Roster {
     if (instance !== undefined && known?.instance !== undefined && known.instance !== instance) {
       throw new RaftctlError('E_REFUSED', otherInstance(id, instance, known.instance));
     }
+    // A node of another format is remembered too, so that a plan to add it fails with the reason.
     this.announcements.add(announcement);
+    const mismatch = formatMismatch(`node ${id}`, announcement.abilities?.dataFormat, 'the cluster', DATA_FORMAT);
+    if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
     return {
       clusterId: context.options.store.identity.clusterId,
       isMember: known !== undefined,

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
-import { isInstance, type LostEntries } from '../../base/peer-facts.js';
+import { DATA_FORMAT, isInstance, type LostEntries } from '../../base/peer-facts.js';
 import type { NodeIdentity, NodeSettings } from '../../node/ports.js';
-import { otherFormat, rebuildHint } from '../damage.js';
+import { rebuildHint, requireReadableFormat } from '../damage.js';
 import { readCheckedJson, writeCheckedJson } from './small-files.js';
 
 /** The small files of a data directory. Only the identity always exists. */
@@ -12,9 +12,6 @@ export const SETTINGS_FILE = 'settings.json';
 export const RECOVERY_FILE = 'recovery.json';
 export const RETIRED_FILE = 'retired-ids.json';
 
-/** Format version of the whole data directory. */
-export const FORMAT_VERSION = 3;
-
 /** Incarnation of a cluster that was never recovered or restored. */
 export const FIRST_INCARNATION = 1;
 
@@ -22,11 +19,13 @@ export const FIRST_INCARNATION = 1;
 export interface StoredIdentity extends NodeIdentity {
   /** ISO 8601. */
   readonly createdAt: string;
+  /** Present while the directory has an older format than `DATA_FORMAT`. */
+  readonly formatVersion?: number;
 }
 
 /**
  * Reads the identity, if the file exists. Files of old versions have an empty `instance`.
- * @throws RaftctlError E_CORRUPT if the file is damaged, E_IDENTITY if it has another format version
+ * @throws RaftctlError E_CORRUPT if the file is damaged, E_IDENTITY if this version cannot read its format
  */
 export async function readIdentity(dataDir: string): Promise<StoredIdentity | undefined> {
   const path = join(dataDir, IDENTITY_FILE);
@@ -35,17 +34,15 @@ export async function readIdentity(dataDir: string): Promise<StoredIdentity | un
     const { formatVersion, nodeId, clusterId, incarnation, stateMachine, createdAt, instance = '' } = value;
     const { supersededBy, copies, lost } = value;
     if (typeof formatVersion !== 'number') return undefined;
-    if (formatVersion !== FORMAT_VERSION) {
-      const hint = 'start the node with the version that wrote it';
-      throw new RaftctlError('E_IDENTITY', otherFormat(dataDir, formatVersion, FORMAT_VERSION), { hint });
-    }
+    requireReadableFormat('E_IDENTITY', dataDir, formatVersion);
     if (typeof nodeId !== 'number' || typeof incarnation !== 'number' || typeof clusterId !== 'string')
       return undefined;
     if (typeof stateMachine !== 'string' || typeof createdAt !== 'string') return undefined;
     if (typeof instance !== 'string' || (instance !== '' && !isInstance(instance))) return undefined;
     if (supersededBy !== undefined && typeof supersededBy !== 'number') return undefined;
     if ((copies !== undefined && !isNumbers(copies)) || (lost !== undefined && !isLoss(lost))) return undefined;
-    return { nodeId, clusterId, incarnation, stateMachine, createdAt, instance, supersededBy, copies, lost };
+    const older = formatVersion < DATA_FORMAT && { formatVersion };
+    return { ...older, nodeId, clusterId, incarnation, stateMachine, createdAt, instance, supersededBy, copies, lost };
   });
 }
 
@@ -64,9 +61,10 @@ export function newInstance(): string {
   return randomBytes(16).toString('hex');
 }
 
-/** Writes and flushes the identity, and returns it. */
-export async function writeIdentity(dataDir: string, identity: StoredIdentity): Promise<StoredIdentity> {
-  await writeCheckedJson(join(dataDir, IDENTITY_FILE), { formatVersion: FORMAT_VERSION, ...identity });
+/** Writes and flushes the identity with the current format, and returns it. */
+export async function writeIdentity(dataDir: string, given: StoredIdentity): Promise<StoredIdentity> {
+  const { formatVersion: _, ...identity } = given;
+  await writeCheckedJson(join(dataDir, IDENTITY_FILE), { formatVersion: DATA_FORMAT, ...identity });
   return identity;
 }
 

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
-import { RaftctlError } from '../../base/errors.js';
+import { DATA_FORMAT } from '../../base/peer-facts.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import {
   SnapshotFileChunk,
@@ -9,13 +9,12 @@ import {
   SnapshotFileTrailer,
   type SnapshotRecord,
 } from '../../gen/raftctl/v1/storage.js';
-import { damagedSnapshot, otherFormat } from '../damage.js';
+import { damagedSnapshot, requireReadableFormat } from '../damage.js';
 import type { CarriedRecord } from '../database/sealed-record.js';
 import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
 import { decodeFrame, encodeChunkFrame, encodeFrame, FrameSplitter, lastFrame, readInto } from './frames.js';
 
-/** Version of the file format: a header frame, chunk frames with records in key order, and a trailer frame. */
-export const FORMAT_VERSION = 3;
+// A snapshot file is a header frame, chunk frames with records in key order, and a trailer frame.
 
 /** A trailer has only two counts and a checksum. */
 const TRAILER_FRAME_BYTES_MAX = 64;
@@ -41,7 +40,7 @@ export async function writeSnapshot(
     totals.addFrame(frame);
     return file.appendFile(frame);
   };
-  await append(encodeFrame(SnapshotFileHeader.encode({ ...header, formatVersion: FORMAT_VERSION }).finish()));
+  await append(encodeFrame(SnapshotFileHeader.encode({ ...header, formatVersion: DATA_FORMAT }).finish()));
   for await (const chunk of chunks) {
     if (chunk.length === 0) continue;
     totals.chunks++;
@@ -150,6 +149,6 @@ function infoOf(header: NewSnapshotHeader, bytes: number, checksum: number): Sna
 
 function decodeHeader(frame: Buffer): SnapshotFileHeader {
   const header = decodeFrame(SnapshotFileHeader, frame);
-  if (header.formatVersion === FORMAT_VERSION) return header;
-  throw new RaftctlError('E_CORRUPT', otherFormat('the snapshot file', header.formatVersion, FORMAT_VERSION));
+  requireReadableFormat('E_CORRUPT', 'the snapshot file', header.formatVersion);
+  return header;
 }

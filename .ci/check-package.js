@@ -1,0 +1,105 @@
+#!/usr/bin/env node
+// Packs a built checkout, and uses the package outside it: the program, a node, the library and its types.
+// By default it needs no network, and links the checkout's dependencies. With --install, npm installs the package.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const checkout = fileURLToPath(new URL('..', import.meta.url));
+const { version, exports, dependencies, files } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+const work = realpathSync(mkdtempSync(join(tmpdir(), 'raftctl-package-')));
+const installed = join(work, 'node_modules/raftctl');
+/** The user's contexts and variables must not select a real cluster. */
+const isolated = { PATH: process.env.PATH, HOME: work };
+
+try {
+  const [packed] = JSON.parse(run('npm', ['pack', checkout, '--json', '--ignore-scripts']));
+  const paths = packed.files.map(({ path }) => path);
+  checkContent(paths);
+  writeFileSync(join(work, 'package.json'), '{"type":"module"}');
+  const tarball = `./${packed.filename}`;
+  await checkProgram(process.argv.includes('--install') ? install(tarball) : unpack(tarball));
+  checkLibrary(paths);
+  process.stdout.write(
+    `${packed.filename} works on Node ${process.version}: ${paths.length} files, ${packed.size} bytes\n`,
+  );
+} finally {
+  rmSync(work, { recursive: true, force: true });
+}
+
+function run(command, args, env = process.env) {
+  return execFileSync(command, args, { cwd: work, env, encoding: 'utf8', stdio: 'pipe', timeout: 240_000 });
+}
+
+function checkContent(paths) {
+  const needed = [
+    ...files.filter((name) => !name.includes('*')),
+    'LICENSE',
+    'dist/bundle/LICENSES.txt',
+    'man/raftctl.1',
+  ];
+  const missing = needed.filter((name) => !paths.some((path) => `${path}/`.startsWith(`${name}/`)));
+  const surplus = paths.filter((path) => /\.(map|pem|tgz)$/.test(path));
+  assert.deepEqual({ missing, surplus }, { missing: [], surplus: [] });
+}
+
+/** Installs for npx, globally, and as a dependency. Returns the path of the program. */
+function install(tarball) {
+  const quiet = ['--no-audit', '--no-fund', '--prefer-offline'];
+  assert.equal(run('npx', [...quiet, '--yes', `file:${join(work, tarball)}`, 'version', '-q']).trim(), version);
+  run('npm', ['install', ...quiet, '--global', '--prefix', join(work, 'global'), tarball]);
+  run('npm', ['install', ...quiet, '--ignore-scripts', tarball]);
+  return join(work, 'global/bin/raftctl');
+}
+
+/** Links only the declared dependencies, so that an undeclared one fails. Returns the path of the program. */
+function unpack(tarball) {
+  mkdirSync(installed, { recursive: true });
+  run('tar', ['-xzf', tarball, '-C', installed, '--strip-components=1']);
+  for (const name of [...Object.keys(dependencies), '@types/node']) {
+    const link = join(work, 'node_modules', name);
+    mkdirSync(dirname(link), { recursive: true });
+    symlinkSync(join(checkout, 'node_modules', name), link);
+  }
+  return join(installed, 'bin/raftctl.js');
+}
+
+async function checkProgram(program) {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const address = `127.0.0.1:${server.address().port}`;
+  await once(server.close(), 'close');
+
+  const raftctl = (line) => run(program, line.split(' '), isolated);
+  const args = ['node', 'start', '--id', '1', '--data-dir', 'data', '--listen', address, '--log-level', 'error'];
+  const node = spawn(program, args, { cwd: work, env: isolated, stdio: ['ignore', 'ignore', 'inherit'] });
+  const exited = once(node, 'exit');
+  try {
+    assert.match(raftctl('--help'), /snapshot/);
+    raftctl('completion bash');
+    raftctl(`cluster bootstrap --peer 1=${address} --timeout 60s`);
+    raftctl(`kv put colour green -e ${address} --timeout 60s`);
+    assert.equal(raftctl(`kv get colour -e ${address} --timeout 60s`).trim(), 'green');
+  } finally {
+    node.kill();
+    await exited;
+  }
+  raftctl('offline fsck --data-dir data');
+}
+
+/** Imports every export. The compiler must find each declaration that it needs, and need each one that is packed. */
+function checkLibrary(paths) {
+  const entries = Object.keys(exports).filter((entry) => exports[entry].types);
+  const source = entries.map((entry, at) => `export * as entry${at} from '${join('raftctl', entry)}';\n`).join('');
+  run(process.execPath, ['--input-type=module', '--eval', source]);
+  writeFileSync(join(work, 'user.ts'), source);
+  const options = ['--noEmit', '--strict', '--module', 'nodenext', '--skipDefaultLibCheck', '--listFiles'];
+  const read = run(join(checkout, 'node_modules/.bin/tsc'), [...options, 'user.ts']).split('\n');
+  const unreached = paths.filter((path) => path.endsWith('.d.ts') && !read.includes(join(installed, path)));
+  assert.deepEqual({ unreached }, { unreached: [] });
+}
