@@ -31,7 +31,7 @@ const alone = [
 /** Tests that only `npm run test:all` runs: fault campaigns, overload, and scenarios with many process starts. */
 const long = [
   'test/etcd/*.test.ts',
-  'test/{bit-rot,help,power-cut}/*.test.ts',
+  'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
   'test/maelstrom/router-run.test.ts',
   'test/docs/{pages,tour}.test.ts',
   'test/torture/torture.test.ts',

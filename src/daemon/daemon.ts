@@ -95,7 +95,7 @@ class RunningDaemon implements Daemon {
     this.failed.catch(() => {});
     this.#prometheus = options.metrics === undefined ? undefined : new PrometheusMetrics();
     const isMember = (nodeId: number) => this.#node?.listMembers().members.some(({ id }) => id === nodeId) ?? false;
-    this.#server = new GrpcServer(credentials, logger, this.#prometheus ?? noMetrics, isMember);
+    this.#server = new GrpcServer(credentials, logger, this.#prometheus?.calls, isMember);
     this.#transport = new GrpcTransport({
       logger,
       clock: monotonicClock,
@@ -126,9 +126,9 @@ class RunningDaemon implements Daemon {
     const diagnostics = () => ({ settings: describeSettings(this.options), logLines: logger.lines() });
     this.#control = addControlServices(dispatcher, node, trail, diagnostics, credentials.tls?.identity.clusterId);
     if (metrics !== undefined && this.#prometheus !== undefined) {
-      this.#prometheus.observe(() => node.status(), logger);
+      const page = this.#prometheus.page(() => node.status(), logger);
       const reasons = () => (this.#stopping === undefined ? whyNotReady(node.status()) : ['it is stopping']);
-      this.#metricsServer = monitoringServer(this.#prometheus.registry, reasons, logger);
+      this.#metricsServer = monitoringServer(page, reasons, logger);
       this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer, metrics));
     }
     await node.start();

@@ -57,7 +57,7 @@ export class NodeContext {
     this.applied = options.store.applied;
     this.core = newCore(options, options.store, this.applied.index);
     this.state = new ReplicatedState(options.stateMachine, SESSIONS_MAX);
-    this.calls = new RunningCalls(options.config.callsMax, () => options.metrics.refused('E_OVERLOADED'));
+    this.calls = new RunningCalls(options.config.callsMax);
     this.workload = new Workload(options.clock, options.cpuMs, options.memoryBytes);
     this.space = new SpaceWatch(options);
   }

@@ -49,6 +49,8 @@ export class NodeParts {
   private readonly fencing: Fencing;
   private readonly startedMs: number;
   private softState: SoftState = { leaderId: 0, raftState: 'follower' };
+  /** The last term in which this node knew a leader. */
+  private leaderTerm: number | undefined;
   private hasFailed = false;
 
   constructor(private readonly options: NodeOptions) {
@@ -189,8 +191,11 @@ export class NodeParts {
     const { softState: before, options, context } = this;
     this.softState = state;
     this.recording.onSoftState(before, state);
+    if (state.leaderId !== 0 && context.core.raft.term !== this.leaderTerm) {
+      if (this.leaderTerm !== undefined) options.metrics.leaderChanged();
+      this.leaderTerm = context.core.raft.term;
+    }
     if (before.leaderId !== state.leaderId) {
-      options.metrics.leaderChanged();
       options.logger.info('leader', { leader: state.leaderId, term: context.core.raft.term });
       this.reading.onLeaderChanged();
     }

@@ -129,7 +129,8 @@ const nothing = () => {};
 /** Discards all metrics. */
 export const noMetrics: Metrics = {
   proposalApplied: nothing,
-  refused: nothing,
+  proposalsStarted: nothing,
+  proposalEnded: nothing,
   flushed: nothing,
   entriesApplied: nothing,
   messagesReceived: nothing,

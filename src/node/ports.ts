@@ -326,13 +326,16 @@ export interface Transport {
 export interface Metrics {
   /** The proposals of one entry were applied, `elapsedMs` after the first one arrived. */
   proposalApplied(elapsedMs: number, count: number): void;
-  /** A call was refused with this error code. */
-  refused(code: string): void;
+  /** Clients have sent proposals. Each one ends exactly once. */
+  proposalsStarted(count: number): void;
+  /** @param errorCode undefined if the proposal was applied */
+  proposalEnded(errorCode: string | undefined): void;
   /** A turn's writes are flushed. */
   flushed(elapsedMs: number, entries: number, bytes: number): void;
-  entriesApplied(count: number): void;
+  entriesApplied(elapsedMs: number, count: number): void;
   messagesReceived(count: number): void;
   messagesSent(count: number): void;
+  /** The node has learned the winner of a later election. The first leader after its start is not a change. */
   leaderChanged(): void;
   snapshotCreated(elapsedMs: number, bytes: number): void;
   snapshotSent(bytes: number): void;

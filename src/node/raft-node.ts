@@ -67,8 +67,7 @@ export class RaftNode implements NodeApi {
   prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => prepareBootstrap(spec, id, this.options);
   bootstrap: NodeApi['bootstrap'] = (spec, id) => this.parts.joining.bootstrap(spec, id);
 
-  propose: NodeApi['propose'] = (proposal, call) =>
-    this.context.calls.run(() => this.parts.proposing.propose(proposal, call));
+  propose: NodeApi['propose'] = (proposal, call) => this.parts.proposing.proposeOne(proposal, call);
   proposeMany: NodeApi['proposeMany'] = (batch, onOutcome) => this.parts.proposing.proposeMany(batch, onOutcome);
   query: NodeApi['query'] = (query, consistency, call) =>
     this.context.calls.run(() => this.parts.reading.query(query, consistency, call));

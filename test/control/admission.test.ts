@@ -52,7 +52,7 @@ async function start(limits: Partial<typeof defaultAdmissionLimits> = {}) {
   );
   const server = new Server();
   const callers = new Callers({ wallClock: Date.now });
-  const dispatcher = new Dispatcher(server, { logger: new RecordingLogger(), callers, admission, onDenied() {} });
+  const dispatcher = new Dispatcher(server, { logger: new RecordingLogger(), callers, admission });
   const waiting: ((bytes?: number) => void)[] = [];
   const wait = () => new Promise<Buffer>((resolve) => waiting.push((bytes = 0) => resolve(Buffer.alloc(bytes))));
   const { connect: peerPath, ...clientPaths } = paths;

@@ -70,15 +70,15 @@ export class ControlServer {
   readonly admission = new Admission(unloaded);
   readonly dispatcher: Dispatcher;
   readonly services: ControlServices;
-  /** Codes of the calls that were refused to their callers. */
-  readonly denied: string[] = [];
+  /** How each call has ended. */
+  readonly results: string[] = [];
   port = 0;
 
   private constructor(node: NodeApi, options: ControlOptions) {
     const { callers = new Callers({ wallClock: Date.now }), limits, forwardAudit: forward } = options;
     const { logger, admission } = this;
-    const onDenied = (code: string) => void this.denied.push(code);
-    this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, onDenied }, limits);
+    const observerOf = () => (result: string) => void this.results.push(result);
+    this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, observerOf }, limits);
     const trail = new AuditTrail({ node, logger, wallClock: Date.now, ...(forward && { forward }) });
     this.services = addControlServices(
       this.dispatcher,

@@ -143,7 +143,7 @@ test('a call without a valid token is denied', async () => {
   stop();
   await start(new Callers({ wallClock: Date.now, tokens: () => TokenTable.parse('', 'tokens') }));
   expect(await call()).toMatchObject({ code: status.UNAUTHENTICATED });
-  expect(control.denied).toEqual(['E_PERMISSION']);
+  expect(control.results).toEqual(['E_PERMISSION']);
   expect((await call(undefined, { authorization: 'Bearer x' })).code).toBe(status.UNAUTHENTICATED);
 });
 

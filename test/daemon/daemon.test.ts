@@ -163,7 +163,7 @@ describe('a node', () => {
     expect(await call(usual)).toMatchObject({ status: { id: 1 } });
   });
 
-  test('gives its metrics to Prometheus, and nothing else on that port', async () => {
+  test('gives its metrics to Prometheus, and refuses unknown paths and methods', async () => {
     const daemon = await start(7, { metrics: '127.0.0.1:0' });
     const base = `http://${daemon.metricsAddress}`;
     const text = await (await fetch(`${base}/metrics`)).text();
@@ -186,19 +186,6 @@ describe('a node', () => {
     });
     await Promise.all(silent.map((socket) => once(socket, 'connect')));
     expect((await fetch(`http://${daemon.metricsAddress}/metrics`)).status).toBe(200);
-  });
-
-  test('counts what it does', async () => {
-    const daemon = await start(1, { metrics: '127.0.0.1:0' });
-    await bootstrap([daemon]);
-    await until(daemon, isLeading);
-    await put(daemon, 'a');
-    await put(daemon, 'b');
-    const text = await (await fetch(`http://${daemon.metricsAddress}/metrics`)).text();
-    expect(text).toMatch(/^raftctl_proposal_seconds_count 2$/m);
-    expect(text).toMatch(/^raftctl_is_leader 1$/m);
-    expect(text).toMatch(/^raftctl_voters 1$/m);
-    expect(Number(/^raftctl_applied_index (\d+)$/m.exec(text)?.[1])).toBeGreaterThanOrEqual(3);
   });
 });
 

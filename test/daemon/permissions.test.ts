@@ -85,7 +85,7 @@ describe('a server enforces the table of permissions', () => {
     });
     server = new Server();
     const admission = new Admission({ ...unloaded, onCall: (_, rank) => void ranks.push(rank) });
-    const dispatcher = new Dispatcher(server, { logger, callers, admission, onDenied() {} });
+    const dispatcher = new Dispatcher(server, { logger, callers, admission });
     const add = (method: ServiceDefinition[string]) =>
       dispatcher.addService({ method: { ...method, requestStream: true } }, { method: answer });
     for (const service of services) Object.values(service).forEach(add);

@@ -3,8 +3,7 @@ import { deferred } from '../../src/base/deferred.js';
 import { RunningCalls } from '../../src/node/health/workload.js';
 
 test('a call beyond the limit is refused, and the next one runs after another has ended', async () => {
-  let refused = 0;
-  const calls = new RunningCalls(2, () => refused++);
+  const calls = new RunningCalls(2);
   const first = deferred<string>();
   const second = deferred<string>();
   const running = [calls.run(() => first.promise), calls.run(() => second.promise)];
@@ -17,7 +16,7 @@ test('a call beyond the limit is refused, and the next one runs after another ha
     retryable: true,
     message: expect.stringContaining('--calls-max'),
   });
-  expect([begun, refused, calls.count]).toEqual([false, 1, 2]);
+  expect([begun, calls.count]).toEqual([false, 2]);
   first.resolve('done');
   expect(await running[0]).toBe('done');
   expect(await calls.run(async () => 'next')).toBe('next');
@@ -27,7 +26,7 @@ test('a call beyond the limit is refused, and the next one runs after another ha
 });
 
 test('ended() waits for the calls in flight, but not for later ones', async () => {
-  const calls = new RunningCalls(10, () => {});
+  const calls = new RunningCalls(10);
   const [endOne, endLater] = [calls.begin(2), calls.begin(1)];
   const ended: string[] = [];
   const first = calls.ended().then(() => ended.push('first'));

@@ -27,6 +27,9 @@ type Phase = 'receiving' | 'running' | 'streaming' | 'finished';
 /** A call as grpc-js hands it over. Requests are not decoded yet. */
 export type CallStream = ServerDuplexStream<Buffer, unknown>;
 
+/** Counts the calls of one method. The result is `CANCELLED` if the caller has gone, as at the end of most watches. */
+export type CallObserver = (result: 'OK' | 'CANCELLED' | ErrorCode, elapsedMs: number) => void;
+
 /** The timer of grpc-js may fire this much before the deadline. */
 const timerSlackMs = 2;
 
@@ -34,6 +37,7 @@ const timerSlackMs = 2;
 export class Call<Response = never> {
   phase: Phase = 'running';
   phaseSinceMs = performance.now();
+  readonly #startedMs = this.phaseSinceMs;
   /** The caller's deadline by `performance.now()`; infinite if there is none. */
   readonly deadlineMs: number;
   /** Called once, just before the status is sent. */
@@ -53,6 +57,7 @@ export class Call<Response = never> {
     readonly caller: Caller,
     readonly rank: Rank,
     readonly permits: ReadPermits,
+    private readonly observe: CallObserver | undefined,
   ) {
     this.deadlineMs = this.phaseSinceMs + Number(stream.getDeadline()) - Date.now();
   }
@@ -114,6 +119,10 @@ export class Call<Response = never> {
     this.enter('finished');
     clearTimeout(this.#timer);
     this.onFinish?.(result);
+    this.observe?.(
+      result === 'ok' ? 'OK' : this.stream.cancelled ? 'CANCELLED' : result,
+      this.phaseSinceMs - this.#startedMs,
+    );
     return true;
   }
 

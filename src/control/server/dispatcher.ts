@@ -7,7 +7,6 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { assert } from '../../base/assert.js';
-import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
@@ -16,7 +15,7 @@ import type { Callers } from '../callers/callers.js';
 import { callerError, overloaded, stopping, toStatus } from '../error-status.js';
 import { decodeRequest } from '../request-checks.js';
 import { type Admission, rankOf } from './admission.js';
-import { Call, type CallStream } from './call.js';
+import { Call, type CallObserver, type CallStream } from './call.js';
 import type { Effect, Handler, Handlers } from './handler.js';
 import { ReadTurns } from './read-turns.js';
 
@@ -40,8 +39,8 @@ interface DispatcherOptions {
   readonly logger: Logger;
   readonly callers: Callers;
   readonly admission: Admission;
-  /** Counts a denied call. */
-  readonly onDenied: (code: ErrorCode) => void;
+  /** Called once for each method. Calls that reach a plain handler are not observed. */
+  readonly observerOf?: (method: Method) => CallObserver | undefined;
 }
 
 type Method = MethodDefinition<unknown, unknown>;
@@ -108,6 +107,7 @@ export class Dispatcher {
 
   #register(method: Method, serve: (call: Call, respond: Respond) => void): void {
     const { callers, admission } = this.options;
+    const observe = this.options.observerOf?.(method);
     const wrapper = (stream: CallStream, respond?: Respond) => {
       const { caller, denial } = authorize(method.path, stream, callers);
       const rank = rankOf(method.path, caller, callers);
@@ -115,7 +115,7 @@ export class Dispatcher {
         caller.via === 'nothing' ? caller.from : caller.identity,
         rank === 'admin',
       );
-      const call = new Call(stream, respond, caller, rank, permits);
+      const call = new Call(stream, respond, caller, rank, permits, observe);
       if (!admission.admit(call)) return;
       if (denial === undefined) serve(call, respond);
       else this.#deny(call, denial);
@@ -127,13 +127,12 @@ export class Dispatcher {
     const { name: who, from, role } = call.caller;
     const method = call.stream.getPath();
     this.#quietLog.warn(`${who} ${method}`, 'call denied', { method, who, from, reason: error.message });
-    this.options.onDenied(error.code);
     const refusal = {
       ...toStatus(error),
       code: role === undefined ? status.UNAUTHENTICATED : status.PERMISSION_DENIED,
     };
-    if (delayMs) setTimeout(() => call.refuse(refusal), delayMs).unref();
-    else call.refuse(refusal);
+    if (delayMs) setTimeout(() => call.refuse(refusal, error.code), delayMs).unref();
+    else call.refuse(refusal, error.code);
   }
 
   /** Reads the only message of a call. */

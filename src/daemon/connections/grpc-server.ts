@@ -5,10 +5,10 @@ import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
-import type { Metrics } from '../../node/ports.js';
 import { FLOW_CONTROL_WINDOW_BYTES, SNAPSHOT_WINDOW_BYTES, transportServerOptions } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
 import { monotonicClock } from '../host.js';
+import type { CallMetrics } from '../monitoring/call-metrics.js';
 import { defaultListenerLimits, Listener } from './listener.js';
 import { ReadPacer } from './read-pacer.js';
 import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
@@ -37,7 +37,12 @@ export class GrpcServer {
   readonly #pacer = new ReadPacer(monotonicClock);
   #drained: Promise<void> | undefined;
 
-  constructor(credentials: Credentials, logger: Logger, metrics: Metrics, isMember: (nodeId: number) => boolean) {
+  constructor(
+    credentials: Credentials,
+    logger: Logger,
+    metrics: CallMetrics | undefined,
+    isMember: (nodeId: number) => boolean,
+  ) {
     const { tls } = credentials;
     const log = new QuietLog(logger, monotonicClock);
     this.listener = new Listener(
@@ -48,7 +53,7 @@ export class GrpcServer {
       },
       (from, reason, code) => {
         log.warn(`${networkOf(hostOf(from))} ${reason}`, 'connection refused', { from, reason });
-        metrics.refused(code);
+        metrics?.refused(code);
       },
       defaultListenerLimits,
       (run) => this.#pacer.schedule(run),
@@ -62,16 +67,17 @@ export class GrpcServer {
         log.warn(reason, 'connection cut', { from, reason });
         this.#pacer.disconnect(from);
       },
-      onRefused: (reason) => {
-        log.warn(reason, 'call refused', { code: 'E_OVERLOADED', reason });
-        metrics.refused('E_OVERLOADED');
-      },
+      onRefused: (reason) => log.warn(reason, 'call refused', { code: 'E_OVERLOADED', reason }),
     });
     const clusterId = tls?.identity.clusterId;
     const callers = new Callers({ clusterId, tokens: () => credentials.tokens, isMember, wallClock: Date.now });
-    const onDenied = (code: string) => metrics.refused(code);
     this.admission = admission;
-    this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, onDenied });
+    this.dispatcher = new Dispatcher(this.#server, {
+      logger,
+      callers,
+      admission,
+      observerOf: (method) => metrics?.observerOf(method),
+    });
   }
 
   /** Exempts the connection of a peer from pacing and from the limits for clients. */

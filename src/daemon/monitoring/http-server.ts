@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Registry } from 'prom-client';
+import { prometheusContentType } from 'prom-client';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
@@ -29,7 +29,11 @@ const ok: Page = { status: 200, text: 'ok\n' };
  * Serves `/livez`, `/readyz` and `/metrics`. None of them waits for a peer. A node is live while its event loop runs:
  * a restart cannot bring back a quorum, and a node that fails exits by itself.
  */
-export function monitoringServer(registry: Registry, whyNotReady: () => readonly string[], logger: Logger): Server {
+export function monitoringServer(
+  metrics: () => Promise<string>,
+  whyNotReady: () => readonly string[],
+  logger: Logger,
+): Server {
   const quietLog = new QuietLog(logger, monotonicClock);
   const pageAt = async (method = '', url = ''): Promise<Page> => {
     if (method !== 'GET' && method !== 'HEAD')
@@ -44,7 +48,7 @@ export function monitoringServer(registry: Registry, whyNotReady: () => readonly
         return text === '' ? ok : { status: 503, text };
       }
       case '/metrics':
-        return { status: 200, text: await registry.metrics(), headers: { 'content-type': registry.contentType } };
+        return { status: 200, text: await metrics(), headers: { 'content-type': prometheusContentType } };
       default:
         return { status: 404, text: 'this port serves /livez, /readyz and /metrics\n' };
     }

@@ -50,21 +50,42 @@ export class Proposing {
     return index;
   }
 
-  /** Like `propose` for each proposal, with errors passed as outcomes. Each counts as a running call. */
+  /** Like `propose`, for a client: it counts as a running call, and in the metrics. */
+  async proposeOne(proposal: Proposal, call?: CallOptions): Promise<ProposalResult> {
+    const { metrics } = this.context.options;
+    let end: (() => void) | undefined;
+    metrics.proposalsStarted(1);
+    try {
+      end = this.context.calls.begin(1);
+      const result = await this.propose(proposal, call);
+      metrics.proposalEnded(undefined);
+      return result;
+    } catch (thrown) {
+      metrics.proposalEnded(thrown instanceof RaftctlError ? thrown.code : 'E_INTERNAL');
+      throw thrown;
+    } finally {
+      end?.();
+    }
+  }
+
+  /** Like `proposeOne` for each proposal, with errors passed as outcomes. */
   proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener): void {
-    let end: () => void;
+    const { metrics } = this.context.options;
+    let end: (() => void) | undefined;
+    const settle: OutcomeListener = (outcome, position) => {
+      end?.();
+      metrics.proposalEnded('code' in outcome ? outcome.code : undefined);
+      onOutcome(outcome, position);
+    };
+    metrics.proposalsStarted(proposals.length);
     try {
       this.requireOpen(CommandKind.MACHINE);
       end = this.context.calls.begin(proposals.length);
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
-      for (let position = 0; position < proposals.length; position++) onOutcome(thrown, position);
+      for (let position = 0; position < proposals.length; position++) settle(thrown, position);
       return;
     }
-    const settle: OutcomeListener = (outcome, position) => {
-      end();
-      onOutcome(outcome, position);
-    };
     // Once the inbox is full, refuse the rest too, so that no proposal overtakes another.
     let full: RaftctlError | undefined;
     for (const [position, proposal] of proposals.entries()) {
@@ -151,7 +172,6 @@ export class Proposing {
   }
 
   private overloaded(reason: string): RaftctlError {
-    this.context.options.metrics.refused('E_OVERLOADED');
     return new RaftctlError('E_OVERLOADED', `the leader is overloaded: ${reason}`, {
       retryable: true,
     });

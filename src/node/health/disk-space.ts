@@ -67,8 +67,7 @@ export class SpaceWatch {
     // Control commands are small and may be the remedy, so they may use the first reserve.
     const fits = kind === CommandKind.CONTROL ? !this.isFull : !this.isLow;
     if (fits && fullPeers.length === 0) return;
-    const { id, store, metrics } = this.options;
-    metrics.refused('E_NO_SPACE');
+    const { id, store } = this.options;
     if (fits) throw noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
     const free = `${this.freeBytes ?? 0} bytes free, less than its reserve of ${this.reserveBytes}`;
     const facts = [`data directory: ${store.status().dataDir}`];

@@ -82,10 +82,7 @@ export class RunningCalls {
   private cohort = newCohort();
   private earlier: Promise<unknown> = Promise.resolve();
 
-  constructor(
-    private readonly callsMax: number,
-    private readonly onRefused: () => void,
-  ) {}
+  constructor(private readonly callsMax: number) {}
 
   get count(): number {
     return this.running;
@@ -94,7 +91,6 @@ export class RunningCalls {
   /** Admits `count` calls and returns a function that ends one of them. @throws RaftctlError E_OVERLOADED */
   begin(count: number): () => void {
     if (this.running + count > this.callsMax) {
-      this.onRefused();
       throw new RaftctlError('E_OVERLOADED', `${this.callsMax} calls run on this node, as many as --calls-max allows`, {
         retryable: true,
       });

@@ -55,8 +55,9 @@ export class Applier {
       else mark = this.applyConfChange(txn, entry, mark.confState);
       this.hashing?.onApplied(mark);
     }
-    metrics.entriesApplied(entries.length);
-    this.context.workload?.applied(clock() - startedMs);
+    const elapsedMs = clock() - startedMs;
+    metrics.entriesApplied(elapsedMs, entries.length);
+    this.context.workload?.applied(elapsedMs);
     this.context.applied = mark;
     return mark;
   }

@@ -25,7 +25,7 @@ export type KeyspaceNumber = 0 | 1;
 export const idleKeyspace = (live: KeyspaceNumber): KeyspaceNumber => (live === 0 ? 1 : 0);
 
 /** Sizes of the database, as `status` shows them. */
-export type DatabaseStats = Pick<StorageStatus, 'dbBytes' | 'mapBytes' | 'readers'>;
+export type DatabaseStats = Pick<StorageStatus, 'dbBytes' | 'dbUsedBytes' | 'mapBytes' | 'readers'>;
 
 /**
  * Opens the environment in a folder. For writing, missing files and tables are created.
@@ -76,7 +76,8 @@ export class Environment {
 
   get stats(): DatabaseStats {
     const { lastPageNumber, pageSize, mapSize, numReaders } = statsOf(this.database);
-    return { dbBytes: (lastPageNumber + 1) * pageSize, mapBytes: mapSize, readers: numReaders };
+    const dbUsedBytes = this.tables.reduce((sum, table) => sum + table.bytes, 0);
+    return { dbBytes: (lastPageNumber + 1) * pageSize, dbUsedBytes, mapBytes: mapSize, readers: numReaders };
   }
 
   /** The sizes that the `offline` commands show. */

@@ -207,9 +207,12 @@ export class SimulatedNode {
 
   readonly #metrics: Metrics = {
     proposalApplied: () => this.counters.add('proposal applied'),
-    refused: (code) => this.counters.add(`refused ${code}`),
+    proposalsStarted: () => {},
+    proposalEnded: (code) => {
+      if (code === 'E_OVERLOADED' || code === 'E_NO_SPACE') this.counters.add(`refused ${code}`);
+    },
     flushed: (_elapsedMs, entries) => this.counters.add('entries flushed', entries),
-    entriesApplied: (count) => this.counters.add('entries applied', count),
+    entriesApplied: (_elapsedMs, count) => this.counters.add('entries applied', count),
     messagesReceived: (count) => this.counters.add('messages received', count),
     messagesSent: (count) => this.counters.add('messages sent', count),
     leaderChanged: () => this.counters.add('leader changed'),
