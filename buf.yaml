@@ -2,7 +2,7 @@ version: v2
 modules:
   - path: proto
 lint:
-  use: [STANDARD]
+  use: [STANDARD, COMMENT_RPC, COMMENT_SERVICE]
   # The standard health service, as gRPC gives it, and etcd's API, whose names are fixed.
   ignore: [proto/grpc, proto/etcdserverpb]
   ignore_only:

@@ -36,7 +36,7 @@ const long = [
   'test/docs/{pages,tour}.test.ts',
   'test/torture/torture.test.ts',
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
-  'test/end-to-end/{benchmarks,check-commands,overload,overload-burst}.test.ts',
+  'test/end-to-end/{benchmarks,check-commands,large-reads,overload,overload-burst}.test.ts',
   'test/end-to-end/{change-survives-kills,joint-phase,member-replace,membership-abort,voter-never-arrives}.test.ts',
   'test/end-to-end/{draining-rolling-restart,full-disk,recipes,support-bundle,watch}.test.ts',
 ];

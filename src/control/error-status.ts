@@ -4,13 +4,15 @@ import type { ErrorCode } from '../base/error-codes.js';
 import { type Changed, messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { ErrorDetail, Changed as WireChanged } from '../gen/raftctl/v1/errors.js';
+import { standardDetails } from './standard-details.js';
 
 /** Key of the trailing metadata that carries an `ErrorDetail`. */
 export const errorDetailKey = 'raftctl-error-bin';
 
-/** Size limits that keep an error well below the 8 KiB of metadata that all gRPC clients accept. */
+/** Size limits that keep an error below the 8 KiB of metadata that all gRPC clients accept. */
 export const errorTextBytesMax = 1000;
-const factsBytesMax = 2000;
+/** The facts share this limit with the percent-encoded message. */
+const textAndFactsBytesMax = 2600;
 const hintBytesMax = 300;
 
 /** Our own client reads the code in the `ErrorDetail`. The gRPC status is for other clients. */
@@ -55,7 +57,7 @@ const statusOfCode: Record<ErrorCode, status> = {
   E_TRANSFER_TIMEOUT: status.DEADLINE_EXCEEDED,
   E_CONFLICT: status.ABORTED,
   E_CHANGE_RUNNING: status.ABORTED,
-  E_TRANSFER_IN_PROGRESS: status.ABORTED,
+  E_TRANSFER_IN_PROGRESS: status.UNAVAILABLE,
   E_ALREADY_BOOTSTRAPPED: status.ALREADY_EXISTS,
   E_DATA_DIR_LOCKED: status.ABORTED,
   E_ADDRESS_IN_USE: status.ABORTED,
@@ -82,13 +84,13 @@ function cutText(text: string, bytesMax: number): string {
   return bytes.toString('utf8', 0, end);
 }
 
-function cutFacts(facts: readonly string[]): string[] {
+function cutFacts(facts: readonly string[], bytesMax: number): string[] {
   const kept: string[] = [];
-  let bytesLeft = factsBytesMax;
+  let bytesLeft = bytesMax;
   for (const fact of facts) {
     bytesLeft -= Buffer.byteLength(fact);
     if (bytesLeft < 0) break;
-    kept.push(cutText(fact, factsBytesMax));
+    kept.push(cutText(fact, bytesMax));
   }
   return kept;
 }
@@ -106,10 +108,11 @@ export function callerError(thrown: unknown, logger: Logger): RaftctlError {
 
 /** The wire form of an error, truncated to the size limits. */
 export function toErrorDetail(error: RaftctlError): ErrorDetail {
+  const message = cutText(error.message, errorTextBytesMax);
   return {
     code: error.code,
-    message: cutText(error.message, errorTextBytesMax),
-    facts: cutFacts(error.facts),
+    message,
+    facts: cutFacts(error.facts, textAndFactsBytesMax - encodeURI(message).length),
     changed: wireChanged[error.changed],
     retryable: error.retryable,
     leaderHint: error.leaderHint,
@@ -124,12 +127,13 @@ export interface Status {
   readonly metadata?: Metadata;
 }
 
-/** Converts an error to a gRPC status, with the `ErrorDetail` in the trailing metadata. */
-export function toStatus(error: RaftctlError): Required<Status> {
+/** Converts an error to a gRPC status, with the `ErrorDetail` and the standard details in the trailing metadata. */
+export function toStatus(error: RaftctlError, code = statusOfCode[error.code]): Required<Status> {
   const detail = toErrorDetail(error);
   const metadata = new Metadata();
   metadata.set(errorDetailKey, Buffer.from(ErrorDetail.encode(detail).finish()));
-  return { code: statusOfCode[error.code], details: detail.message, metadata };
+  metadata.set('grpc-status-details-bin', Buffer.from(standardDetails(code, detail.message, error)));
+  return { code, details: detail.message, metadata };
 }
 
 /** The error for a call that is over a limit. */

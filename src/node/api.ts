@@ -113,6 +113,8 @@ export interface NodeApi {
   status(): NodeStatus;
   /** Whether the node is a member and knows a leader. Much cheaper than `status()`. */
   isServing(): boolean;
+  /** Whether the node believes that it leads. A leader that is cut off steps down within two election timeouts. */
+  isLeader(): boolean;
   /** Calls `listener` after every turn that may have changed the status. Returns a function that unsubscribes. */
   onStatusChange(listener: () => void): () => void;
 

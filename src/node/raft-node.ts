@@ -58,6 +58,7 @@ export class RaftNode implements NodeApi {
 
   status: NodeApi['status'] = () => this.parts.status();
   isServing: NodeApi['isServing'] = () => isServing(this.context);
+  isLeader: NodeApi['isLeader'] = () => this.context.isLeader;
   onStatusChange: NodeApi['onStatusChange'] = (listener) => {
     this.parts.statusListeners.add(listener);
     return () => this.parts.statusListeners.delete(listener);

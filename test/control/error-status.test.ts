@@ -50,7 +50,7 @@ describe('an error on the wire', () => {
       [status.DATA_LOSS]: [ExitCode.integrity],
       [status.ALREADY_EXISTS]: [ExitCode.conflict],
       [status.ABORTED]: [ExitCode.conflict, ExitCode.partial, ExitCode.error],
-      [status.UNAVAILABLE]: [ExitCode.unreachable, ExitCode.noQuorum],
+      [status.UNAVAILABLE]: [ExitCode.unreachable, ExitCode.noQuorum, ExitCode.conflict],
       [status.DEADLINE_EXCEEDED]: [ExitCode.unknownOutcome, ExitCode.unreachable, ExitCode.pending, ExitCode.error],
       [status.FAILED_PRECONDITION]: [
         ExitCode.refused,
@@ -77,6 +77,40 @@ describe('an error on the wire', () => {
         },
       ),
     );
+  });
+
+  test.each(['x', 'x ', 'é'])('the largest error of "%s" fits into 8 KiB of metadata', (unit) => {
+    const text = unit.repeat(3000);
+    const leaderHint = { id: 2 ** 50, address: `${'h'.repeat(253)}:65535`, term: 2 ** 50 };
+    const facts = Array(200).fill('f'.repeat(40));
+    const { details, metadata } = toStatus(
+      new RaftctlError('E_NOT_LEADER', text, { facts, hint: text, leaderHint, retryable: true }),
+    );
+    const headers = {
+      ...metadata.toHttp2Headers(),
+      'grpc-message': encodeURI(details),
+      'grpc-status': 14,
+      ':status': 200,
+      'content-type': 'application/grpc+proto',
+    };
+    // RFC 9113 §6.5.2 adds 32 bytes for each field.
+    const bytes = Object.entries(headers).reduce((sum, [key, value]) => sum + `${key}${value}`.length + 32, 0);
+    expect(bytes).toBeLessThan(8192);
+  });
+
+  test('has the standard details, with a RetryInfo only if a retry is safe', () => {
+    const standard = (error: RaftctlError) => toStatus(error).metadata.get('grpc-status-details-bin')[0];
+    const leaderHint = { id: 2, address: 'b:1', term: 9 };
+    const error = new RaftctlError('E_NOT_LEADER', 'no', { retryable: true, leaderHint });
+    // Encoded by Google's Python library.
+    const expected = [
+      'CA4SAm5vGogBCih0eXBlLmdvb2dsZWFwaXMuY29tL2dvb2dsZS5ycGMuRXJyb3JJbmZvElwKDEVfTk9UX0xFQURFUhIHcmFmdGN0',
+      'bBoNCgdjaGFuZ2VkEgJubxoNCghsZWFkZXJJZBIBMhoUCg1sZWFkZXJBZGRyZXNzEgNiOjEaDwoKbGVhZGVyVGVybRIBORozCih0',
+      'eXBlLmdvb2dsZWFwaXMuY29tL2dvb2dsZS5ycGMuUmV0cnlJbmZvEgcKBRCAwtcv',
+    ];
+    expect(standard(error)).toEqual(Buffer.from(expected.join(''), 'base64'));
+    expect(String(standard(error.with({ changed: 'unknown' })))).not.toContain('RetryInfo');
+    expect(String(standard(error.with({ retryable: false })))).not.toContain('RetryInfo');
   });
 
   test('half a surrogate pair does not break the answer', () => {

@@ -52,6 +52,10 @@ export class FakeNode implements NodeApi {
     return leader !== 0 && role !== Role.NONE && role !== Role.UNSPECIFIED;
   }
 
+  isLeader(): boolean {
+    return this.status().role === Role.LEADER;
+  }
+
   onStatusChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -60,6 +60,28 @@ test('follows the node and, in the end, its stop', async () => {
   expect((await ended).code).toBe(status.UNAVAILABLE);
 });
 
+test('"leader" serves only while the node leads', async () => {
+  const service = 'leader';
+  const watch = client.makeServerStreamRequest(Watch.path, Watch.requestSerialize, Watch.responseDeserialize, {
+    service,
+  });
+  watch.on('error', () => {});
+  const next = () => new Promise<unknown>((resolve) => watch.once('data', resolve));
+  expect(await next()).toEqual({ status: 'NOT_SERVING' });
+  node.change({ role: Role.LEADER, leader: 1 });
+  expect(await next()).toEqual({ status: 'SERVING' });
+
+  node.change({ role: Role.FOLLOWER, leader: 2 });
+  expect(await next()).toEqual({ status: 'NOT_SERVING' });
+  expect(await unary(client, Check, { service })).toEqual({ status: 'NOT_SERVING' });
+  expect(await unary(client, Check, { service: '' })).toEqual({ status: 'SERVING' });
+
+  node.change({ role: Role.LEADER, leader: 1 });
+  expect(await next()).toEqual({ status: 'SERVING' });
+  control.services.endWatches();
+  expect(await next()).toEqual({ status: 'NOT_SERVING' });
+});
+
 test('a service that is not there is NOT_FOUND', async () => {
   const { error } = await failure(unary(client, Check, { service: 'raftctl.v1.Nonsense' }));
   expect(error.code).toBe(status.NOT_FOUND);

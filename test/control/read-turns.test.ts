@@ -1,17 +1,31 @@
+import { EventEmitter } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { ReadTurns, type RefusalOfRead } from '../../src/control/server/read-turns.js';
+import { type Reader, ReadTurns, type RefusalOfRead } from '../../src/control/server/read-turns.js';
+
+function callOf(identity: string, from = identity, signal = new AbortController().signal) {
+  const stream = Object.assign(new EventEmitter(), { cancelled: false });
+  return {
+    caller: { identity, from, via: 'token' },
+    rank: 'client',
+    hasOneResponse: true,
+    signal,
+    stream,
+  } satisfies Reader;
+}
 
 /** Starts several reads at once, each with a result of the given size. */
 function startReads(count: number, bytes: number, refusal: RefusalOfRead = () => undefined) {
   const turns = new ReadTurns(refusal, () => 0);
   const looked: number[] = [];
   const read = async (number: number) => {
-    const permit = turns.ask('caller');
+    const call = callOf('caller');
+    const permit = turns.ask(call);
     if (permit !== undefined) await permit;
     looked.push(number);
-    turns.found(bytes);
+    turns.found(call, bytes);
+    call.stream.emit('cancelled');
   };
   const reads = Array.from({ length: count }, (_, number) => read(number));
   return { looked, all: Promise.allSettled(reads) };
@@ -48,11 +62,11 @@ test('reads that take long have a few milliseconds in each turn, and callers tak
   );
   const looked: string[] = [];
   const read = async (caller: string) => {
-    const turn = turns.ask(caller);
+    const turn = turns.ask(callOf(caller));
     if (turn !== undefined) await turn;
     looked.push(caller);
     clock.ms += 4;
-    turns.found(0);
+    turns.found(callOf(caller), 0);
   };
   const reads = [...Array(6).fill('busy'), 'quiet'].map(read);
   await nextTurn();
@@ -60,4 +74,54 @@ test('reads that take long have a few milliseconds in each turn, and callers tak
   await Promise.all(reads);
   expect(looked.indexOf('quiet')).toBeLessThan(5);
   expect(looked).toHaveLength(7);
+});
+
+/** Reads of 1 MiB with one token. Their responses stay unsent until the test ends their calls. */
+function unsentReads() {
+  const turns = new ReadTurns(
+    () => undefined,
+    () => 0,
+  );
+  const answered: ReturnType<typeof callOf>[] = [];
+  const read = async (from: string, signal?: AbortSignal) => {
+    const call = callOf('app', from, signal);
+    const turn = turns.ask(call);
+    if (turn !== undefined) await turn;
+    answered.push(call);
+    turns.found(call, 1024 * 1024);
+  };
+  return { answered, read };
+}
+
+test('a connection with unsent responses waits for them to leave, and others pass it', async () => {
+  const { answered, read } = unsentReads();
+  const slow = Array.from({ length: 8 }, () => read('slow'));
+  await read('other');
+  expect(answered.map(({ caller }) => caller.from)).toEqual(['slow', 'slow', 'slow', 'slow', 'other']);
+
+  answered[0]?.stream.emit('cancelled');
+  await slow[4];
+  await read('other');
+  expect(answered.slice(5).map(({ caller }) => caller.from)).toEqual(['slow', 'other']);
+
+  for (const { stream } of answered) stream.emit('cancelled');
+  await Promise.all(slow);
+});
+
+test('a read stops waiting for its connection when it is aborted', async () => {
+  const { answered, read } = unsentReads();
+  for (let count = 0; count < 4; count++) await read('slow');
+  const deadline = new AbortController();
+  const held = read('slow', deadline.signal);
+  await read('other');
+  expect(answered).toHaveLength(5);
+  deadline.abort();
+  await held;
+});
+
+test('many slow connections get one response each', async () => {
+  const { answered, read } = unsentReads();
+  for (let count = 0; count < 120; count++) void read(`slow ${count % 40}`);
+  await read('other');
+  expect(answered).toHaveLength(41);
 });

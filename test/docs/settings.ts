@@ -121,6 +121,10 @@ export const settings: Readonly<Record<string, Setting>> = {
       '--lost none': 'it needs terms that are billions apart; test/recovery covers it',
     },
   },
+  'docs/clients.md': {
+    follows: null,
+    excused: Object.fromEntries(['protos', 'go.mod', 'go -C', 'mvn '].map((key) => [key, '.ci/clients runs it'])),
+  },
   'docs/status.md': {
     excused: {
       'raftctl status': 'status.test.ts creates each situation, and writes these screens',

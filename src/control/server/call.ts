@@ -62,6 +62,10 @@ export class Call<Response = never> {
     this.deadlineMs = this.phaseSinceMs + Number(stream.getDeadline()) - Date.now();
   }
 
+  get hasOneResponse(): boolean {
+    return this.respond !== undefined;
+  }
+
   get isFinished(): boolean {
     return this.phase === 'finished';
   }

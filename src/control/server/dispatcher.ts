@@ -111,11 +111,11 @@ export class Dispatcher {
     const wrapper = (stream: CallStream, respond?: Respond) => {
       const { caller, denial } = authorize(method.path, stream, callers);
       const rank = rankOf(method.path, caller, callers);
-      const permits = this.#readTurns.permitsOf(
-        caller.via === 'nothing' ? caller.from : caller.identity,
-        rank === 'admin',
-      );
-      const call = new Call(stream, respond, caller, rank, permits, observe);
+      const permits = {
+        ask: () => this.#readTurns.ask(call),
+        found: (bytes: number) => this.#readTurns.found(call, bytes),
+      };
+      const call: Call = new Call(stream, respond, caller, rank, permits, observe);
       if (!admission.admit(call)) return;
       if (denial === undefined) serve(call, respond);
       else this.#deny(call, denial);
@@ -127,10 +127,7 @@ export class Dispatcher {
     const { name: who, from, role } = call.caller;
     const method = call.stream.getPath();
     this.#quietLog.warn(`${who} ${method}`, 'call denied', { method, who, from, reason: error.message });
-    const refusal = {
-      ...toStatus(error),
-      code: role === undefined ? status.UNAUTHENTICATED : status.PERMISSION_DENIED,
-    };
+    const refusal = toStatus(error, role === undefined ? status.UNAUTHENTICATED : status.PERMISSION_DENIED);
     if (delayMs) setTimeout(() => call.refuse(refusal, error.code), delayMs).unref();
     else call.refuse(refusal, error.code);
   }

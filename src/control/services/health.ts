@@ -17,63 +17,75 @@ const settleMs = 50;
 /** Watchers need no credentials, so they have a limit of their own. */
 export const healthWatchersMax = 1024;
 
+const leaderName = 'leader';
+
+type State = 'unavailable' | 'following' | 'leading';
 type Watcher = Call<HealthCheckResponse>;
 
-/** The standard gRPC health service. The status is SERVING while the node is a member and knows a leader. */
+/**
+ * The standard gRPC health service. The status is SERVING while the node is a member and knows a leader. The name
+ * `leader` is SERVING only on the leader, so that the load balancer of any gRPC client can follow it.
+ */
 export class Health {
   readonly #watchers = new FairShare<Watcher>();
-  /** The watchers of services that exist. The protocol gives the others one response and keeps them waiting. */
-  readonly #subscribers = new Set<Watcher>();
+  /** The service that each watcher has named. */
+  readonly #watched = new Map<Watcher, string>();
+  readonly #names: readonly string[];
   readonly #unsubscribe: () => void;
   #timer: NodeJS.Timeout | undefined;
-  #isServing: boolean;
+  #state: State;
 
   /** @param names of the services; the empty name means the whole server */
-  constructor(
-    node: NodeApi,
-    private readonly names: readonly string[],
-  ) {
-    this.#isServing = node.isServing();
+  constructor(node: NodeApi, names: readonly string[]) {
+    this.#names = [...names, leaderName];
+    this.#state = stateOf(node);
     this.#unsubscribe = node.onStatusChange(() => {
-      if (node.isServing() !== this.#isServing) this.#timer ??= setTimeout(() => this.#set(node.isServing()), settleMs);
+      if (stateOf(node) !== this.#state) this.#timer ??= setTimeout(() => this.#set(stateOf(node)), settleMs);
     });
   }
 
   readonly handlers: Handlers<HealthService> = {
     check: unary('reads', ({ service }) => {
-      if (!this.names.includes(service)) throw new RaftctlError('E_NOT_FOUND', 'this node has no service of that name');
-      return this.#response();
+      if (!this.#names.includes(service))
+        throw new RaftctlError('E_NOT_FOUND', 'this node has no service of that name');
+      return this.#response(service);
     }),
-    list: unary('reads', () => ({ statuses: Object.fromEntries(this.names.map((name) => [name, this.#response()])) })),
+    list: unary('reads', () => ({
+      statuses: Object.fromEntries(this.#names.map((name) => [name, this.#response(name)])),
+    })),
     watch: watch(async ({ service }, call) => {
       if (this.#watchers.size >= healthWatchersMax) this.#evictWatcher();
-      const exists = this.names.includes(service);
       this.#watchers.add(call, hostOf(call.caller.from));
-      if (exists) this.#subscribers.add(call);
-      notify(call, exists ? this.#response() : { status: ServingStatus.SERVICE_UNKNOWN });
+      this.#watched.set(call, service);
+      notify(call, this.#response(service));
       await once(call.signal, 'abort');
       this.#watchers.delete(call);
-      this.#subscribers.delete(call);
+      this.#watched.delete(call);
     }),
   };
 
   /** Reports NOT_SERVING from now on, and ends the watches. */
   stop(): void {
     this.#unsubscribe();
-    this.#set(false);
+    this.#set('unavailable');
     for (const watcher of this.#watchers) watcher.abort(stopping());
   }
 
-  #set(isServing: boolean): void {
+  #set(state: State): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    if (isServing === this.#isServing) return;
-    this.#isServing = isServing;
-    for (const watcher of this.#subscribers) notify(watcher, this.#response());
+    const before = this.#state;
+    this.#state = state;
+    for (const [watcher, service] of this.#watched) {
+      const response = this.#response(service);
+      if (response.status !== this.#response(service, before).status) notify(watcher, response);
+    }
   }
 
-  #response(): HealthCheckResponse {
-    return { status: this.#isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING };
+  #response(service: string, state = this.#state): HealthCheckResponse {
+    if (!this.#names.includes(service)) return { status: ServingStatus.SERVICE_UNKNOWN };
+    const isServing = service === leaderName ? state === 'leading' : state !== 'unavailable';
+    return { status: isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING };
   }
 
   #evictWatcher(): void {
@@ -82,6 +94,11 @@ export class Health {
     this.#watchers.delete(oldest);
     oldest.abort(overloaded(`this node is at its limit of ${healthWatchersMax} health watchers`));
   }
+}
+
+function stateOf(node: NodeApi): State {
+  if (!node.isServing()) return 'unavailable';
+  return node.isLeader() ? 'leading' : 'following';
 }
 
 /** Sending fails only if the watch has ended. */
