@@ -27,7 +27,9 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
   protected override async reportThrown(error: RaftctlError, stack: string): Promise<void> {
     if (unparsedSetting('log-format', this.argv) !== 'json') return super.reportThrown(error, stack);
     const { logFatal, makeLogger } = await import('../../src/daemon/index.js');
-    const logger = makeLogger({ level: 'error', format: 'json', base: { node: this.values['id'] } }, process.stderr);
+    // After a failed parse, the id is missing or a negative placeholder.
+    const node = Number(this.values['id']) > 0 ? this.values['id'] : undefined;
+    const logger = makeLogger({ level: 'error', format: 'json', base: { node } }, process.stderr);
     logFatal(logger, error, this.verbose || error.code === 'E_INTERNAL' ? stack : undefined);
   }
 

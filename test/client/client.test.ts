@@ -1,7 +1,9 @@
+import dns from 'node:dns/promises';
+import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer as createNetServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
 import { LogStatus, NodeStatus, Role, SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
@@ -34,6 +36,25 @@ describe('a client of three nodes', () => {
     nodes[0].on('put', () => written);
     expect(await client.kv.put('key', '1')).toMatchObject(written);
     expect(nodes[1].requests('put')).toEqual([]);
+  });
+
+  // Only Linux has 127.0.0.2 without a set-up.
+  test.runIf(process.platform === 'linux')('resolves a name again if its old address is silent', async () => {
+    const port = Number(nodes[0].address.split(':')[1]);
+    const lookup = vi.spyOn(dns, 'lookup');
+    const moveTo = (address: string) => lookup.mockResolvedValue([{ address, family: 4 }] as never);
+    const silent = createNetServer((socket) => {
+      socket.on('error', () => {}).unref();
+      moveTo('127.0.0.1');
+    });
+    onTestFinished(() => {
+      lookup.mockRestore();
+      silent.close();
+    });
+    await once(silent.listen(port, '127.0.0.2'), 'listening');
+    moveTo('127.0.0.2');
+    const moved = connect({ insecure: true, dialTimeoutMs: 250 });
+    await expect.poll(() => moved.identify(`pod.invalid:${port}`), { timeout: 10_000 }).toMatchObject({ id: 1 });
   });
 
   test('a timeout of a month does not overflow the timer of the server', async () => {

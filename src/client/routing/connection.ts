@@ -1,7 +1,8 @@
+import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { ChannelCredentials, ChannelOptions, ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
-import { isLocalAddress } from '../../base/address.js';
+import { isLocalAddress, parseAddress } from '../../base/address.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import { originKeys } from '../../base/permissions.js';
@@ -40,7 +41,12 @@ export const channelOptions: ChannelOptions = {
 
 /** The gRPC channel to one node. Converts every failure to a `RaftctlError`. */
 export class Connection {
-  readonly #client: Client;
+  #client: Client;
+  readonly #dial: () => Client;
+  /** The time after which an unconnected channel is replaced. Undefined if the address has no host name. */
+  readonly #redialMs: number | undefined;
+  /** When the channel was created, or last seen connected. */
+  #freshMs = performance.now();
   readonly #secured: boolean;
   readonly #metadata = new Metadata();
 
@@ -61,11 +67,33 @@ export class Connection {
     }
     const security = this.#secured ? tlsCredentials(address, settings, directory) : credentials.createInsecure();
     const name = tls?.serverName;
-    this.#client = new Client(address, security, {
-      ...channelOptions,
-      ...(settings.shareConnections ? {} : { 'grpc.use_local_subchannel_pool': 1 }),
-      ...(name === undefined ? {} : { 'grpc.ssl_target_name_override': name, 'grpc.default_authority': name }),
-    });
+    this.#dial = () =>
+      new Client(address, security, {
+        ...channelOptions,
+        ...(settings.shareConnections ? {} : { 'grpc.use_local_subchannel_pool': 1 }),
+        ...(name === undefined ? {} : { 'grpc.ssl_target_name_override': name, 'grpc.default_authority': name }),
+      });
+    this.#client = this.#dial();
+    const host = parseAddress(address)?.host;
+    this.#redialMs = host !== undefined && isIP(host) === 0 ? 2 * settings.dialTimeoutMs : undefined;
+  }
+
+  /**
+   * grpc-js resolves a name again only after an attempt to connect has failed. That takes minutes if the old address is
+   * silent, as that of a deleted container is. So a channel that stays unconnected is replaced.
+   */
+  #current(): Client {
+    if (this.#redialMs === undefined) return this.#client;
+    const state = this.#client.getChannel().getConnectivityState(false);
+    const nowMs = performance.now();
+    if (state === connectivityState.READY) {
+      this.#freshMs = nowMs;
+    } else if (state !== connectivityState.SHUTDOWN && nowMs - this.#freshMs > this.#redialMs) {
+      this.#client.close();
+      this.#client = this.#dial();
+      this.#freshMs = nowMs;
+    }
+    return this.#client;
   }
 
   /**
@@ -73,8 +101,8 @@ export class Connection {
    * @throws RaftctlError E_CONN_TIMEOUT; nothing was sent
    */
   async settle(deadlineMs: number): Promise<void> {
-    const channel = this.#client.getChannel();
     for (;;) {
+      const channel = this.#current().getChannel();
       const state = channel.getConnectivityState(true);
       if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return;
       const expired = await new Promise((done) => channel.watchConnectivityState(state, toWallClock(deadlineMs), done));
@@ -90,7 +118,7 @@ export class Connection {
   ): Promise<Response> {
     const options = { deadline: toWallClock(deadlineMs) };
     return new Promise((resolve, reject) => {
-      const call = this.#client.makeUnaryRequest(
+      const call = this.#current().makeUnaryRequest(
         ...codecOf(method),
         request,
         this.#metadata,
@@ -115,7 +143,7 @@ export class Connection {
     signal?: AbortSignal,
   ): AsyncGenerator<Response> {
     const options = { deadline: toWallClock(deadlineMs) };
-    const call = this.#client.makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
+    const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
     const cancel = () => call.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     try {
@@ -130,7 +158,7 @@ export class Connection {
 
   /** The caller converts the stream's `error` events with `failure`. */
   duplex<Request, Response>(method: Method<Request, Response>): ClientDuplexStream<Request, Response> {
-    return this.#client.makeBidiStreamRequest(...codecOf(method), this.#metadata, {});
+    return this.#current().makeBidiStreamRequest(...codecOf(method), this.#metadata, {});
   }
 
   failure(error: ServiceError, path: string): RaftctlError {
