@@ -29,6 +29,13 @@ export function isOwner({ uid }: FileAccess, user: ProcessUser): boolean {
   return own === 0 || own === uid;
 }
 
+const openSecret = 'is open to other users';
+
+/** Whether `refuseOpenFile` has refused a secret with this error. */
+export function isOpenSecret({ message }: RaftctlError): boolean {
+  return message.endsWith(openSecret);
+}
+
 /** Throws `code` for a secret that other users can open, or a settings file that they can change. */
 export function refuseOpenFile(
   path: string,
@@ -37,7 +44,7 @@ export function refuseOpenFile(
   { code, isSecret }: { readonly code: 'E_TLS' | 'E_USAGE'; readonly isSecret: boolean },
 ): void {
   if ((accessOfOthers(file, user) & (isSecret ? 0o077 : 0o022)) === 0) return;
-  const message = isSecret ? `${path} is open to other users` : `other users can change ${path}`;
+  const message = isSecret ? `${path} ${openSecret}` : `other users can change ${path}`;
   throw new RaftctlError(code, message, {
     facts: [accessText(file)],
     hint: isOwner(file, user)

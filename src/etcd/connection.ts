@@ -4,7 +4,7 @@ import type { Method } from '../client/routing/connection.js';
 import { AuthService } from '../gen/etcdserverpb/etcd.js';
 import { Channel, type EtcdOptions } from './channel.js';
 import { orError } from './errors.js';
-import { type Survey, type SurveyedMember, survey } from './survey.js';
+import { refuseStrangers, type Survey, type SurveyedMember, survey } from './survey.js';
 
 /** The receiver of a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
 export type Receiver = number | 'leader' | 'voter';
@@ -82,11 +82,7 @@ export class EtcdConnection {
   async #urlOf(to: Receiver): Promise<string> {
     const known = this.#last && receiverIn(this.#last, to);
     const member = known?.url === undefined ? receiverIn(await this.survey(), to) : known;
-    const facts = this.#last?.strangers.map(({ address, clusterId }) => `${address} belongs to cluster ${clusterId}`);
-    if (facts?.length) {
-      const hint = 'give endpoints of only one cluster';
-      throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', { facts, hint });
-    }
+    if (this.#last) refuseStrangers(this.#last);
     if (member?.url !== undefined) return member.url;
     if (member !== undefined) throw unreachable(member);
     if (typeof to === 'number') throw new RaftctlError('E_NOT_FOUND', `there is no member ${to}`);

@@ -24,8 +24,8 @@ export class EtcdCluster {
     this.#connection = new EtcdConnection(options);
   }
 
-  view(): Promise<ClusterView> {
-    return viewCluster(this.#connection);
+  async view(): Promise<ClusterView> {
+    return viewCluster(await this.#connection.survey(), this.#connection.options);
   }
 
   async *watch(signal: AbortSignal): AsyncGenerator<ClusterSight> {

@@ -50,12 +50,15 @@ export function parseMetrics(page: string) {
   const count = flushes.at(-1)?.value ?? 0;
   const bucket = flushes.slice(0, -1).find(({ value }) => value >= 0.99 * count) ?? flushes.at(-2);
   const peers = samples('etcd_network_active_peers\\{Local="\\w+",Remote="([0-9a-f]{1,16})"\\}');
+  const received = samples('etcd_network_peer_received_bytes_total\\{From="([0-9a-f]{1,16})"\\}');
   const [started] = samples('process_start_time_seconds');
   return {
     quotaBytes: samples('etcd_server_quota_backend_bytes')[0]?.value,
     startedMs: started && Math.round(started.value * 1000),
     /** The upper end of its bucket, over the life of the process. */
     flushP99Ms: bucket && count >= samplesMin ? Number(bucket.label) * 1000 : undefined,
+    /** The size of all Raft messages, by sender. */
+    receivedBytes: new Map(received.map(({ label, value }) => [standInFor(`0x${label}`), value])),
     links: peers.map(({ label, value }) => ({ id: standInFor(`0x${label}`), connected: value > 0 })),
   };
 }

@@ -3,6 +3,7 @@ import { shownId, standInFor } from '../base/wide-ids.js';
 import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
+import { refuseStrangers } from './survey.js';
 import { viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
@@ -10,13 +11,15 @@ export class EtcdSteps {
   constructor(private readonly connection: EtcdConnection) {}
 
   async roster(): Promise<Roster> {
-    const { clusterId, members, leader } = await this.connection.survey();
+    const survey = await this.connection.survey();
+    refuseStrangers(survey);
+    const { clusterId, members, leader } = survey;
     if (leader === undefined) {
       throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
     }
     // A member that this client cannot reach may still run. The view knows that from the metrics of its peers.
     const isAnySilent = members.some(({ name, status }) => name !== '' && status === undefined);
-    const nodes = isAnySilent ? (await viewCluster(this.connection)).nodes : [];
+    const nodes = isAnySilent ? (await viewCluster(survey, this.connection.options)).nodes : [];
     const isRunning = (id: number) => nodes.some((node) => node.id === id && node.isRunning);
     const statuses = members.flatMap(({ status }) => status ?? []);
     const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));

@@ -84,6 +84,15 @@ export async function survey(ask: Ask, options: EtcdOptions, known: readonly str
   return { clusterId, members, leader: leaderAmong(members), strangers };
 }
 
+/** @throws RaftctlError E_WRONG_CLUSTER if an endpoint belongs to another cluster */
+export function refuseStrangers({ strangers }: Survey): void {
+  if (strangers.length === 0) return;
+  throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
+    facts: strangers.map(({ address, clusterId }) => `${address} belongs to cluster ${clusterId}`),
+    hint: 'give endpoints of only one cluster',
+  });
+}
+
 function answersIn(probes: Probes): Answer[] {
   return [...probes.values()].flatMap((result) => (result instanceof RaftctlError ? [] : result));
 }

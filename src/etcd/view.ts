@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import { majority } from '../base/majority.js';
 import { shownId, standInFor } from '../base/wide-ids.js';
@@ -8,22 +9,57 @@ import { ConfState } from '../gen/raft/v1/raft.js';
 import { NodeStatus, PeerProgress, ProgressState, Role } from '../gen/raftctl/v1/cluster.js';
 import { Member } from '../gen/raftctl/v1/member.js';
 import type { EtcdOptions } from './channel.js';
-import type { EtcdConnection } from './connection.js';
 import { fetchMetrics, type Metrics } from './metrics.js';
 import type { Survey, SurveyedMember } from './survey.js';
 
-/** Asks all members for their status and their metrics. @throws RaftctlError if no voter answers */
-export async function viewCluster(connection: EtcdConnection): Promise<ClusterView> {
-  const { options } = connection;
-  const survey = await connection.survey();
-  const metrics = await Promise.all(survey.members.map(({ url }) => (url ? fetchMetrics(url, options) : undefined)));
-  return toView(survey, metrics, options);
+/** In the order of the members. */
+type Pages = readonly (Metrics | undefined)[];
+
+/** 1.5 s in all: etcd's heartbeat interval is 100 ms by default, and often 500 ms on slow networks. */
+const heartbeatWaitsMs = [150, 450, 900];
+
+/** Completes a survey with the metrics of the members. */
+export async function viewCluster(survey: Survey, options: EtcdOptions): Promise<ClusterView> {
+  const fetchPages = () => Promise.all(survey.members.map(({ url }) => (url ? fetchMetrics(url, options) : undefined)));
+  const pages = await fetchPages();
+  const frozen = await findFrozen(survey, pages, fetchPages);
+  const linksOf = ({ links }: Metrics) =>
+    links.map(({ id, connected }) => ({ id, connected: connected && !frozen.includes(id) }));
+  return toView(
+    survey,
+    pages.map((page) => page && { ...page, links: linksOf(page) }),
+    options,
+  );
 }
 
-/** Converts the answers of the members. @param metrics in the order of the members */
+/**
+ * The members that neither answer nor send Raft messages, though their peers list them as connected for another 5 s.
+ * Followers send nothing to each other, so only the links of the leader can show this.
+ */
+async function findFrozen(
+  { members, leader }: Survey,
+  first: Pages,
+  fetchPages: () => Promise<Pages>,
+): Promise<number[]> {
+  const counters = (id: number, pages: Pages) =>
+    pages
+      .flatMap((page, at) => (id === leader?.id || members[at] === leader ? (page?.receivedBytes.get(id) ?? []) : []))
+      .join();
+  const isLinked = (id: number) => first.some((page) => page?.links.some((link) => link.id === id && link.connected));
+  let silent = members.flatMap(({ id, status }) => (!status && isLinked(id) && counters(id, first) !== '' ? id : []));
+  for (const waitMs of heartbeatWaitsMs) {
+    if (silent.length === 0) break;
+    await sleep(waitMs);
+    const pages = await fetchPages();
+    silent = silent.filter((id) => counters(id, pages) === counters(id, first));
+  }
+  return silent;
+}
+
+/** Converts the answers of the members. */
 export function toView(
   survey: Survey,
-  metrics: readonly (Metrics | undefined)[],
+  metrics: Pages,
   { endpoints, tls }: Pick<EtcdOptions, 'endpoints' | 'tls'>,
 ): ClusterView {
   const { clusterId, members, strangers } = survey;

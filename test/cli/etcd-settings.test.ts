@@ -38,12 +38,9 @@ test('a typed endpoint gets the password only if it is one of the exported ones'
   expect((await choose({}, ['http://b:2379'])).etcd).toBeUndefined();
 });
 
-test.each(['ETCDCTL_ENDPOINTS', 'ETCDCTL_USER', 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY'])(
-  'a bad %s is named',
-  async (name) => {
-    await expect(choose({ [name]: 'nonsense' })).rejects.toThrow(name);
-  },
-);
+test.each(['ETCDCTL_ENDPOINTS', 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY'])('a bad %s is named', async (name) => {
+  await expect(choose({ [name]: 'nonsense' })).rejects.toThrow(name);
+});
 
 /** Answers like an etcd with one member, whose id a test can choose. It records the headers of all calls. */
 async function startRecorder(hexId: string) {

@@ -12,6 +12,7 @@ export async function onTerminal(
   args: readonly string[],
   home: string,
   typed: readonly Typing[] = [],
+  env: NodeJS.ProcessEnv = {},
 ): Promise<string> {
   const command = [process.execPath, binary, ...args].map((word) => `'${word}'`).join(' ');
   // The tool `script` of util-linux gives its command a terminal.
@@ -24,6 +25,7 @@ export async function onTerminal(
       NO_COLOR: '1',
       TERM: 'xterm',
       LANG: 'C.UTF-8',
+      ...env,
     },
     stdio: [typed.length === 0 ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   });

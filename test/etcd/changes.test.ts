@@ -1,5 +1,6 @@
 /** Membership changes on real etcd. The stories mostly wait for etcd's 5 s of health, so they run at the same time. */
 import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, type TestContext, vi } from 'vitest';
 import { waitUntil } from '../wait-until.js';
@@ -43,8 +44,12 @@ async function expectMembers(etcd: EtcdCluster, names: readonly string[]): Promi
   );
 }
 
-/** Writes through one member all the time. The result waits for one more write, and checks that none is lost. */
-function startWriter(etcd: EtcdCluster, name: string, { onTestFinished }: TestContext) {
+/**
+ * Writes every 100 ms, through the spare member after a failure. The result waits for one more write, checks that none
+ * is lost, and reports the longest pause since its last call (`--reporter=verbose` shows it).
+ */
+function startWriter(etcd: EtcdCluster, name: string, { onTestFinished, annotate }: TestContext, spare = name) {
+  let [through, lastMs, longestMs] = [name, performance.now(), 0];
   const written: string[] = [];
   let isWriting = true;
   const writing = (async () => {
@@ -54,10 +59,14 @@ function startWriter(etcd: EtcdCluster, name: string, { onTestFinished }: TestCo
         body: JSON.stringify({ key: btoa(`w${count}`) }),
         signal: AbortSignal.timeout(500),
       };
-      const answer = await fetch(`${etcd.member(name).clientUrl}/v3/kv/put`, request)
+      const answer = await fetch(`${etcd.member(through).clientUrl}/v3/kv/put`, request)
         .then((it) => it.text())
         .catch(() => '');
-      if (answer.includes('revision')) written.push(`w${count}`);
+      if (answer.includes('revision')) {
+        written.push(`w${count}`);
+        longestMs = Math.max(longestMs, performance.now() - lastMs);
+        lastMs = performance.now();
+      } else through = through === name ? spare : name;
       await pause(100);
     }
   })();
@@ -73,7 +82,52 @@ function startWriter(etcd: EtcdCluster, name: string, { onTestFinished }: TestCo
     const answer = await fetch(`${etcd.member(name).clientUrl}/v3/kv/range`, request);
     const { kvs } = (await answer.json()) as { kvs: { key: string }[] };
     expect(kvs.map(({ key }) => atob(key))).toEqual(acknowledged);
+    await annotate(`longest pause between writes: ${Math.round(longestMs)} ms`);
+    longestMs = 0;
   };
+}
+
+/** Makes the command stop itself whenever it has announced a step, just before it sends the call. */
+const stopAtSteps = `--import=data:text/javascript,${encodeURIComponent(`
+  const write = process.stderr.write.bind(process.stderr);
+  process.stderr.write = (text, ...rest) => {
+    const result = write(text, ...rest);
+    if (/^step /.test(text)) process.kill(process.pid, 'SIGSTOP');
+    return result;
+  };`)}`;
+
+/**
+ * Types a command until it succeeds. At each step the command is killed first. When it gets there again, one of the
+ * victims is killed and restarted: the leader, if possible. Returns the steps that have had both faults.
+ */
+async function runWithFaults(etcd: EtcdCluster, line: string, victims: readonly string[]): Promise<string[]> {
+  const [reached, survived] = [new Set<string>(), new Set<string>()];
+  for (;;) {
+    const child = etcd.startRaftctl(['member', ...line.split(' '), '--yes'], { NODE_OPTIONS: stopAtSteps });
+    const ended = once(child, 'close');
+    let stderr = '';
+    for await (const text of createInterface(child.stderr!)) {
+      stderr += `${text}\n`;
+      const [, step, action, name = ''] = /^step \d+ of \d+: ((\w+) (\w+))/.exec(text) ?? [];
+      if (step === undefined) continue;
+      if (!reached.has(step)) {
+        reached.add(step);
+        child.kill('SIGKILL');
+        if (action === 'promote') await etcd.join(name);
+        continue;
+      }
+      const leader = await etcd.leader();
+      const victim = victims.includes(leader) ? leader : victims[0]!;
+      await etcd.kill(victim);
+      child.kill('SIGCONT');
+      await etcd.restart(victim);
+      survived.add(step);
+    }
+    const [exitCode] = await ended;
+    if (exitCode === 0) return [...survived];
+    // If a restart is slow, the command must refuse to go on.
+    if (exitCode !== null) expect(stderr).toMatch(/less safe than planned|failed: (quorum-live|voters-connected)/);
+  }
 }
 
 describeWithEtcd('changes of the members of etcd', () => {
@@ -211,4 +265,28 @@ describeWithEtcd('changes of the members of etcd', () => {
     expect(run.exitCode, run.stderr).toBe(0);
     await expectMembers(etcd, ['infra3', 'new', 'newer']);
   });
+});
+
+describeWithEtcd('changes with faults at every step', () => {
+  for (const members of [5, 3]) {
+    it.concurrent(`finishes each plan for ${members}, with the command and a member killed at each step`, {
+      timeout: 600_000,
+    }, async (test) => {
+      const { etcd } = await setUp(test, { members });
+      const staying = (await etcd.memberList()).map(({ name }) => name).filter((name) => name !== 'infra3');
+      const expectWrites = startWriter(etcd, 'infra1', test, 'infra2');
+      const joiner = async (name: string) => `${name}=${(await etcd.reserve(name)).peerUrl}`;
+      const change = async (line: string, steps: string, others: readonly string[]) => {
+        expect(new Set(await runWithFaults(etcd, line, staying))).toEqual(new Set(steps.split(', ')));
+        await expectMembers(etcd, [...staying, ...others]);
+        await expectWrites();
+      };
+      await change(`replace infra3 --with ${await joiner('p')}`, 'add p, promote p, remove infra3', ['p']);
+      await etcd.kill('p');
+      await change(`replace p --with ${await joiner('q')}`, 'remove p, add q, promote q', ['q']);
+      await change(`change --voters ${staying},r --peer ${await joiner('r')}`, 'add r, promote r, remove q', ['r']);
+      await change(`add ${await joiner('s')} --voter`, 'add s, promote s', ['r', 's']);
+      await change('remove r s', 'remove r, remove s', []);
+    });
+  }
 });

@@ -110,6 +110,11 @@ export class EtcdCluster {
     if (child !== undefined) await this.#children.get(child);
   }
 
+  /** Stops a member without closing its connections. */
+  freeze(name: string): void {
+    this.#running.get(name)?.kill('SIGSTOP');
+  }
+
   /** The rows of `etcdctl member list`. Ids are hexadecimal. */
   async memberList() {
     return rows(await this.etcdctl(['member', 'list'])).map(

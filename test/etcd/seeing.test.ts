@@ -1,9 +1,10 @@
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import type { DoctorData } from '../../src/cli/health/doctor.js';
 import { afterThisFile } from '../clean-up.js';
+import { onTerminal } from '../end-to-end/terminal.js';
 import { waitUntil } from '../wait-until.js';
 import { describeWithEtcd, type EtcdCluster, startEtcd } from './cluster.js';
 
@@ -64,6 +65,26 @@ describeWithEtcd('a healthy etcd cluster', () => {
     expect(run.stderr).toContain('E_WRONG_CLUSTER');
   });
 
+  test('plans nothing for a mistyped name, or with an endpoint of another cluster', async () => {
+    expect(await etcd.raftctl(['member', 'remove', 'infra22', '--yes'])).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('there is no member infra22'),
+    });
+    expect(await etcd.raftctl(['member', 'remove', 'infra22', '--ignore-missing'])).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    });
+    const both = [etcd, await startEtcd({ members: 1 })].map((cluster) => cluster.member('infra1').clientUrl).join();
+    expect((await etcd.raftctl(['member', 'remove', 'infra2', '--dry-run', '-e', both])).stderr).toContain(
+      'two clusters',
+    );
+  });
+
+  test('warns of a new peer URL with another scheme', async () => {
+    const { stdout } = await etcd.raftctl(['member', 'add', 'new=https://127.0.0.1:1', '--dry-run']);
+    expect(stdout).toContain('new would use https, but its peers use http');
+  });
+
   test('matches its export, and a new member in the file leads to a plan', async () => {
     expect((await etcd.shell('raftctl member export m.yaml && raftctl member diff -f m.yaml')).stdout).toContain(
       'is as the file',
@@ -90,6 +111,19 @@ describeWithEtcd('an etcd cluster whose advertised URLs are out of reach', () =>
   });
 });
 
+describeWithEtcd('a frozen member of etcd', () => {
+  test('counts as failed while its connections are still open', async () => {
+    const etcd = await startEtcd();
+    const [frozen = '', other = ''] = await etcd.followers();
+    // Without the wait for its status, the command ends before etcd drops the connections.
+    const endpoints = [await etcd.leader(), other].map((name) => etcd.member(name).clientUrl).join();
+    const whatIf = () => etcd.raftctl(['what-if', '--down', other, '--no-discover', '-e', endpoints]);
+    expect((await whatIf()).exitCode).toBe(0);
+    etcd.freeze(frozen);
+    expect((await whatIf()).exitCode).toBe(5);
+  });
+});
+
 describeWithEtcd('a secured etcd cluster', () => {
   test('is reached with the certificates of etcdctl, or with flags', async () => {
     const etcd = await startEtcd({ members: 1, tls: true });
@@ -101,6 +135,11 @@ describeWithEtcd('a secured etcd cluster', () => {
     expect(unverified).toMatchObject({ exitCode: 0, stderr: '' });
     const flags = ['-e', etcd.member('infra1').clientUrl, '--cacert=ca.crt', '--cert=client.crt', '--key=client.key'];
     expect(await etcd.raftctl(['status', ...flags], noEndpoints)).toMatchObject({ exitCode: 0, stderr: '' });
+
+    chmodSync(join(etcd.home, 'client.key'), 0o644);
+    const warned = { exitCode: 0, stderr: expect.stringMatching(/^warning: \S+ is open to other users\n$/) };
+    expect(await etcd.raftctl(['status'])).toMatchObject(warned);
+    expect(await etcd.raftctl(['status', ...flags], noEndpoints)).toMatchObject(warned);
   });
 
   test('logs in although the leader has just died', async () => {
@@ -116,6 +155,13 @@ describeWithEtcd('a secured etcd cluster', () => {
     expect(await save({ ETCDCTL_USER: 'root:wrong' })).toMatchObject({ exitCode: 4 });
     expect((await save({ ETCDCTL_USER: undefined })).stderr).toContain('set ETCDCTL_USER');
     expect(await save({ ETCDCTL_USER: 'root', ETCDCTL_PASSWORD: 'a:b' })).toMatchObject({ exitCode: 0 });
+
+    const noPassword = { ...etcd.env, ETCDCTL_USER: 'root' };
+    expect((await etcd.raftctl(['status'], noPassword)).stderr).toContain('ETCDCTL_USER has no password');
+    const typed = [{ once: /Password: /, keys: 'a:b\r' }];
+    const shown = await onTerminal(['snapshot', 'save', 'asked.db'], etcd.home, typed, noPassword);
+    expect(shown).toContain('saved and verified');
+    expect(shown).not.toContain('a:b');
   });
 });
 
@@ -155,5 +201,12 @@ describeWithEtcd('an etcd cluster with a dead member, one that never started, an
     expect(status).toMatchObject({ exitCode: 6, stdout: expect.stringContaining('needs 3 of 4, live 2') });
     expect(status.stderr).toContain('etcdutl snapshot restore');
     expect((await etcd.raftctl(['member', 'list'])).stdout).toMatch(/voter +not started/);
+
+    const advice = (await findingsOf(etcd)).find(({ id }) => id === 'not-started')?.next ?? [];
+    await etcd.restart(
+      'ghost',
+      advice.filter((line) => line.startsWith('--')).flatMap((line) => line.split(' ')),
+    );
+    expect((await etcd.raftctl(['wait', 'leader'])).exitCode).toBe(0);
   });
 });

@@ -67,6 +67,7 @@ const etcdFlags = [
   '--force-new-cluster',
   '--initial-cluster',
   '--initial-cluster-state',
+  '--initial-advertise-peer-urls',
   '--quota-backend-bytes',
   '--snapshot-count',
 ];

@@ -1,5 +1,6 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { isOpenSecret } from '../../base/file-access.js';
 import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
 import { notForEtcd, otherToolFor } from '../etcd/other-tools.js';
 import type { Context } from '../files/contexts.js';
@@ -70,7 +71,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
       throw notForEtcd(`${this.#name} --node`, 'to ask one member: -e URL --no-discover');
     if (this.verbose) this.#explain(cluster);
     const { EtcdCluster } = await loadEtcd();
-    this.#etcd = new EtcdCluster({ ...(await toEtcdOptions(this.#connectionFlags, cluster)), ...options });
+    const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
+    this.#etcd = new EtcdCluster({ ...(await toEtcdOptions(this.#connectionFlags, cluster, warn)), ...options });
     this.recovery = this.#etcd.recovery;
     this.#cleanUps.push(() => this.#etcd?.close());
     return this.#etcd;
@@ -81,7 +83,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const cluster = this.#cluster;
     if (cluster === undefined || cluster.kind !== undefined) return false;
     const { isEtcd } = await loadEtcd();
-    if (!(await isEtcd(await toEtcdOptions(this.#connectionFlags, cluster)))) return false;
+    if (!(await isEtcd(await toEtcdOptions(this.#connectionFlags, cluster, () => {})))) return false;
     this.#cluster = { ...cluster, kind: 'etcd' };
     this.#client = undefined;
     return true;
@@ -284,12 +286,12 @@ function loadEtcd() {
   return import('../../etcd/index.js');
 }
 
-/** Whether a call to etcd would fail like this. The two kinds of cluster choose TLS differently. */
+/** Whether a call to etcd would fail like this. The two kinds of cluster choose TLS and check keys differently. */
 function mayBeEtcd(thrown: unknown): boolean {
   return (
     thrown instanceof RaftctlError &&
     thrown.changed === 'no' &&
-    ['E_NOT_RAFTNODE', 'E_TLS', 'E_TLS_REQUIRED'].includes(thrown.code)
+    (['E_NOT_RAFTNODE', 'E_TLS', 'E_TLS_REQUIRED'].includes(thrown.code) || isOpenSecret(thrown))
   );
 }
 

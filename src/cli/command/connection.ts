@@ -3,11 +3,11 @@ import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { normalizeAddress } from '../../base/address.js';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
-import { refuseOpenFile } from '../../base/file-access.js';
+import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
 import type { ClientOptions, TlsOptions } from '../../client/index.js';
 import { checkAuthorities, checkCertifiedKey } from '../../credentials/index.js';
 import type { EtcdOptions } from '../../etcd/index.js';
-import { etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
+import { askPassword, etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
 import { credentialBytesMax, readInputFile } from '../files/read-file.js';
 import { parseEndpointList } from './flag-values.js';
@@ -45,7 +45,7 @@ export interface ChosenCluster {
   /** Undefined if the endpoints must be asked. */
   readonly kind: Context['kind'];
   /** Settings that only the variables of etcdctl have. */
-  readonly etcd?: Pick<EtcdOptions, 'login' | 'skipVerify'>;
+  readonly etcd?: ReturnType<typeof readEtcdctlVariables>['etcd'];
   readonly context: Context | undefined;
   readonly credentials: Credentials;
   /** Whether a flag or a variable asks for TLS. That overrides `tls: off` in the context. */
@@ -240,7 +240,11 @@ function currentFolder(): string | undefined {
  * @throws RaftctlError E_USAGE for an unusable file, or for --insecure with a TLS flag; E_TLS for an unusable
  * certificate or key; E_TLS_REQUIRED if the context forbids plain text
  */
-export async function toClientOptions(flags: ConnectionFlags, cluster: ChosenCluster): Promise<ClientOptions> {
+export async function toClientOptions(
+  flags: ConnectionFlags,
+  cluster: ChosenCluster,
+  readKey = readSecret,
+): Promise<ClientOptions> {
   const { endpoints, context, credentials, asksForTls } = cluster;
   const contradiction = flags.insecure ? tlsFlags.find((name) => flags[name] !== undefined) : undefined;
   if (contradiction !== undefined) throw usageError(`--insecure says plain text, and --${contradiction} says TLS`);
@@ -248,7 +252,7 @@ export async function toClientOptions(flags: ConnectionFlags, cluster: ChosenClu
     throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids --insecure`);
   }
   const insecure = flags.insecure || (context?.tls.mode === 'off' && !asksForTls);
-  const tls = insecure ? undefined : await readTls(credentials, context?.tls.mode === 'required');
+  const tls = insecure ? undefined : await readTls(credentials, context?.tls.mode === 'required', readKey);
   const tokenFile = credentials['token-file'];
   if (tokenFile !== undefined && insecure && !flags.insecure) {
     const message = `context ${context?.name} says tls: off, and no token is sent in plain text`;
@@ -270,13 +274,28 @@ export async function toClientOptions(flags: ConnectionFlags, cluster: ChosenClu
 /**
  * Like `toClientOptions`, for etcd. A token is not even read. An endpoint without a scheme uses TLS if any TLS setting
  * is given, as in etcdctl.
+ * @param warn called if other users can read the key. etcdctl accepts such a key, and installers leave them so.
  */
-export async function toEtcdOptions(flags: ConnectionFlags, cluster: ChosenCluster): Promise<EtcdOptions> {
+export async function toEtcdOptions(
+  flags: ConnectionFlags,
+  cluster: ChosenCluster,
+  warn: (message: string) => void,
+): Promise<EtcdOptions> {
   const { urls, context, credentials, asksForTls, etcd } = cluster;
-  const { tls, insecure, clusterId } = await toClientOptions(flags, {
-    ...cluster,
-    credentials: { ...credentials, 'token-file': undefined },
-  });
+  const readKey = (file: string) =>
+    readSecret(file).catch((thrown: unknown) => {
+      if (!(thrown instanceof RaftctlError && isOpenSecret(thrown))) throw thrown;
+      warn(thrown.message);
+      return readInputFile(file, { bytesMax });
+    });
+  const { tls, insecure, clusterId } = await toClientOptions(
+    flags,
+    {
+      ...cluster,
+      credentials: { ...credentials, 'token-file': undefined },
+    },
+    readKey,
+  );
   const scheme = !insecure && (tls !== undefined || asksForTls) ? 'https' : 'http';
   const endpoints = urls.map((url) => (/^(?:https?:\/\/|unix:)/.test(url) ? url : `${scheme}://${url}`));
   const plain = endpoints.find((url) => url.startsWith('http:'));
@@ -284,7 +303,8 @@ export async function toEtcdOptions(flags: ConnectionFlags, cluster: ChosenClust
     throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids ${plain}`);
   }
   const { timeout: timeoutMs, 'dial-timeout': dialTimeoutMs } = flags;
-  return { ...etcd, endpoints, timeoutMs, dialTimeoutMs, discover: !flags['no-discover'], tls, clusterId };
+  const login = etcd?.login && { name: etcd.login.name, password: etcd.login.password ?? (await askPassword()) };
+  return { ...etcd, login, endpoints, timeoutMs, dialTimeoutMs, discover: !flags['no-discover'], tls, clusterId };
 }
 
 const bytesMax = credentialBytesMax;
@@ -305,7 +325,11 @@ function readSecret(file: string): Promise<Buffer> {
 }
 
 /** Undefined without TLS settings. The client then uses TLS for all addresses outside this machine. */
-async function readTls(credentials: Credentials, isRequired: boolean): Promise<TlsOptions | undefined> {
+async function readTls(
+  credentials: Credentials,
+  isRequired: boolean,
+  readKey: typeof readSecret,
+): Promise<TlsOptions | undefined> {
   const { cacert: ca, cert, key, 'tls-server-name': serverName } = credentials;
   if (!isRequired && tlsFlags.every((name) => credentials[name] === undefined)) return undefined;
   if ((cert === undefined) !== (key === undefined)) {
@@ -313,7 +337,7 @@ async function readTls(credentials: Credentials, isRequired: boolean): Promise<T
   }
   return {
     ...(ca === undefined ? {} : { ca: await readAuthorities(ca) }),
-    ...(cert === undefined || key === undefined ? {} : await readCertifiedKey(cert, key)),
+    ...(cert === undefined || key === undefined ? {} : await readCertifiedKey(cert, key, readKey)),
     ...(serverName === undefined ? {} : { serverName }),
   };
 }
@@ -324,9 +348,13 @@ async function readAuthorities(file: string): Promise<Buffer> {
   return bytes;
 }
 
-async function readCertifiedKey(certFile: string, keyFile: string): Promise<Pick<TlsOptions, 'cert' | 'key'>> {
+async function readCertifiedKey(
+  certFile: string,
+  keyFile: string,
+  readKey: typeof readSecret,
+): Promise<Pick<TlsOptions, 'cert' | 'key'>> {
   const cert = await readInputFile(certFile, { bytesMax });
-  const key = await readSecret(keyFile);
+  const key = await readKey(keyFile);
   checkCertifiedKey({ name: certFile, bytes: cert }, { name: keyFile, bytes: key }, Date.now());
   return { cert, key };
 }

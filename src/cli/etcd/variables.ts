@@ -26,6 +26,14 @@ export function readEtcdctlVariables(env: NodeJS.ProcessEnv) {
   };
 }
 
+/** Asks for the password of ETCDCTL_USER without showing it. @throws RaftctlError E_USAGE without a terminal or an answer */
+export async function askPassword(): Promise<string> {
+  const { promptSecret } = await import('../terminal/confirm.js');
+  const password = await promptSecret('Password: ');
+  if (password !== '') return password;
+  throw usageError('ETCDCTL_USER has no password', 'set ETCDCTL_PASSWORD, or ETCDCTL_USER=NAME:PASSWORD');
+}
+
 function checkEndpoint(text: string): string {
   try {
     return normalizeEndpoint(text);
@@ -44,7 +52,6 @@ function readLogin({ ETCDCTL_USER: user, ETCDCTL_PASSWORD: password }: NodeJS.Pr
   if (!user) return undefined;
   if (password) return { name: user, password };
   const colon = user.indexOf(':');
-  if (colon < 0)
-    throw usageError('ETCDCTL_USER has no password', 'set ETCDCTL_PASSWORD, or ETCDCTL_USER=NAME:PASSWORD');
+  if (colon < 0) return { name: user, password: undefined };
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }

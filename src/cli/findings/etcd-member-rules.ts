@@ -99,7 +99,9 @@ export const etcdMemberRules: Rules = {
         severity: set === 'voter' ? 'acts-now' : 'warning',
         what: `${set} ${id} was added, but has never started`,
         evidence: [`its peer URL is ${peerUrlsOf(id, view)}`, effect],
-        next: quorum.available ? [remove, `or ${start}`] : [start, `or, when the quorum is back: ${remove}`],
+        next: quorum.available
+          ? [remove, `or ${start}`]
+          : [...startAdvice(id, view), `or, when the quorum is back: ${remove}`],
         nodes: [id],
         checks: { members: 'warn' },
       };
@@ -182,6 +184,19 @@ export const etcdMemberRules: Rules = {
     yield { id: 'even-voters', code: 'W_EVEN_VOTERS', severity: 'warning', what, next };
   },
 };
+
+/** `member add` prints these flags too, but it needs a quorum. */
+function startAdvice(joiner: number, view: ClusterView): string[] {
+  const peers = view.nodes.flatMap(({ id, name }) =>
+    peerUrlsOf(id, view).map((url) => `${id === joiner ? 'NAME' : name}=${url}`),
+  );
+  return [
+    'start it with an empty data directory, your usual flags, and:',
+    '--name=NAME --initial-cluster-state=existing',
+    `--initial-advertise-peer-urls=${shellWord(peerUrlsOf(joiner, view).join())}`,
+    `--initial-cluster=${shellWord(peers.join())}`,
+  ];
+}
 
 function isNotStarted({ role }: NodeData): boolean {
   return role === 'not started';

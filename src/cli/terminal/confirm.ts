@@ -1,4 +1,4 @@
-import { createInterface } from 'node:readline/promises';
+import { createInterface, type Interface } from 'node:readline/promises';
 import { RaftctlError } from '../../base/errors.js';
 
 /** Whether the user can be prompted: all three streams are terminals, and this is not a CI job. */
@@ -30,12 +30,24 @@ async function prompt(question: string, flag: string): Promise<string> {
     const message = 'this needs confirmation, and there is no terminal to ask on';
     throw new RaftctlError('E_NOT_CONFIRMED', message, { hint: `add ${flag}` });
   }
-  const dialogue = createInterface({ input: process.stdin, output: process.stderr });
+  return (await answerOf(createInterface({ input: process.stdin, output: process.stderr }), question)).trim();
+}
+
+/** Reads a line without showing it. Empty if there is no terminal; stdout may be a pipe. */
+export async function promptSecret(question: string): Promise<string> {
+  if (process.env['CI'] || !process.stdin.isTTY || !process.stderr.isTTY) return '';
+  // This turns the echo off, so it comes before the question.
+  const dialogue = createInterface({ input: process.stdin, terminal: true });
+  process.stderr.write(question);
+  return answerOf(dialogue, '').finally(() => process.stderr.write('\n'));
+}
+
+async function answerOf(dialogue: Interface, question: string): Promise<string> {
   try {
     // Ctrl-C and Ctrl-D mean no. By default, readline throws on Ctrl-C and hangs on Ctrl-D.
     const ended = new Promise<string>((resolve) => dialogue.once('close', () => resolve('')));
     dialogue.once('SIGINT', () => dialogue.close());
-    return (await Promise.race([dialogue.question(question), ended])).trim();
+    return await Promise.race([dialogue.question(question), ended]);
   } finally {
     dialogue.close();
   }

@@ -46,7 +46,8 @@ export type Goal = readonly GoalMember[];
 export type StepRequest =
   | { readonly verb: 'add'; readonly joiner: string; readonly role: Role }
   | { readonly verb: 'replace'; readonly old: string; readonly joiner: string }
-  | { readonly verb: 'promote' | 'remove'; readonly members: readonly string[] }
+  | { readonly verb: 'promote'; readonly members: readonly string[] }
+  | { readonly verb: 'remove'; readonly members: readonly string[]; readonly ignoreMissing: boolean }
   | SetsRequest;
 
 interface SetsRequest {
@@ -94,16 +95,24 @@ function changedMembers(request: StepRequest, roster: Roster, assume: (message: 
     case 'promote':
       return request.members.map((word) => becomes(requireMember(word, roster), 'voter'));
     case 'remove':
-      return request.members.flatMap((word) => {
-        const member = findMember(word, roster.members);
-        if (member === undefined) assume(goneText(word, roster));
-        return member === undefined ? [] : becomes(member, null);
-      });
+      return removal(request.members, request.ignoreMissing, roster, assume);
     case 'replace':
       return replacement(request.old, request.joiner, roster, assume);
     case 'change':
       return completeSets(request, roster);
   }
+}
+
+/** An interrupted run may have removed some of the members. If none is left, a typing error is more likely. */
+function removal(words: readonly string[], ignoreMissing: boolean, roster: Roster, assume: (message: string) => void) {
+  const found = words.flatMap((word) => findMember(word, roster.members) ?? []);
+  for (const word of words) {
+    if (ignoreMissing || findMember(word, roster.members)) continue;
+    if (found.length === 0)
+      throw notFound(word, roster).with({ hint: 'give one of these ids or names, unless it is removed already' });
+    assume(goneText(word, roster));
+  }
+  return found.map((member) => becomes(member, null));
 }
 
 function replacement(word: string, text: string, roster: Roster, assume: (message: string) => void): GoalMember[] {
@@ -213,7 +222,7 @@ export function requireMember(word: string, roster: Roster, hint = 'give one of 
 }
 
 function notFound(word: string, { members }: Roster): RaftctlError {
-  const facts = members.map(({ id, name, peerUrls }) => `${id}  ${name || '(not started)'}  ${peerUrls}`);
+  const facts = members.map(({ id, name, peerUrls }) => `${id.padEnd(16)}  ${name || '(not started)'}  ${peerUrls}`);
   return new RaftctlError('E_NOT_FOUND', `there is no member ${word}`, { facts });
 }
 

@@ -93,6 +93,11 @@ function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts
   if (deadSuccessors.length > 0 && leaving.length > 0) {
     fail('successor-live', `start ${names(deadSuccessors)} before the removal of ${names(leaving)}`);
   }
+  const schemeOf = ({ peerUrl }: GoalMember) => peerUrl.split(':')[0];
+  const schemes = goal.filter(({ id }) => id !== null).map(schemeOf);
+  for (const member of goal.filter((other) => !schemes.includes(schemeOf(other)))) {
+    warn('peer-scheme', `${member.name} would use ${schemeOf(member)}, but its peers use ${schemes[0]}`);
+  }
   const count = target.voters.length;
   if (count % 2 === 0 && count !== now.voters.length) {
     warn(

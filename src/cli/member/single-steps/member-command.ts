@@ -101,7 +101,7 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
       throw usageError(`${unknown} cannot be accepted as a risk`, `risks: ${stepRisks.join(', ')}`);
     const roster = await this.#roster(cluster);
     const goal = goalOf(typedRequest(verb, this.raw), roster, (message) => {
-      if (this.values['ignore-missing'] !== true) this.caution({ code: 'W_ASSUMED_DONE', message });
+      this.caution({ code: 'W_ASSUMED_DONE', message });
     });
     return planSteps(goal, roster);
   }

@@ -39,6 +39,8 @@ export function typedRequest(verb: StepRequest['verb'], tokens: Tokens): StepReq
       return { verb, old: members[0] ?? '', joiner: named(value('with')) };
     case 'change':
       return { verb, voters: list('voters'), learners: list('learners'), joiners: typedValues(tokens, 'peer') };
+    case 'remove':
+      return { verb, members, ignoreMissing: value('ignore-missing') !== undefined };
     default:
       return { verb, members };
   }
