@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { killAtExit } from '../end-to-end/binary.js';
 import { diskMebibytes, ids, type Site } from './site.js';
 
@@ -20,9 +21,9 @@ const ofRestart = ['NodeDown', 'PeerUnreachable'];
 const inShell =
   (cause: string, repair: string): Fault['during'] =>
   async (site, fired) => {
-    site.shell(cause);
+    await site.shell(cause);
     await fired();
-    site.shell(repair);
+    await site.shell(repair);
   };
 
 const resize = (id: number, mebibytes = diskMebibytes) =>
@@ -59,13 +60,11 @@ export const faults: Readonly<Record<string, Fault>> = {
   'shrinking-disk': {
     fires: ['DiskFillingUp'],
     async during(site, fired) {
-      let mebibytes = diskMebibytes;
-      const timer = setInterval(() => {
-        mebibytes -= 500;
-        site.shell(resize(3, mebibytes));
-      }, 1000);
-      await fired().finally(() => clearInterval(timer));
-      site.shell(resize(3));
+      const hasFired = fired().then(() => true);
+      for (let seconds = 1; !(await Promise.race([hasFired, pause(1000)])); seconds++) {
+        await site.shell(resize(3, diskMebibytes - 700 * seconds));
+      }
+      await site.shell(resize(3));
     },
   },
   'full-disk': { fires: ['NoSpace', 'DiskFillingUp', 'FollowerLagging'], during: inShell(resize(3, 60), resize(3)) },
@@ -111,10 +110,10 @@ export const faults: Readonly<Record<string, Fault>> = {
     fires: ['CertificateExpiring'],
     mayFire: ['CredentialsUnusable'],
     async during(site, fired) {
-      site.shell('mkdir kept; mv node-3*.pem kept');
+      await site.shell('mkdir kept; mv node-3*.pem kept');
       await site.createCertificates('--node=3=127.0.0.1', '--days=13');
       await fired();
-      site.shell('mv kept/* .');
+      await site.shell('mv kept/* .');
     },
   },
   'broken-certificate': {

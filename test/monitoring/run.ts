@@ -12,11 +12,13 @@ const waitMsMax = 90_000;
 /** Longer than any rule waits. */
 const healthyMs = 35_000;
 
+const print = (text: string) => process.stdout.write(`${text}\n`);
+
 const chosen = process.argv.slice(2);
 const isInstalled = spawnSync('sh', ['-c', 'command -v prometheus && command -v strace']).status === 0;
 if (!isInstalled || chosen.some((name) => !Object.hasOwn(faults, name))) {
   const usage = 'usage: npm run alerts -- [FAULT…]\nIt needs prometheus and strace on the path. The faults:';
-  console.error([usage, ...Object.keys(faults)].join('\n  '));
+  print([usage, ...Object.keys(faults)].join('\n  '));
   process.exit(2);
 }
 
@@ -49,7 +51,7 @@ async function checkHealthy(prometheus: Prometheus): Promise<void> {
       `no data: ${query}`,
     );
   }
-  console.log(`healthy: no alert, and all ${dashboardQueries.length} queries of the dashboard have data`);
+  print(`healthy: no alert, and all ${dashboardQueries.length} queries of the dashboard have data`);
 }
 
 async function checkFault(prometheus: Prometheus, name: string, { fires, mayFire = [], during }: Fault): Promise<void> {
@@ -60,7 +62,7 @@ async function checkFault(prometheus: Prometheus, name: string, { fires, mayFire
   const startedMs = performance.now();
   await during(site, async () => {
     await until('alerts that did not fire', async () => fires.filter((alert) => !seen.has(alert)));
-    console.log(`${name}: ${[...seen].join(', ')} after ${Math.round((performance.now() - startedMs) / 1000)} s`);
+    print(`${name}: ${[...seen].join(', ')} after ${Math.round((performance.now() - startedMs) / 1000)} s`);
   });
   if (name !== Object.keys(faults).at(-1)) await untilQuiet();
   await collect(prometheus);
@@ -99,7 +101,7 @@ try {
     if (chosen.length === 0 || chosen.includes(name)) await checkFault(prometheus, name, fault);
   }
 } catch (error) {
-  console.error(`FAILED: ${messageOf(error)}\nreplay: npm run alerts -- ${current}`);
+  print(`FAILED: ${messageOf(error)}\nreplay: npm run alerts -- ${current}`);
   process.exitCode = 1;
 }
 await site.close();

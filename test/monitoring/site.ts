@@ -1,9 +1,10 @@
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { createClient } from '../../src/client/index.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import { temporaryFolder } from '../end-to-end/binary.js';
@@ -45,8 +46,8 @@ export class Site {
   async open(): Promise<void> {
     await this.createCertificates('--client', 'admin:ops', ...ids.map((id) => `--node=${id}=127.0.0.1`));
     for (const id of ids) {
-      mkdirSync(this.path(`disk-${id}`));
-      this.shell(`mount -t tmpfs -o size=${diskMebibytes}m tmpfs disk-${id}`);
+      mkdirSync(this.#path(`disk-${id}`));
+      await this.shell(`mount -t tmpfs -o size=${diskMebibytes}m tmpfs disk-${id}`);
       createServer({ noDelay: true }, (near) => {
         const far = connect({ host: '127.0.0.1', port: this.port(id, 'listen'), noDelay: true });
         this.#forward(near, far);
@@ -85,19 +86,19 @@ export class Site {
   }
 
   /** Runs shell commands in the working directory of the nodes. */
-  shell(commands: string): void {
-    execFileSync('bash', ['-ec', commands], { cwd: this.folder.path });
+  async shell(commands: string): Promise<void> {
+    await promisify(execFile)('bash', ['-ec', commands], { cwd: this.folder.path });
   }
 
   async close(): Promise<void> {
     for (const [id, node] of this.#nodes) {
       await node.kill();
-      this.shell(`umount disk-${id}`);
+      await this.shell(`umount disk-${id}`);
     }
     this.folder.remove();
   }
 
-  private path(name: string): string {
+  #path(name: string): string {
     return join(this.folder.path, name);
   }
 
@@ -107,7 +108,7 @@ export class Site {
 
   /** Five writes and five reads a second. Their failures show in the metrics. */
   #startLoad(): void {
-    const pem = (name: string) => readFileSync(this.path(`${name}.pem`));
+    const pem = (name: string) => readFileSync(this.#path(`${name}.pem`));
     const tls = { ca: pem('ca'), cert: pem('ops'), key: pem('ops-key') };
     const client = createClient({ endpoints: this.#endpoints, tls, timeoutMs: 3000 });
     const payload = new Uint8Array(100);
