@@ -2,7 +2,6 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { whyNotReady } from '../../src/base/readiness.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { onlyEndpoint } from '../../src/cli/node/leading.js';
 
 export default class NodeReady extends ClusterCommand<typeof NodeReady> {
   static override summary = 'check whether a node is ready to serve';
@@ -26,4 +25,13 @@ export default class NodeReady extends ClusterCommand<typeof NodeReady> {
     if (!ready) this.fail(new RaftctlError('E_UNHEALTHY', `node ${id} is not ready`, { facts: reasons }));
     return { data: { id, ready, reasons }, text: ready ? `node ${id} is ready` : '' };
   }
+}
+
+/** The node to ask if no id is given. @throws RaftctlError E_USAGE if there are several endpoints */
+function onlyEndpoint(endpoints: readonly string[]): string {
+  const [only = '', ...others] = endpoints;
+  if (others.length === 0) return only;
+  throw new RaftctlError('E_USAGE', `which node is meant? There are ${endpoints.length} endpoints`, {
+    hint: `give the id of the node, or one endpoint: raftctl node ready -e ${only}`,
+  });
 }

@@ -1,4 +1,3 @@
-import { RaftctlError } from '../../base/errors.js';
 import type { Client, TransferLeaderResponse } from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
 
@@ -19,13 +18,4 @@ export async function setElections(client: Client, id: number, paused: boolean):
   const { unchanged, leader } = await client.setElections(id, paused);
   const text = `elections are ${unchanged ? 'already ' : ''}${paused ? 'paused' : 'enabled'} on node ${id}`;
   return { data: { id, paused, unchanged, leader: leader || null }, text, names: [`node/${id}`] };
-}
-
-/** The node to ask if no id is given. @throws RaftctlError E_USAGE if there are several endpoints */
-export function onlyEndpoint(endpoints: readonly string[]): string {
-  const [only = '', ...others] = endpoints;
-  if (others.length === 0) return only;
-  throw new RaftctlError('E_USAGE', `which node is meant? There are ${endpoints.length} endpoints`, {
-    hint: `give the id of the node, or one endpoint: raftctl node ready -e ${only}`,
-  });
 }
