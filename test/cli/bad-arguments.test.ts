@@ -28,6 +28,8 @@ afterEach(() => vi.unstubAllEnvs());
 describe('bad input 46: flags', () => {
   test.each([
     ['a slip of the pen', KvGet, ['key', '--consistancy', 'local'], 'did you mean --consistency?'],
+    ['the output flag of etcdctl', Status, ['-w', 'json'], 'did you mean --output?'],
+    ['the long output flag of etcdctl', KvGet, ['key', '--write-out=json'], 'did you mean --output?'],
     ['a flag twice', Status, ['--timeout', '5s', '--timeout', '6s'], '--timeout can only be specified once'],
     ['two forms of output', Status, ['-o', 'wide', '--output', 'name'], '--output can only be specified once'],
     ['a flag without its value', Status, ['--timeout'], '--timeout expects a value'],

@@ -107,6 +107,16 @@ describe('a node that joins', () => {
     expect(run.stderr).toContain('raftctl node start --id 10 --data-dir DIR --listen 127.0.0.1:2 --join 127.0.0.1:');
   });
 
+  test('gets no start command if the change is blocked', async () => {
+    const checks = plan.checks.map((check) => ({ ...check, status: CheckStatus.FAIL }));
+    nodes[0].onStream('changeMembers', () =>
+      telling(event(ChangePhase.PLANNED, 'planned', { plan: { ...plan, checks }, unchanged: true })),
+    );
+    const run = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:2', '--dry-run', ...at]);
+    expect(run.stderr).toContain('the change would be refused');
+    expect(run.stderr).not.toContain('raftctl node start');
+  });
+
   test('is refused if a recovery left it out', async () => {
     for (const { status } of nodes) Object.assign(status, { clusterId: 'c'.repeat(32), incarnation: 7320 });
     const fenced = await FakeNode.start(5);

@@ -16,7 +16,7 @@ describe('comparing the states of nodes', () => {
     const data = compare(1, done(1, 'aa'), done(2, 'aa'), done(3, 'aa'));
     expect(verifyError(data)).toBeUndefined();
     expect(await verifyText(data, { headers: true, width: undefined })).toMatch(
-      /^index 50 {3}3 of 3 nodes have the same state\n\nID .*\n1 {3}same {3}3 {5}2\.0 KiB {2}aa$/m,
+      /^index 50 {3}3 of 3 nodes have the same state\n\nID +STATE +RECORDS .*\n1 {3}same {3}3 {8}2\.0 KiB {2}aa$/m,
     );
   });
 

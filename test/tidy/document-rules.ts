@@ -59,7 +59,7 @@ export function unknownCommands(text: string, commandFiles: readonly string[]): 
     .map(([mention]) => `there is no command ${mention}`);
 }
 
-/** Flags of etcd and etcdctl that hints name. */
+/** Flags of etcd and etcdctl that hints name or recognize. */
 const etcdFlags = [
   '--advertise-client-urls',
   '--cluster',
@@ -70,6 +70,7 @@ const etcdFlags = [
   '--initial-advertise-peer-urls',
   '--quota-backend-bytes',
   '--snapshot-count',
+  '--write-out',
 ];
 
 /** Flags that a text names and that are in no man page. `pages` is the text of all man pages. */

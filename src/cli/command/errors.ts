@@ -9,6 +9,8 @@ import { colorChoiceOf, documentText, guessOutputFlags, isDocument, outputFormat
 /** oclif wraps the error of a flag's parser in this text. */
 const parsingPattern = /^Parsing (--\S+) \n\t([\s\S]*)\nSee more help with --help$/;
 const moreHelp = /\n*See more help with --help\s*$/;
+/** How etcdctl selects a format. Here, `-w` means `--watch`. */
+const etcdctlOutput = /(?:^| )(?:-w|--write-out)[ =]?(?:json|yaml|table|simple|fields)(?: |$)/;
 
 type CommandInfo = Pick<typeof Command, 'id' | 'flags' | 'baseFlags'>;
 
@@ -29,7 +31,8 @@ export function toRaftctlError(thrown: unknown, command: CommandInfo, argv: read
   const message = thrown.message.replace(moreHelp, '');
   const nonexistent = /^Nonexistent flags?: (--?\S+?)(?:,|$)/.exec(message)?.[1];
   const flags = Object.keys(flagsOf).map((name) => `--${name}`);
-  const near = nonexistent === undefined ? undefined : closest(nonexistent, flags);
+  const similar = nonexistent === undefined ? undefined : closest(nonexistent, flags);
+  const near = etcdctlOutput.test(argv.join(' ')) ? '--output' : similar;
   const help = `raftctl ${(command.id ?? '').replaceAll(':', ' ')} --help`;
   return new RaftctlError('E_USAGE', named(sentence(message)), {
     hint:

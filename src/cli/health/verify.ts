@@ -89,6 +89,6 @@ export async function verifyText({ index, unit, nodes }: VerifyData, options: Ta
     return [String(id), state, ...sizes, hash === null ? skippedReason : hash.slice(0, 16)];
   });
   const title = `${unit} ${index}   ${nodes.filter(({ ok }) => ok).length} of ${nodes.length} nodes have the same state`;
-  const heads = hasRecords(nodes) ? ['KEYS', 'SIZE', 'SHA256'] : ['HASH'];
+  const heads = hasRecords(nodes) ? ['RECORDS', 'SIZE', 'SHA256'] : ['HASH'];
   return `${title}\n\n${await renderTable(['ID', 'STATE', ...heads], rows, options)}`;
 }

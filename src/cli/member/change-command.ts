@@ -30,6 +30,10 @@ import { changeLine, planText } from './plan-text.js';
 import { MemberCommand } from './single-steps/member-command.js';
 import { targetFrom } from './target.js';
 
+function isRefused({ checks }: ChangePlan, acceptRisks: readonly string[]): boolean {
+  return checks.some(({ id, status }) => checkNames[status] === 'fail' && !acceptRisks.includes(id));
+}
+
 /** Base class of commands that change the members: it confirms the plan, sends it, and follows the change. */
 export abstract class ChangeCommand<C extends typeof Command> extends MemberCommand<C> {
   static override baseFlags = { ...outputFlags, ...connectionFlags, ...changeFlags };
@@ -38,10 +42,14 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   #members: ListMembersResponse | undefined;
   #hasShownPlan = false;
+  /** How to start a new node. These lines wait for a plan that can run. */
+  readonly #startHint: string[] = [];
 
   /** Fills in the id and the name of a new node. */
   protected async joiner(given: Joiner): Promise<Member> {
-    return resolveJoiner(await this.connect(), given, await this.#currentMembers(), this.progress);
+    return resolveJoiner(await this.connect(), given, await this.#currentMembers(), (line) =>
+      this.#startHint.push(line),
+    );
   }
 
   /** Changes the members to a target that is derived from the current ones. */
@@ -62,7 +70,11 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     if (this.verbose) this.progress(`request ${request.requestId}`);
     await checkJoiners(client, request.peers);
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
-    const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
+    const { plan, last, detached } = await this.#follow(
+      (signal) => client.changeMembers(asked, signal),
+      request,
+      request.acceptRisks,
+    );
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');
     if (plan === undefined) return this.#fromRecord(request.requestId, detached);
     const data = toChangeData(plan, last, request.dryRun);
@@ -89,6 +101,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   #follow(
     open: Parameters<typeof followChange>[0],
     request: Pick<ChangeMembersRequest, 'requestId' | 'dryRun' | 'explicitLeave' | 'promotion'>,
+    acceptRisks: readonly string[] = [],
   ) {
     const flags = this.#changeFlags;
     const reporting = { quiet: this.quiet || request.dryRun, verbose: this.verbose };
@@ -100,7 +113,10 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
       restsIn: restingPhases(request),
       suggest: this.suggest,
       emit: this.emit,
-      onPlan: (made) => this.#warn(made, request.dryRun),
+      onPlan: (made) => {
+        this.#warn(made, request.dryRun);
+        if (!isRefused(made, acceptRisks)) this.#showStartHint();
+      },
     });
   }
 
@@ -141,6 +157,10 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     return this.output(recordedChange(record));
   }
 
+  #showStartHint(): void {
+    for (const line of this.#startHint.splice(0)) this.progress(line);
+  }
+
   #warn({ checks }: ChangePlan, dryRun: boolean): void {
     for (const { id, status, message } of checks) {
       if (checkNames[status] !== 'warn') continue;
@@ -159,10 +179,11 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     for await (const event of client.changeMembers({ ...request, dryRun: true })) {
       if (event.plan === undefined || event.unchanged) return false;
       const data = toChangeData(event.plan, event, true);
-      const isRefused = data.checks.some(({ id, status }) => status === 'fail' && !request.acceptRisks.includes(id));
-      if (isRefused || !data.checks.some(({ status }) => status === 'warn')) return false;
+      if (isRefused(event.plan, request.acceptRisks) || !data.checks.some(({ status }) => status === 'warn'))
+        return false;
       process.stderr.write(`${await this.#planText(data)}\n`);
       this.#hasShownPlan = true;
+      this.#showStartHint();
       await confirm(`Apply to ${this.context?.name ?? 'this cluster'}?`);
       return true;
     }

@@ -43,23 +43,22 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
   const outgoing = votersOutgoing.length === 0 ? '' : ` and ${votersOutgoing.join(',')} (joint)`;
   const learning = learners.length === 0 ? '' : `, learners ${learners.join(',')}`;
   const agreed = plan.agreed ? 'all collected files agree' : 'the collected files differ: this is the newest';
-  const baseNode = survivors.find(({ id }) => id === base);
   const facts: [string, string][] = [
     ['last config seen', `voters ${voters.join(',')}${outgoing}${learning} @${lastConfiguration.index}   (${agreed})`],
-    ['survivors', survivors.map(survivorText).join('   ')],
-    ['lost', `${lost.map(({ name }) => name).join(', ') || 'none'}   ${quorumText(plan)}`],
-    ['base', `${baseNode?.name ?? base}: ${baseText(plan)}`],
+    ...survivors.map((node, place): [string, string] => [place === 0 ? 'survivors' : '', survivorText(node)]),
+    ['lost', `${lost.map(nodeText).join(', ') || 'none'}   ${quorumText(plan)}`],
+    ['base', `node ${base}: ${baseText(plan)}`],
     ['new voters', formatIds(start.confState.voters)],
   ];
   if (start.confState.learners.length > 0) facts.push(['learners', formatIds(start.confState.learners)]);
-  for (const { name, isBase } of survivors) {
-    if (!isBase) facts.push(['rebuilt', `${name} from ${baseNode?.name}'s snapshot`]);
+  for (const { id, isBase } of survivors) {
+    if (!isBase) facts.push(['rebuilt', `node ${id} from the snapshot of node ${base}`]);
   }
   facts.push(['at risk', 'writes that only the lost nodes had are gone; it is not known whether there were any']);
   if (plan.willCommit)
     facts.push(['', `${entriesText(plan.willCommit)} never proven committed, and WILL become committed`]);
-  for (const { name, dropped } of survivors) {
-    if (dropped) facts.push(['', `${entriesText(dropped)} on ${name} but not on the base, and will be dropped`]);
+  for (const { id, dropped } of survivors) {
+    if (dropped) facts.push(['', `${entriesText(dropped)} on node ${id} but not on the base, and will be dropped`]);
   }
   const { before, after } = plan.incarnation;
   facts.push(['log resumes', `after index ${start.index}, term ${start.term}`]);
@@ -80,8 +79,13 @@ function planWarnings({ fromJoint, acceptedRisks, start }: RecoveryPlan): string
   return warnings;
 }
 
-function survivorText({ name, last, lastTerm, commit }: PlannedSurvivor): string {
-  return `${name} (last ${last}, term ${lastTerm}, commit ${commit})`;
+/** Recovery takes ids, so a name is shown only if it says more than the id. */
+function nodeText({ id, name }: Pick<PlannedSurvivor, 'id' | 'name'>): string {
+  return name === `n${id}` ? `node ${id}` : `node ${id} "${name}"`;
+}
+
+function survivorText({ id, name, last, lastTerm, commit }: PlannedSurvivor): string {
+  return `${nodeText({ id, name })} (last ${last}, term ${lastTerm}, commit ${commit})`;
 }
 
 function quorumText({ quorums }: RecoveryPlan): string {
