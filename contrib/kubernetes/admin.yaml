@@ -6,10 +6,10 @@ metadata:
   name: raftctl-admin
 spec:
   selector:
-    matchLabels: {app.kubernetes.io/name: raftctl-admin}
+    matchLabels: { app.kubernetes.io/name: raftctl-admin }
   template:
     metadata:
-      labels: {app.kubernetes.io/name: raftctl-admin}
+      labels: { app.kubernetes.io/name: raftctl-admin }
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -19,14 +19,14 @@ spec:
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: admin
           image: raftctl
           command: [sleep, infinity]
           env:
             - name: NAMESPACE
-              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: DOMAIN
               value: raftctl.$(NAMESPACE).svc
             - name: RAFTCTL_ENDPOINTS
@@ -40,12 +40,12 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            capabilities: { drop: [ALL] }
           volumeMounts:
-            - {name: tls, mountPath: /etc/raftctl/tls, readOnly: true}
-            - {name: tmp, mountPath: /tmp}
+            - { name: tls, mountPath: /etc/raftctl/tls, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
       volumes:
         - name: tls
-          secret: {secretName: raftctl-admin, defaultMode: 288} # 0440
+          secret: { secretName: raftctl-admin, defaultMode: 288 } # 0440
         - name: tmp
           emptyDir: {}

@@ -2,15 +2,15 @@ apiVersion: v1
 kind: Service
 metadata:
   name: raftctl
-  labels: {app.kubernetes.io/name: raftctl}
+  labels: { app.kubernetes.io/name: raftctl }
 spec:
   clusterIP: None
   # Nodes must find each other before they can become ready.
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: raftctl}
+  selector: { app.kubernetes.io/name: raftctl }
   ports:
-    - {name: grpc, port: 7400}
-    - {name: metrics, port: 9400}
+    - { name: grpc, port: 7400 }
+    - { name: metrics, port: 9400 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -19,7 +19,7 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app.kubernetes.io/name: raftctl}
+    matchLabels: { app.kubernetes.io/name: raftctl }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -28,16 +28,16 @@ metadata:
 spec:
   serviceName: raftctl
   replicas: 3
-  ordinals: {start: 1}
+  ordinals: { start: 1 }
   # No pod is ready without a quorum, so all must start together. Updates still
   # restart one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector:
-    matchLabels: {app.kubernetes.io/name: raftctl}
+    matchLabels: { app.kubernetes.io/name: raftctl }
   template:
     metadata:
-      labels: {app.kubernetes.io/name: raftctl}
+      labels: { app.kubernetes.io/name: raftctl }
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -48,21 +48,21 @@ spec:
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: {app.kubernetes.io/name: raftctl}
+                matchLabels: { app.kubernetes.io/name: raftctl }
       containers:
         - name: node
           image: raftctl
           env:
             - name: POD
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
-              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: RAFTCTL_NODE_CONFIG
               value: /etc/raftctl/settings/$(POD)
             - name: RAFTCTL_NODE_LISTEN
@@ -76,44 +76,44 @@ spec:
             - name: RAFTCTL_NODE_LOG_FORMAT
               value: json
           ports:
-            - {name: grpc, containerPort: 7400}
-            - {name: metrics, containerPort: 9400}
+            - { name: grpc, containerPort: 7400 }
+            - { name: metrics, containerPort: 9400 }
           # Allows ten minutes to open a large data directory.
           startupProbe:
-            httpGet: {path: /livez, port: metrics}
+            httpGet: { path: /livez, port: metrics }
             periodSeconds: 2
             failureThreshold: 300
           livenessProbe:
-            httpGet: {path: /livez, port: metrics}
+            httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
+            httpGet: { path: /readyz, port: metrics }
             periodSeconds: 2
             timeoutSeconds: 2
           # No CPU limit: a throttled leader misses its heartbeats.
           resources:
-            requests: {cpu: 500m, memory: 2Gi}
-            limits: {memory: 2Gi}
+            requests: { cpu: 500m, memory: 2Gi }
+            limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            capabilities: { drop: [ALL] }
           terminationMessagePolicy: FallbackToLogsOnError
           volumeMounts:
-            - {name: data, mountPath: /var/lib/raftctl}
-            - {name: settings, mountPath: /etc/raftctl/settings, readOnly: true}
-            - {name: tls, mountPath: /etc/raftctl/tls, readOnly: true}
+            - { name: data, mountPath: /var/lib/raftctl }
+            - { name: settings, mountPath: /etc/raftctl/settings, readOnly: true }
+            - { name: tls, mountPath: /etc/raftctl/tls, readOnly: true }
       volumes:
         - name: settings
-          configMap: {name: raftctl}
+          configMap: { name: raftctl }
         - name: tls
           # 288 is 0440. A node refuses a key that other users can read.
-          secret: {secretName: raftctl-nodes, defaultMode: 288}
+          secret: { secretName: raftctl-nodes, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 10Gi}
+          requests: { storage: 10Gi }

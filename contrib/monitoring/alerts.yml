@@ -10,14 +10,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'No node of {{ $labels.job }} knows a leader, so all writes fail.'
+          summary: "No node of {{ $labels.job }} knows a leader, so all writes fail."
           description: Run raftctl doctor.
 
       - alert: RaftctlLostEntries
         expr: raftctl_lost_entries > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} has lost log entries, and no longer takes part.'
+          summary: "{{ $labels.instance }} has lost log entries, and no longer takes part."
           description: Run raftctl doctor, and replace the node.
 
       - alert: RaftctlNoSpace
@@ -25,7 +25,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} has too little disk space for writes.'
+          summary: "{{ $labels.instance }} has too little disk space for writes."
           description: Free some space. The node resumes by itself.
 
       - alert: RaftctlWritesFailing
@@ -35,7 +35,7 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} fails more than one write for 20 that succeed.'
+          summary: "{{ $labels.instance }} fails more than one write for 20 that succeed."
           description: Run raftctl doctor. raftctl_proposals_failed_total has the error code.
 
       - alert: RaftctlNodeDown
@@ -43,7 +43,7 @@ groups:
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer Prometheus.'
+          summary: "{{ $labels.instance }} does not answer Prometheus."
           description: Start the node. raftctl status shows how many more may fail.
 
       - alert: RaftctlNodeNotReady
@@ -51,7 +51,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} runs, but is not ready to serve.'
+          summary: "{{ $labels.instance }} runs, but is not ready to serve."
           description: Its page /readyz has the reason.
 
       - alert: RaftctlPeerUnreachable
@@ -59,7 +59,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The leader {{ $labels.instance }} cannot reach node {{ $labels.peer }}.'
+          summary: "The leader {{ $labels.instance }} cannot reach node {{ $labels.peer }}."
           description: Run raftctl doctor.
 
       - alert: RaftctlFollowerLagging
@@ -69,7 +69,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Node {{ $labels.peer }} is over a minute behind the leader {{ $labels.instance }}.'
+          summary: "Node {{ $labels.peer }} is over a minute behind the leader {{ $labels.instance }}."
           description: Run raftctl progress.
 
       - alert: RaftctlFrequentLeaderChanges
@@ -77,7 +77,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'The leader of {{ $labels.job }} changes often.'
+          summary: "The leader of {{ $labels.job }} changes often."
           description: Run raftctl history --type leader.
 
       - alert: RaftctlCallsFailing
@@ -87,7 +87,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} fails over 5% of the calls of {{ $labels.method }}.'
+          summary: "{{ $labels.instance }} fails over 5% of the calls of {{ $labels.method }}."
           description: Read its log. raftctl_calls_total has the error code.
 
       - alert: RaftctlSlowWrites
@@ -95,7 +95,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '1% of the writes on {{ $labels.instance }} take over 500 ms.'
+          summary: "1% of the writes on {{ $labels.instance }} take over 500 ms."
           description: Run raftctl top, and look for a slow disk or link.
 
       - alert: RaftctlSlowReads
@@ -103,7 +103,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '1% of the calls of {{ $labels.method }} on {{ $labels.instance }} take over 250 ms.'
+          summary: "1% of the calls of {{ $labels.method }} on {{ $labels.instance }} take over 250 ms."
           description: Run raftctl top, and look for a busy node or a slow link.
 
       - alert: RaftctlSlowDisk
@@ -111,7 +111,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '1% of the flushes on {{ $labels.instance }} take over 250 ms.'
+          summary: "1% of the flushes on {{ $labels.instance }} take over 250 ms."
           description: Stop other users of the disk, or move to a faster one.
 
       - alert: RaftctlSlowApplies
@@ -119,7 +119,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '1% of the applies on {{ $labels.instance }} take over 100 ms.'
+          summary: "1% of the applies on {{ $labels.instance }} take over 100 ms."
           description: Check its processor and memory, and your state machine.
 
       - alert: RaftctlSlowNetwork
@@ -127,7 +127,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'A round trip from {{ $labels.instance }} to node {{ $labels.peer }} takes over 250 ms.'
+          summary: "A round trip from {{ $labels.instance }} to node {{ $labels.peer }} takes over 250 ms."
           description: Run raftctl check net.
 
       - alert: RaftctlDiskFillingUp
@@ -137,7 +137,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is nearly full, or will be within four hours.'
+          summary: "The disk of {{ $labels.instance }} is nearly full, or will be within four hours."
           description: Free some space, or enlarge the disk.
 
       - alert: RaftctlChangeStuck
@@ -145,14 +145,14 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: 'A membership change of {{ $labels.job }} has not finished.'
+          summary: "A membership change of {{ $labels.job }} has not finished."
           description: Run raftctl member change status.
 
       - alert: RaftctlCertificateExpiring
         expr: (raftctl_certificate_ends_timestamp_seconds > 0) - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate of {{ $labels.instance }} has less than 14 days left.'
+          summary: "The certificate of {{ $labels.instance }} has less than 14 days left."
           description: Replace its files. The node reloads them.
 
       - alert: RaftctlCredentialsUnusable
@@ -160,7 +160,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} cannot use its new certificate or tokens.'
+          summary: "{{ $labels.instance }} cannot use its new certificate or tokens."
           description: Fix the files before it restarts. raftctl doctor has the reason.
 
       - alert: RaftctlFileDescriptorsLow
@@ -168,5 +168,5 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} uses over 80% of its file descriptors.'
+          summary: "{{ $labels.instance }} uses over 80% of its file descriptors."
           description: Raise the limit, or find the client that leaks connections.
