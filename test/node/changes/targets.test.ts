@@ -110,7 +110,7 @@ describe('a membership change', () => {
     const moved = async () => leader.node.transferLeader(other, undefined);
     await expect(moved()).rejects.toMatchObject({
       code: 'E_CHANGE_RUNNING',
-      hint: expect.stringContaining(`raftctl member change watch ${id}`),
+      hint: expect.stringContaining(`raftctl member change abort ${id}`),
     });
     await leader.node.stop();
     await cluster.crash(leader.id);
