@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { RaftctlError } from '../../src/base/errors.js';
+import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { KvCommand, KvRecord, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Command, CommandBatch, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
@@ -340,7 +341,8 @@ describe('a cluster', () => {
     const follower = [1, 2, 3].find((id) => id !== leader.id) ?? 0;
     const end = cluster.network.ends.get(follower);
     if (end?.identity === undefined) throw new Error('no follower');
-    end.identity = { ...end.identity, abilities: { features: ['control-entries'], certificateNames: [] } };
+    const abilities = { dataFormat: DATA_FORMAT, features: ['control-entries'], certificateNames: [] };
+    end.identity = { ...end.identity, abilities };
     const outcomes = await proposeAll(leader, inARow('a', 1, 3));
     const indexes = outcomes.map((outcome) => ('index' in outcome ? outcome.index : 0));
     expect(new Set(indexes).size).toBe(3);
