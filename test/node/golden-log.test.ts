@@ -17,7 +17,7 @@ import { KvMachine, RegisterMachine } from '../../src/state-machine/index.js';
 import { bytes, clusterSpec, openTestStore, temporaryFolder } from '../storage/store-fixture.js';
 
 /**
- * What the logs below do, by data format. Never edit a recorded value or its log: nodes of one format would then
+ * The results of the logs, by data format. Never edit a recorded value or its log: nodes of one format would then
  * differ in their state. Raise DATA_FORMAT and add a row (docs/release.md). A new kind of entry gets a new log.
  */
 const golden: Record<number, object> = {

@@ -47,7 +47,7 @@ export interface Adapter
 export interface StateHash extends Partial<GetStateHashResponse> {
   readonly phase: GetStateHashResponse['phase'];
   readonly hash: string;
-  /** Where the hashed history begins. Hashes are comparable only if this is equal. */
+  /** The start of the hashed history. Hashes are comparable only if this is equal. */
   readonly compactedTo?: number;
 }
 

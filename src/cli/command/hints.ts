@@ -5,7 +5,7 @@ import { commandPattern } from '../terminal/table.js';
 import { clusterVariables } from './flags.js';
 import { verbMethods } from './verb-methods.js';
 
-/** The typed flags that choose the cluster and identify the caller, quoted for a shell. Empty if there are none. */
+/** The typed flags that choose the cluster and identify the caller, quoted for a shell. May be empty. */
 export function typedConnection(tokens: Interfaces.ParserOutput['raw']): string {
   const words = tokens.flatMap((token) => {
     if (token.type !== 'flag') return [];
