@@ -62,8 +62,9 @@ export interface CheckedOptions extends Omit<DaemonOptions, 'config'> {
 export function checkOptions(options: DaemonOptions): CheckedOptions {
   if (!Number.isSafeInteger(options.id) || options.id < 1) throw usage(`--id ${options.id}: must be 1 or more`);
   if (options.dataDir === '') throw usage('--data-dir: must name a folder');
-  const { host } = readAddress('--listen', options.listen);
+  const { host, port } = readAddress('--listen', options.listen);
   if (options.metrics !== undefined) readAddress('--metrics', options.metrics);
+  if (options.metrics === options.listen && port !== 0) throw usage('--metrics and --listen need different ports');
   if (options.advertise !== undefined) checkDialled('--advertise', options.advertise);
   for (const seed of options.join ?? []) checkDialled('--join', seed);
   if (options.advertise === undefined && isUnspecified(host)) {
@@ -79,8 +80,10 @@ export function checkOptions(options: DaemonOptions): CheckedOptions {
 
 function readAddress(flag: string, text: string) {
   const address = parseAddress(text);
-  if (address === undefined) throw usage(`${flag} ${text}: must be HOST:PORT or [IPV6]:PORT`);
-  return address;
+  if (address !== undefined) return address;
+  const port = /^:?(\d+)$/.exec(text)?.[1];
+  const example = port === undefined ? '' : `, such as 127.0.0.1:${port}`;
+  throw usage(`${flag} ${text}: must be HOST:PORT or [IPV6]:PORT${example}`);
 }
 
 function checkDialled(flag: string, text: string): void {
@@ -121,7 +124,9 @@ function checkConfig(config: NodeConfig): NodeConfig {
     if (!Number.isSafeInteger(value) || value < least) throw usage(`${name} ${value}: must be ${least} or more`);
   }
   if (config.electionTicks <= config.heartbeatTicks) {
-    throw usage(`electionTicks ${config.electionTicks}: must be more than heartbeatTicks ${config.heartbeatTicks}`);
+    throw usage(
+      `--election-ticks ${config.electionTicks}: must be more than --heartbeat-ticks ${config.heartbeatTicks}`,
+    );
   }
   const { spaceReserveBytes, appendReserveBytes, proposalBytesMax } = config;
   if (proposalBytesMax > PROPOSAL_BYTES_LIMIT) {

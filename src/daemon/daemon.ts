@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
@@ -27,6 +28,8 @@ import type { TlsMaterial } from './tls-files.js';
 const answerMs = 1000;
 /** Time for connections to end after the node has stopped. */
 const shutdownMs = 2000;
+/** Limit for all waits on peers and clients together. It leaves a second for the disk before `runDaemon` exits. */
+const patienceMs = 4000;
 
 /** A running node. */
 export interface Daemon {
@@ -211,22 +214,25 @@ class RunningDaemon implements Daemon {
   async #stop(): Promise<void> {
     const { logger, store } = this;
     logger.info('stopping');
+    const deadlineMs = monotonicClock() + patienceMs;
+    const signal = AbortSignal.timeout(patienceMs);
+    const expired = once(signal, 'abort');
     this.#server.drain();
     this.credentials.stop();
     this.#announcer?.stop();
     this.#control?.endWatches();
     await this.#server.admission.untilAnswered(answerMs);
-    await this.#step('node', () => this.#node?.stop());
+    await this.#step('node', () => this.#node?.stop({ signal }));
     this.#control?.endStreams();
-    await this.#step('transport', () => this.#transport.close());
-    await this.#server.close(shutdownMs);
+    await this.#step('transport', () => Promise.race([this.#transport.close(), expired]));
+    await this.#server.close(Math.max(0, Math.min(shutdownMs, deadlineMs - monotonicClock())));
     this.#metricsServer?.close().closeAllConnections();
     await this.#step('store', () => store.close());
     await this.#step('trace', () => this.#trace?.close());
     logger.info('stopped');
   }
 
-  async #step(part: string, close: () => Promise<void> | undefined): Promise<void> {
+  async #step(part: string, close: () => Promise<unknown> | undefined): Promise<void> {
     try {
       await close();
     } catch (error) {

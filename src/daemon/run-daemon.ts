@@ -43,7 +43,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   process.once('exit', closeLostTerminals);
   // Other commands end if stdout fails.
   process.stdout.removeAllListeners('error').on('error', () => {});
-  const stop = stopRequested();
+  const stop = stopRequested(logger);
   let daemon: Daemon | undefined;
   process.on('SIGHUP', () => {
     logger.info('SIGHUP: credentials are read again');
@@ -63,7 +63,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
     process.exitCode = 1;
     throw thrown;
   } finally {
-    exitSoon();
+    exitSoon(logger);
     await daemon.stop();
     stop.release();
   }
@@ -85,8 +85,11 @@ function crash(logger: Logger, thrown: unknown): never {
   process.exit(error.exitCode);
 }
 
-function exitSoon(): void {
-  setTimeout(() => process.exit(), lingerMs).unref();
+function exitSoon(logger: Logger): void {
+  setTimeout(() => {
+    logger.warn('exiting without waiting any longer', { afterMs: lingerMs });
+    process.exit();
+  }, lingerMs).unref();
 }
 
 /** At its end Node resets the terminals of stdin, stdout and stderr, and aborts if one of them is gone. */
@@ -95,14 +98,14 @@ function closeLostTerminals(): void {
 }
 
 /** Resolves at the first signal to stop, or when a parent that watches this process closes its channel. */
-function stopRequested(): { requested: Promise<void>; release(): void } {
+function stopRequested(logger: Logger): { requested: Promise<void>; release(): void } {
   const { promise: requested, resolve: request } = deferred<void>();
   let seen = false;
   const onSignal = (signal: StopSignal) => {
     if (seen) process.exit(signalExit[signal]);
     seen = true;
     // The node may still be starting.
-    exitSoon();
+    exitSoon(logger);
     request();
   };
   process.on('SIGINT', onSignal);

@@ -1,7 +1,7 @@
 import { messageOf } from '../base/errors.js';
 import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
 import type { PeerMembers } from '../gen/raftctl/v1/member.js';
-import type { NodeApi } from './api.js';
+import type { CallOptions, NodeApi } from './api.js';
 import { requireNoActiveChange } from './changes/refusals.js';
 import type { NodeContext } from './context.js';
 import { handOver, transferLeadership } from './leadership/transfer.js';
@@ -34,12 +34,17 @@ export class RaftNode implements NodeApi {
     return this.parts.start();
   }
 
-  /** Transfers the leadership if possible, and fails waiting calls. The caller closes the store and the transport. */
-  async stop(): Promise<void> {
+  /**
+   * Transfers the leadership if possible, and fails waiting calls. The caller closes the store and the transport.
+   * @param call its signal ends the wait for a new leader
+   */
+  async stop(call?: CallOptions): Promise<void> {
     const { context, options } = this;
     if (context.stopping) return;
     if (context.isLeader && context.quorum.isReachable) {
-      await handOver(context).catch((error) => options.logger.info('stopping as leader', { reason: messageOf(error) }));
+      await handOver(context, call).catch((error) =>
+        options.logger.info('stopping as leader', { reason: messageOf(error) }),
+      );
     }
     context.halt();
   }

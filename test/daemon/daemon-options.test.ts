@@ -57,6 +57,8 @@ test('tokens need TLS except on loopback', () => {
 test.each<[RegExp, Partial<DaemonOptions>]>([
   [/--id 0/, { id: 0 }],
   [/--data-dir/, { dataDir: '' }],
+  [/such as 127.0.0.1:9400/, { metrics: ':9400' }],
+  [/need different ports/, { listen: 'localhost:1', metrics: 'localhost:1' }],
   [/--listen 7401/, { listen: '7401' }],
   [/--listen localhost:99999/, { listen: 'localhost:99999' }],
   [/--advertise localhost:0/, { advertise: 'localhost:0' }],
@@ -64,7 +66,7 @@ test.each<[RegExp, Partial<DaemonOptions>]>([
   [/every address of this machine/, { listen: '0.0.0.0:1', insecure: true }],
   [/tickMs 0/, { config: { tickMs: 0 } }],
   [/--proposal-size-max of 4194304 bytes: must not be more than/, { config: { proposalBytesMax: 4 * 1024 ** 2 } }],
-  [/electionTicks 2: must be more than heartbeatTicks 2/, { config: { electionTicks: 2, heartbeatTicks: 2 } }],
+  [/--election-ticks 2: must be more than --heartbeat-ticks 2/, { config: { electionTicks: 2, heartbeatTicks: 2 } }],
 ])('is refused: %s', (sentence, options) => {
   expect(refusal(options)).toMatchObject({ code: 'E_USAGE', message: expect.stringMatching(sentence) });
 });

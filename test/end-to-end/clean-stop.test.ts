@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { KvValue } from './documents.js';
 import { ProcessCluster } from './process-cluster.js';
 
@@ -21,4 +21,14 @@ test.each(['SIGTERM', 'SIGINT'] as const)(
 
 test('a node prints one line on stdout, once it serves', () => {
   expect(cluster.node(1).stdout).toBe(`node 1 listening on ${cluster.address(1)}\n`);
+});
+
+test('a leader whose peers hang still closes its store before it exits', async () => {
+  const three = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+  onTestFinished(() => three.close());
+  await three.succeed(['wait', 'healthy', '--timeout', '30s']);
+  await three.succeed(['leader', 'transfer', '1']);
+  for (const id of [2, 3]) three.node(id).freeze();
+  expect(await three.node(1).stop()).toEqual({ exitCode: 0, signal: null });
+  await expect.poll(() => three.node(1).stderr).toContain('stopped node=1');
 });
