@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { roleNames } from '../../src/cli/command/wire-names.js';
 import { formatDuration } from '../../src/cli/terminal/units.js';
+import { roleNames } from '../../src/client/wire-names.js';
 
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service';

@@ -76,6 +76,14 @@ export function hostOf(address: string): string {
   return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }
 
+/**
+ * The TLS server name to send through grpc-js, which always sends one. RFC 6066 §3 forbids an IP address there, so a
+ * reserved name stands in for it. The caller must check the certificate against the real host.
+ */
+export function serverNameFor(host: string): string {
+  return /^[\d.]+$|:/.test(host) ? 'ip-address.invalid' : host;
+}
+
 /** The unit that limits apply to: an IPv4 address, or an IPv6 /64 network, which one caller usually owns entirely. */
 export function networkOf(ip: string): string {
   const [, mapped] = /^::ffff:([\d.]+)$/i.exec(ip) ?? [];

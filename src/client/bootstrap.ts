@@ -20,9 +20,10 @@ export interface BootstrapNode {
 
 /** The cluster to create. */
 export interface BootstrapPlan {
+  /** The name of the cluster. */
   readonly name: string;
   readonly voters: readonly BootstrapNode[];
-  readonly learners: readonly BootstrapNode[];
+  readonly learners?: readonly BootstrapNode[];
   /** 32 hex digits. Default: the id that the nodes already have, or that of their certificates, or else a random one. */
   readonly clusterId?: string;
 }
@@ -52,7 +53,8 @@ const redialMs = 100;
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
   const dialDeadline = () => context.dialDeadline(deadlineMs);
-  const planned = [...plan.voters, ...plan.learners];
+  const { voters, learners = [] } = plan;
+  const planned = [...voters, ...learners];
   const nodes = planned.map(({ id, address, name }) => ({
     id,
     address: normalizeAddress(address),
@@ -67,8 +69,8 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     clusterId: plan.clusterId ?? existingClusterId(probed) ?? (await newClusterId(context, nodes, dialDeadline())),
     name: plan.name,
     members: probed.map(({ status, ...node }) => ({ ...node, addedIndex: bootstrapIndex, instance: status.instance })),
-    voters: plan.voters.map(({ id }) => id),
-    learners: plan.learners.map(({ id }) => id),
+    voters: voters.map(({ id }) => id),
+    learners: learners.map(({ id }) => id),
   };
   const prepared = await onEach(nodes, 'no', ({ id, address }) =>
     context.connect(address).unary(Cluster.prepareBootstrap, { spec, nodeId: id }, dialDeadline()),
@@ -77,6 +79,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   // A late node must start from exactly the same bytes as the others did.
   const agreed = prepared.find(({ existing }) => existing !== undefined)?.existing ?? spec;
   refuseLateVoters(probed, agreed);
+  context.signal?.throwIfAborted();
   const results = await onEach(nodes, 'yes', ({ id, address }) =>
     context.connect(address).unary(Cluster.bootstrap, { spec: agreed, nodeId: id }, deadlineMs),
   );
@@ -122,7 +125,7 @@ async function statusOnceStarted(context: ClientContext, address: string, deadli
     } catch (thrown) {
       const mayBeStarting = thrown instanceof RaftctlError && isUnconnected(thrown);
       if (!mayBeStarting || performance.now() + redialMs > giveUpMs) throw thrown;
-      await pause(redialMs);
+      await pause(redialMs, undefined, { signal: context.signal });
     }
   }
 }

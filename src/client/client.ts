@@ -29,7 +29,7 @@ export interface LeaderSight {
 
 /** Creates a client, which connects on its first call. @throws RaftctlError E_USAGE for missing or bad endpoints */
 export function createClient(options: ClientOptions): Client {
-  return new Client(options);
+  return new Client(new ClientContext(toSettings(options)));
 }
 
 /**
@@ -42,8 +42,8 @@ export class Client {
   readonly changes: ChangesClient;
   readonly #context: ClientContext;
 
-  constructor(options: ClientOptions) {
-    this.#context = new ClientContext(toSettings(options));
+  constructor(context: ClientContext) {
+    this.#context = context;
     this.kv = new KvClient(this.#context);
     this.register = new RegisterClient(this.#context);
     this.changes = new ChangesClient(this.#context);
@@ -215,7 +215,11 @@ export class Client {
   ): Promise<AsyncGenerator<snapshot.SaveSnapshotResponse>> {
     const method = snapshot.SnapshotServiceService.saveSnapshot;
     const source = id ?? (stale ? undefined : (await this.leader()).leader.id);
-    return callAny(this.#context, async (node) => node.serverStream(method, { stale, reason }, Infinity), source);
+    return callAny(
+      this.#context,
+      async (node, _, signal) => node.serverStream(method, { stale, reason }, Infinity, signal),
+      source,
+    );
   }
 
   /** The snapshots that one node stores. */

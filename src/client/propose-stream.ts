@@ -43,11 +43,14 @@ export async function* proposeStream(
   const filled = batch.fill(items);
   // An error of the input is thrown below, after the outcomes of the earlier items.
   filled.catch(() => {});
+  const close = () => batch.close();
+  context.signal?.addEventListener('abort', close);
   try {
     while (!batch.finished) yield* await callLeader(context, (node, deadlineMs) => batch.poll(node, deadlineMs), write);
     await filled;
   } finally {
-    batch.close();
+    context.signal?.removeEventListener('abort', close);
+    close();
   }
 }
 
@@ -82,7 +85,7 @@ class Batch {
   constructor(private readonly sessions: Sessions) {}
 
   get finished(): boolean {
-    return this.#isExhausted && this.#waiting.size === 0;
+    return this.#isClosed || (this.#isExhausted && this.#waiting.size === 0);
   }
 
   /** Reads the input as the window allows. Proposals from one turn of the event loop are sent together. */
@@ -106,6 +109,7 @@ class Batch {
   async poll(node: Connection, deadlineMs: number): Promise<readonly BatchOutcome[]> {
     try {
       for (;;) {
+        if (this.#isClosed) return [];
         if (this.#stream?.refusal) throw this.#stream.refusal;
         const stream = this.#stream?.node === node ? this.#stream : this.#open(node);
         if (stream.responses.length === 0 && stream.failure) throw stream.failure;
@@ -122,10 +126,14 @@ class Batch {
   }
 
   close(): void {
+    if (this.#isClosed) return;
     this.#isClosed = true;
     this.#capacity.resolve();
     if (this.#waiting.size > 0) this.#abandon();
     else this.#stream?.call.end();
+    // Abandoned proposals must not keep the cluster from discarding later results.
+    for (let position = this.#answered; position < this.#taken; position++) this.#complete(position, false);
+    this.#onActivity();
   }
 
   get #hasCapacity(): boolean {

@@ -10,7 +10,7 @@ import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, StateMachine } from '../node/ports.js';
 import { RaftNode } from '../node/raft-node.js';
 import { openStore } from '../storage/index.js';
-import { channelCredentials, GrpcTransport } from '../transport/index.js';
+import { GrpcTransport } from '../transport/index.js';
 import { GrpcServer } from './connections/grpc-server.js';
 import { listenOn } from './connections/listener.js';
 import { Credentials } from './credentials.js';
@@ -123,7 +123,7 @@ class RunningDaemon implements Daemon {
     // No `await` until the services are registered, so that no call arrives before them.
     const node = this.#makeNode(advertise ?? this.address, stateMachine);
     const forward = (leader: string, event: HistoryEvent) =>
-      forwardAudit(leader, event, this.store.identity.instance, this.#channelCredentials());
+      forwardAudit(leader, event, this.store.identity.instance, peerTls(this.credentials.tls));
     const trail = new AuditTrail({ node, logger, wallClock: Date.now, forward });
     this.#transport.addTo(dispatcher);
     const diagnostics = () => ({ settings: describeSettings(this.options), logLines: logger.lines() });
@@ -151,10 +151,6 @@ class RunningDaemon implements Daemon {
 
   reloadCredentials(): Promise<void> {
     return this.credentials.reload();
-  }
-
-  #channelCredentials() {
-    return channelCredentials(peerTls(this.credentials.tls));
   }
 
   #makeNode(address: string, stateMachine: StateMachine): RaftNode {
@@ -204,7 +200,7 @@ class RunningDaemon implements Daemon {
       }),
       seeds: join,
       onMembers: (told) => this.#node?.hearMembers(told),
-      credentials: () => this.#channelCredentials(),
+      tls: () => peerTls(this.credentials.tls),
       logger: this.logger,
     });
     this.#announcer.start();

@@ -1,5 +1,5 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { type ChannelCredentials, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { Metadata, type ServiceError } from '@grpc/grpc-js';
 import { identityIn } from '../base/certificate-identity.js';
 import type { Logger } from '../base/logger.js';
 import { errorDetailKey, instanceKey } from '../control/index.js';
@@ -11,14 +11,14 @@ import {
   MemberServiceClient,
   type PeerMembers,
 } from '../gen/raftctl/v1/member.js';
-import { nodeChannelOptions, type PeerTls } from '../transport/index.js';
+import { channelTo, type PeerTls } from '../transport/index.js';
 import type { TlsMaterial } from './tls-files.js';
 
 interface AnnouncerOptions {
   readonly announcement: () => AnnounceRequest;
   /** HOST:PORT of some nodes of the cluster. */
   readonly seeds: readonly string[];
-  readonly credentials: () => ChannelCredentials;
+  readonly tls: () => PeerTls | undefined;
   /** Called with the member list of each response. */
   readonly onMembers: (told: PeerMembers) => void;
   readonly logger: Logger;
@@ -79,7 +79,7 @@ export class Announcer {
 
   #ask(address: string): Promise<AnnounceResponse | ServiceError> {
     const deadline = Date.now() + announceTimeoutMs;
-    const client = new MemberServiceClient(address, this.options.credentials(), nodeChannelOptions);
+    const client = new MemberServiceClient(...channelTo(address, this.options.tls()));
     this.#client = client;
     return new Promise((resolve) => {
       client.announce(this.options.announcement(), new Metadata(), { deadline }, (error, response) => {
@@ -137,9 +137,9 @@ export function forwardAudit(
   address: string,
   event: HistoryEvent,
   instance: string,
-  credentials: ChannelCredentials,
+  tls: PeerTls | undefined,
 ): Promise<void> {
-  const client = new HistoryServiceClient(address, credentials, nodeChannelOptions);
+  const client = new HistoryServiceClient(...channelTo(address, tls));
   const metadata = new Metadata();
   metadata.set(instanceKey, instance);
   return new Promise<void>((resolve, reject) => {

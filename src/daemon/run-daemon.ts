@@ -32,8 +32,6 @@ const lingerMs = 5000;
 export async function runDaemon(options: DaemonOptions): Promise<void> {
   // All files are private, including those that libraries create.
   process.umask(0o077);
-  // Node warns of TLS to an IP address, which the operator cannot change.
-  process.noDeprecation = true;
   process.on('unhandledRejection', onUnhandledRejection);
   const { id, logLevel = 'info', logFormat = 'human' } = options;
   const logger = stderrLogger({ level: logLevel, format: logFormat, base: { node: id } });

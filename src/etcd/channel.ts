@@ -1,8 +1,8 @@
-import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { Client, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { normalizeAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
-import { channelOptions, codecOf, type Method } from '../client/routing/connection.js';
+import { channelOptions, codecOf, type Method, plainText, tlsSecurity } from '../client/routing/connection.js';
 import { MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import { fromEtcdStatus, isFromEtcd, orError } from './errors.js';
 
@@ -33,17 +33,16 @@ export class Channel {
     readonly url: string,
     { tls, skipVerify }: EtcdOptions,
   ) {
-    const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
+    const address = normalizeAddress(url);
     const security = url.startsWith('https:')
-      ? credentials.createSsl(ca, key, cert, { rejectUnauthorized: !skipVerify })
-      : credentials.createInsecure();
-    const name = tls?.serverName;
-    this.#client = new Client(normalizeAddress(url), security, {
+      ? tlsSecurity(address, tls, { rejectUnauthorized: !skipVerify })
+      : plainText;
+    this.#client = new Client(address, security.credentials, {
       ...channelOptions,
       // etcd disconnects a client that pings more often than every 5 s.
       'grpc.keepalive_time_ms': 10_000,
       'grpc.keepalive_timeout_ms': 20_000,
-      ...(name === undefined ? {} : { 'grpc.ssl_target_name_override': name, 'grpc.default_authority': name }),
+      ...security.options,
     });
   }
 

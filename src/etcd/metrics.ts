@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getSecure } from 'node:https';
-import { TLSSocket } from 'node:tls';
+import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
+import { serverNameFor } from '../base/address.js';
 import { standInFor } from '../base/wide-ids.js';
 import type { EtcdOptions } from './channel.js';
 
@@ -18,7 +19,15 @@ export async function fetchMetrics(
   { tls, skipVerify, dialTimeoutMs }: EtcdOptions,
 ): Promise<Metrics | undefined> {
   const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => pem && Buffer.from(pem));
-  const security = { ca, key, cert, servername: tls?.serverName, rejectUnauthorized: !skipVerify };
+  const name = tls?.serverName;
+  const security = {
+    ca,
+    key,
+    cert,
+    servername: name && serverNameFor(name),
+    checkServerIdentity: (host: string, certificate: PeerCertificate) => checkServerIdentity(name || host, certificate),
+    rejectUnauthorized: !skipVerify,
+  };
   const get = url.startsWith('https:') ? getSecure : getPlain;
   try {
     const request = get(`${url}/metrics`, { ...security, agent: false, signal: AbortSignal.timeout(dialTimeoutMs) });

@@ -90,7 +90,7 @@ export function toView(
     etcd: {
       alarms: alarmsOf(members),
       endpoints,
-      clientCertificateEndsMs: tls?.cert && Date.parse(new X509Certificate(tls.cert).validTo),
+      clientCertificateEndsMs: tls?.cert ? Date.parse(new X509Certificate(tls.cert).validTo) : undefined,
     },
   };
 }

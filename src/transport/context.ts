@@ -1,5 +1,6 @@
 import type { PeerCertificate } from 'node:tls';
 import { ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
+import { hostOf, serverNameFor } from '../base/address.js';
 import type { Logger } from '../base/logger.js';
 import type { QuietLog } from '../base/quiet-log.js';
 import type { Random } from '../base/random.js';
@@ -47,11 +48,14 @@ export interface PeerTls {
   readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
 }
 
-/** Nodes connect to each other directly, even if the environment names an HTTP proxy. */
-export const nodeChannelOptions: ChannelOptions = { 'grpc.enable_http_proxy': 0 };
-
-/** Converts the credentials for a grpc-js client. */
-export function channelCredentials(tls: PeerTls | undefined): ChannelCredentials {
-  if (tls === undefined) return ChannelCredentials.createInsecure();
-  return ChannelCredentials.createSsl(tls.ca, tls.key, tls.cert, { checkServerIdentity: tls.checkServerIdentity });
+/** The arguments of a grpc-js client that calls another node. */
+export function channelTo(address: string, tls: PeerTls | undefined): [string, ChannelCredentials, ChannelOptions] {
+  // Nodes connect to each other directly, even if the environment names an HTTP proxy.
+  const direct = { 'grpc.enable_http_proxy': 0 };
+  if (tls === undefined) return [address, ChannelCredentials.createInsecure(), direct];
+  const host = hostOf(address);
+  const credentials = ChannelCredentials.createSsl(tls.ca, tls.key, tls.cert, {
+    checkServerIdentity: (_, certificate) => tls.checkServerIdentity(host, certificate),
+  });
+  return [address, credentials, { ...direct, 'grpc.ssl_target_name_override': serverNameFor(host) }];
 }

@@ -11,7 +11,7 @@
  * Start at `peer-link.ts`, the state machine for one peer. `transport-config.ts` has the limits and timeouts.
  */
 
-export { channelCredentials, nodeChannelOptions, type PeerTls } from './context.js';
+export { channelTo, type PeerTls } from './context.js';
 export { GrpcTransport } from './grpc-transport.js';
 export {
   defaultTransportConfig,

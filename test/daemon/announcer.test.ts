@@ -1,4 +1,3 @@
-import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import type { LogFields, Logger } from '../../src/base/logger.js';
@@ -50,7 +49,7 @@ function announceTo(...seeds: string[]): void {
   announcer = new Announcer({
     announcement: () => announcement,
     seeds,
-    credentials: () => ChannelCredentials.createInsecure(),
+    tls: () => undefined,
     onMembers: (members) => void told.push(members),
     logger: log,
     joinIntervalMs: 5,
@@ -113,6 +112,6 @@ test('nodes talk directly to each other, whatever HTTP proxy the environment nam
   expect(log.lines[0]).toEqual({ message: 'is a member of the cluster', fields: { by: address } });
 
   const audit = { identity: 'ops', target: 'node 4' };
-  await forwardAudit(address, HistoryEvent.fromPartial({ audit }), 'a'.repeat(32), ChannelCredentials.createInsecure());
+  await forwardAudit(address, HistoryEvent.fromPartial({ audit }), 'a'.repeat(32), undefined);
   expect(recorded).toMatchObject([{ audit }]);
 });

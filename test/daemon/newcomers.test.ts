@@ -5,7 +5,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CertificateIdentity } from '../../src/base/certificate-identity.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
-import { forwardAudit } from '../../src/daemon/peers.js';
+import { forwardAudit, peerTls } from '../../src/daemon/peers.js';
+import { readTlsFiles } from '../../src/daemon/tls-files.js';
 import { type ConfState, MessageType } from '../../src/gen/raft/v1/raft.js';
 import {
   EventType,
@@ -197,8 +198,10 @@ test('an audit record needs the certificate and the data directory of a member, 
     20_000,
   );
   const forged = HistoryEvent.fromPartial({ node: 7, cause: 'forged', audit: { identity: 'admin' } });
-  const send = (nodeId: number, claimed: string) =>
-    forwardAudit(leader.address, forged, claimed, nodeCredentials(nodeId));
+  const send = async (nodeId: number, claimed: string) => {
+    const files = authority.issueNode(join(running.folder, 'sender'), nodeId);
+    return forwardAudit(leader.address, forged, claimed, peerTls(await readTlsFiles(files, nodeId)));
+  };
   await expect(send(9, instance)).rejects.toThrow('node 9 is not a member');
   await expect(send(1, 'a'.repeat(32))).rejects.toThrow('node 1 has another data directory');
   await send(1, instance);

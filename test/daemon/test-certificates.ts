@@ -22,11 +22,11 @@ export class TestAuthority {
     return this.#authority.cert;
   }
 
-  certify(identity: CertificateIdentity | undefined, validDays = 1): CertifiedKey {
+  certify(identity: CertificateIdentity | undefined, validDays = 1, hosts = ['localhost', '127.0.0.1']): CertifiedKey {
     return this.#authority.issue({
       name: 'test',
       identity,
-      hosts: identity?.kind === 'client' ? [] : ['localhost', '127.0.0.1'],
+      hosts: identity?.kind === 'client' ? [] : hosts,
       notBefore: new Date(this.#now - dayMs),
       notAfter: new Date(this.#now + validDays * dayMs),
     });

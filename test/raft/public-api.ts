@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { checkout } from '../tidy/source-tree.js';
@@ -12,9 +13,10 @@ export interface PublicApi {
   readonly untyped: readonly string[];
 }
 
-/** Reads the exports of each folder's `index.ts`. They share one program, because creating it is slow. */
+/** Reads the exports of each entry of the package. They share one program, because creating it is slow. */
 export function publicApis<Room extends string>(rooms: readonly Room[]): Record<Room, PublicApi> {
-  const files = rooms.map((room) => join(checkout, 'src', room, 'index.ts'));
+  const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+  const files = rooms.map((room) => join(checkout, exports[`./${room}`].types.replace(/dist\/(.*)\.d/, '$1')));
   return apisOf(files, rooms, compilerOptions());
 }
 

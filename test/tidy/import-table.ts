@@ -219,6 +219,7 @@ export const areas: readonly Area[] = [
   { path: 'bench', areas: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
   { path: 'test', areas: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
   // Examples import the package by its name, as users do.
+  { path: 'docs/examples/client', areas: {}, packages: ['raftctl'], forbiddenGlobals: [] },
   { path: 'docs/examples', areas: {}, packages: ['raftctl'], forbiddenGlobals: [...timeAndChance, ...outside] },
 ];
 

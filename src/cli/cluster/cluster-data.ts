@@ -1,5 +1,5 @@
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
-import { phaseNames, progressNames, roleNames, spaceNames } from '../command/wire-names.js';
+import { phaseNames, progressNames, roleNames, spaceNames } from '../../client/wire-names.js';
 import { isActive, type SetName, setOf, toConfigData, toQuorumData } from './configuration.js';
 
 /** The cluster as `status --json` prints it. Most other output is made from it. Unknown values are null. */

@@ -70,7 +70,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     if (this.#connectionFlags.node !== undefined && this.#name !== 'snapshot save')
       throw notForEtcd(`${this.#name} --node`, 'to ask one member: -e URL --no-discover');
     if (this.verbose) this.#explain(cluster);
-    const { EtcdCluster } = await loadEtcd();
+    const { EtcdCluster } = await import('../../etcd/index.js');
     const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
     this.#etcd = new EtcdCluster({ ...(await toEtcdOptions(this.#connectionFlags, cluster, warn)), ...options });
     this.recovery = this.#etcd.recovery;
@@ -82,7 +82,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   async #detectEtcd(): Promise<boolean> {
     const cluster = this.#cluster;
     if (cluster === undefined || cluster.kind !== undefined) return false;
-    const { isEtcd } = await loadEtcd();
+    const { isEtcd } = await import('../../etcd/index.js');
     if (!(await isEtcd(await toEtcdOptions(this.#connectionFlags, cluster, () => {})))) return false;
     this.#cluster = { ...cluster, kind: 'etcd' };
     this.#client = undefined;
@@ -275,15 +275,7 @@ function reportUnanswered({ unanswered }: Client, suggest: (hint: string) => str
 /** Creates a client. gRPC is loaded here, so that commands without a connection start faster. */
 export async function openClient(options: ClientOptions): Promise<Client> {
   const { createClient } = await import('../../client/index.js');
-  // Node warns about TLS to an IP address. The user can do nothing about that.
-  process.noDeprecation = true;
   return createClient(options);
-}
-
-function loadEtcd() {
-  // See `openClient`.
-  process.noDeprecation = true;
-  return import('../../etcd/index.js');
 }
 
 /** Whether a call to etcd would fail like this. The two kinds of cluster choose TLS and check keys differently. */

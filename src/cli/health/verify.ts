@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
+import { hashPhaseNames } from '../../client/wire-names.js';
 import type { Adapter, StateHash } from '../command/adapter.js';
-import { hashPhaseNames } from '../command/wire-names.js';
 import { assess } from '../findings/assess.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { formatBytes, orUnknown } from '../terminal/units.js';

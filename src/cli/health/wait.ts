@@ -1,11 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
+import { phaseNames, resultNames } from '../../client/wire-names.js';
 import type { NodeData } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Adapter } from '../command/adapter.js';
 import { parseId } from '../command/flag-values.js';
 import { isNodeName, resolveNode } from '../command/node-names.js';
-import { phaseNames, resultNames } from '../command/wire-names.js';
 import { type Assessment, assess, degrades } from '../findings/assess.js';
 import { escapeControl } from '../terminal/style.js';
 import { formatDuration } from '../terminal/units.js';

@@ -7,9 +7,9 @@ import type {
   ListMembersResponse,
   Member,
 } from '../../client/index.js';
+import { checkNames } from '../../client/wire-names.js';
 import type { Output } from '../command/base-command.js';
 import { connectionFlags, outputFlags } from '../command/flags.js';
-import { checkNames } from '../command/wire-names.js';
 import { canAsk, confirm } from '../terminal/confirm.js';
 import {
   type ChangeData,

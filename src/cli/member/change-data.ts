@@ -7,8 +7,8 @@ import type {
   ConfState,
   GetChangeResponse,
 } from '../../client/index.js';
+import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../../client/wire-names.js';
 import { nodeName } from '../../membership/words.js';
-import { checkNames, phaseNames, promoteWhenNames, resultNames } from '../command/wire-names.js';
 import { isoTime } from '../terminal/units.js';
 
 /** `data` of the commands that plan or run a change. */

@@ -1,5 +1,5 @@
 import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../client/index.js';
-import { checkNames, phaseNames } from '../command/wire-names.js';
+import { checkNames, phaseNames } from '../../client/wire-names.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, fitSentence } from '../terminal/table.js';
 import { formatBytes, formatDuration, formatIds } from '../terminal/units.js';

@@ -1,5 +1,5 @@
 import type { ChangeMembersRequest, ChangeMembersResponse, ChangePlan } from '../../client/index.js';
-import { phaseNames } from '../command/wire-names.js';
+import { phaseNames } from '../../client/wire-names.js';
 import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
 import { isUtf8 } from '../terminal/style.js';
 import { hasEnded, toCatchUpData } from './change-data.js';

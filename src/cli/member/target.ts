@@ -1,10 +1,10 @@
 import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
+import { phaseNames, resultNames } from '../../client/wire-names.js';
 import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, memberAddressFlag } from '../command/flags.js';
-import { phaseNames, resultNames } from '../command/wire-names.js';
 import { type SetsData, toSets } from './change-data.js';
 import type { ChangeTarget, spareFlag } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';

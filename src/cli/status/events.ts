@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { EventType, HistoryEvent } from '../../client/index.js';
+import { eventTypeNames } from '../../client/wire-names.js';
 import { isoTime } from '../cluster/cluster-data.js';
 import { toConfigData } from '../cluster/configuration.js';
 import { closest } from '../command/errors.js';
 import { flagType } from '../command/flags.js';
-import { eventTypeNames } from '../command/wire-names.js';
 import { escapeControl } from '../terminal/style.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
 
@@ -73,7 +73,7 @@ const synonyms: Readonly<Record<string, string>> = { call: 'audit', election: 'l
 
 /** Parses a comma-separated list of types. @throws RaftctlError E_USAGE for an unknown type */
 export function parseEventTypes(text: string): EventType[] {
-  const names = Object.values(eventTypeNames);
+  const names = Object.values<string>(eventTypeNames);
   return text.split(',').map((word) => {
     const type = names.indexOf(synonyms[word] ?? word);
     if (type > 0) return type as EventType;

@@ -1,6 +1,6 @@
 import type { Client, ListEntriesResponse } from '../../client/index.js';
+import { entryTypeNames } from '../../client/wire-names.js';
 import { toLogData } from '../cluster/cluster-data.js';
-import { entryTypeNames } from '../command/wire-names.js';
 import { encodeBytes } from '../kv/payload.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { formatBytes } from '../terminal/units.js';

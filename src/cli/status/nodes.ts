@@ -1,11 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
 import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
 import type { Client, ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
+import { roleNames } from '../../client/wire-names.js';
 import { type NodeData, toLoadData, toLogData, toStatusData } from '../cluster/cluster-data.js';
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
 import { closest } from '../command/errors.js';
-import { roleNames } from '../command/wire-names.js';
 import { factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatBytes, formatDuration, formatOffset, formatShare, orUnknown } from '../terminal/units.js';

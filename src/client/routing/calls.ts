@@ -8,7 +8,7 @@ import { explainAbsence, isUnconnected, unreachableLeader } from './no-leader.js
 import { isAnswer, lookForLeader, namedLeader, newestFirst, type Probe, requireOneCluster, survey } from './survey.js';
 
 /** One attempt of a call, on one node. */
-export type Attempt<Result> = (node: Connection, deadlineMs: number) => Promise<Result>;
+export type Attempt<Result> = (node: Connection, deadlineMs: number, signal?: AbortSignal) => Promise<Result>;
 
 /** Describes a call that changes the cluster. A call without it is a read. */
 export interface Write {
@@ -29,7 +29,7 @@ const backOffMinMs = 50;
 const backOffMaxMs = 800;
 
 export function unary<Request, Response>(method: Method<Request, Response>, request: Request): Attempt<Response> {
-  return (node, deadlineMs) => node.unary(method, request, deadlineMs);
+  return (node, deadlineMs, signal) => node.unary(method, request, deadlineMs, signal);
 }
 
 /** Calls the leader. Follows leader hints and waits for elections. Gives up early if no quorum is reachable. */
@@ -90,6 +90,7 @@ class Call<Result> implements UnansweredChange {
         directory.leader = leader;
         return result;
       } catch (thrown) {
+        this.context.signal?.throwIfAborted();
         directory.leader = undefined;
         if (!(thrown instanceof RaftctlError)) throw thrown;
         // Other nodes have just named this leader, so the fault lies between it and this client.
@@ -135,6 +136,7 @@ class Call<Result> implements UnansweredChange {
       try {
         return await round();
       } catch (thrown) {
+        context.signal?.throwIfAborted();
         if (!(thrown instanceof RaftctlError)) throw thrown;
         const nowMs = performance.now();
         // If the deadline only interrupted this round, the previous round has the real cause.
@@ -169,9 +171,10 @@ class Call<Result> implements UnansweredChange {
     if (write) await requireOneCluster(context, this.#deadlineMs);
     const connection = context.connect(address);
     await connection.settle(context.dialDeadline(this.#deadlineMs));
+    context.signal?.throwIfAborted();
     if (write) context.unanswered.add(this);
     try {
-      return await this.attempt(connection, this.#deadlineMs);
+      return await this.attempt(connection, this.#deadlineMs, context.signal);
     } catch (thrown) {
       if (write && thrown instanceof RaftctlError && thrown.changed === 'unknown') this.#lostAt = address;
       if (this.#lostAt === undefined) context.unanswered.delete(this);
@@ -222,7 +225,7 @@ export function backOff(context: ClientContext, attempt: number, deadlineMs = In
   return pause(context, backOffMinMs * 2 ** attempt, deadlineMs);
 }
 
-function pause({ settings }: ClientContext, longestMs: number, deadlineMs: number): Promise<void> {
+function pause({ settings, signal }: ClientContext, longestMs: number, deadlineMs: number): Promise<void> {
   const jitteredMs = (Math.min(backOffMaxMs, longestMs) * (1 + settings.random())) / 2;
-  return sleep(Math.max(0, Math.min(jitteredMs, deadlineMs - performance.now())));
+  return sleep(Math.max(0, Math.min(jitteredMs, deadlineMs - performance.now())), undefined, { signal });
 }

@@ -1,13 +1,19 @@
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import type { ChannelCredentials, ChannelOptions, ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
+import type {
+  ChannelCredentials,
+  ChannelOptions,
+  ClientDuplexStream,
+  ClientUnaryCall,
+  ServiceError,
+} from '@grpc/grpc-js';
 import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
-import { isLocalAddress, parseAddress } from '../../base/address.js';
+import { isLocalAddress, parseAddress, serverNameFor } from '../../base/address.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import { originKeys } from '../../base/permissions.js';
 import type { Directory } from './directory.js';
-import type { Settings } from './options.js';
+import type { Settings, TlsOptions } from './options.js';
 import { fromStatus, timeoutError, tokenWithheld } from './status-error.js';
 
 /** A gRPC method, as the generated code defines it. */
@@ -49,6 +55,8 @@ export class Connection {
   #freshMs = performance.now();
   readonly #secured: boolean;
   readonly #metadata = new Metadata();
+  /** The unary calls in flight. grpc-js lets them continue after the channel is closed. */
+  readonly #calls = new Set<ClientUnaryCall>();
 
   constructor(
     readonly address: string,
@@ -65,13 +73,13 @@ export class Connection {
       this.#metadata.set(originKeys.user, Buffer.from(origin.user));
       this.#metadata.set(originKeys.command, Buffer.from(origin.command));
     }
-    const security = this.#secured ? tlsCredentials(address, settings, directory) : credentials.createInsecure();
-    const name = tls?.serverName;
+    const check = token === undefined ? undefined : tokenReceiverCheck(address, directory);
+    const security = this.#secured ? tlsSecurity(address, tls, { check }) : plainText;
     this.#dial = () =>
-      new Client(address, security, {
+      new Client(address, security.credentials, {
         ...channelOptions,
         ...(settings.shareConnections ? {} : { 'grpc.use_local_subchannel_pool': 1 }),
-        ...(name === undefined ? {} : { 'grpc.ssl_target_name_override': name, 'grpc.default_authority': name }),
+        ...security.options,
       });
     this.#client = this.#dial();
     const host = parseAddress(address)?.host;
@@ -124,11 +132,13 @@ export class Connection {
         this.#metadata,
         options,
         (error, response) => {
+          this.#calls.delete(call);
           signal?.removeEventListener('abort', cancel);
           if (error !== null) reject(this.failure(error, method.path));
           else resolve(response as Response);
         },
       );
+      this.#calls.add(call);
       const cancel = () => call.cancel();
       signal?.addEventListener('abort', cancel, { once: true });
       if (signal?.aborted) cancel();
@@ -142,6 +152,7 @@ export class Connection {
     deadlineMs: number,
     signal?: AbortSignal,
   ): AsyncGenerator<Response> {
+    if (signal?.aborted) return;
     const options = { deadline: toWallClock(deadlineMs) };
     const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
     const cancel = () => call.cancel();
@@ -166,6 +177,7 @@ export class Connection {
   }
 
   close(): void {
+    for (const call of this.#calls) call.cancel();
     this.#client.close();
   }
 }
@@ -180,20 +192,46 @@ function toWallClock(deadlineMs: number): number {
   return deadlineMs === Infinity ? Infinity : Date.now() + Math.min(deadlineMs - performance.now(), timeoutMaxMs);
 }
 
+/** The credentials of a channel, and the options that go with them. */
+interface Security {
+  readonly credentials: ChannelCredentials;
+  readonly options: ChannelOptions;
+}
+
+type CertificateCheck = (certificate: PeerCertificate) => Error | undefined;
+
+export const plainText: Security = { credentials: credentials.createInsecure(), options: {} };
+
+/** The server's certificate must name `tls.serverName`, or else the dialled host. It must also pass `check`. */
+export function tlsSecurity(
+  address: string,
+  tls: TlsOptions | undefined,
+  { check, ...verify }: { check?: CertificateCheck | undefined; rejectUnauthorized?: boolean },
+): Security {
+  const name = tls?.serverName || (parseAddress(address)?.host ?? 'localhost');
+  const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
+  return {
+    credentials: credentials.createSsl(ca, key, cert, {
+      ...verify,
+      checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) ?? check?.(certificate),
+    }),
+    options: {
+      'grpc.ssl_target_name_override': serverNameFor(name),
+      ...(tls?.serverName ? { 'grpc.default_authority': name } : {}),
+    },
+  };
+}
+
 /**
  * A token is sent only to a server whose certificate names the expected node. The same authority also certifies
  * clients, removed nodes and other clusters, and any of them could listen at the address.
  */
-function tlsCredentials(address: string, { tls, token }: Settings, directory: Directory): ChannelCredentials {
-  const checkNode = (host: string, certificate: PeerCertificate) => {
-    const mismatch = checkServerIdentity(host, certificate);
-    if (mismatch !== undefined) return mismatch;
+function tokenReceiverCheck(address: string, directory: Directory): CertificateCheck {
+  return (certificate) => {
     const holder = identityIn(certificate.subjectaltname);
     const reason = holder?.kind === 'node' ? directory.objectionTo(address, holder) : 'its certificate names no node';
     return reason === undefined ? undefined : new Error(`${tokenWithheld} ${reason}`);
   };
-  const [ca, key, cert] = [tls?.ca, tls?.key, tls?.cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
-  return credentials.createSsl(ca, key, cert, token === undefined ? undefined : { checkServerIdentity: checkNode });
 }
 
 /** Even a local address needs `insecure`: another user could listen on the port of a stopped node. */

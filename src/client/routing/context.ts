@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { RaftctlError } from '../../base/errors.js';
 import { Connection } from './connection.js';
 import { Directory } from './directory.js';
 import type { Settings } from './options.js';
@@ -10,22 +11,38 @@ export interface UnansweredChange {
   readonly hint: string | undefined;
 }
 
-/** The state that all calls of one client share. */
+/** The state that all calls of one client share, with the timeout and the signal of some of them. */
 export class ClientContext {
+  /** The context of the whole client. */
+  readonly root: ClientContext;
   readonly directory: Directory;
   readonly sessions: Sessions;
-  readonly unanswered = new Set<UnansweredChange>();
-  /** Whether all endpoints are known to belong to one cluster. */
+  readonly unanswered: Set<UnansweredChange>;
+  /** Whether all endpoints are known to belong to one cluster. Set only on the root. */
   isOneCluster = false;
-  readonly #connections = new Map<string, Connection>();
+  #isClosed = false;
+  readonly #connections: Map<string, Connection>;
 
-  constructor(readonly settings: Settings) {
-    this.directory = new Directory(settings);
-    this.sessions = new Sessions(settings.clientId ?? randomUUID());
+  constructor(
+    readonly settings: Settings,
+    readonly signal?: AbortSignal,
+    root?: ClientContext,
+  ) {
+    this.root = root ?? this;
+    this.directory = root?.directory ?? new Directory(settings);
+    this.sessions = root?.sessions ?? new Sessions(settings.clientId ?? randomUUID());
+    this.unanswered = root?.unanswered ?? new Set();
+    this.#connections = root ? root.#connections : new Map();
   }
 
-  /** The connection to an address, created on first use. */
+  /** A context with the same connections and session, whose calls send nothing after the signal is aborted. */
+  limitedBy(signal: AbortSignal, timeoutMs = this.settings.timeoutMs): ClientContext {
+    return new ClientContext({ ...this.settings, timeoutMs }, signal, this.root);
+  }
+
+  /** The connection to an address, created on first use. @throws RaftctlError E_STOPPED after `close` */
   connect(address: string): Connection {
+    if (this.root.#isClosed) throw closedError();
     const connection = this.#connections.get(address) ?? new Connection(address, this.settings, this.directory);
     this.#connections.set(address, connection);
     return connection;
@@ -42,7 +59,12 @@ export class ClientContext {
   }
 
   close(): void {
+    this.root.#isClosed = true;
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
   }
+}
+
+export function closedError(): RaftctlError {
+  return new RaftctlError('E_STOPPED', 'the client is closed');
 }

@@ -1,5 +1,4 @@
 import type { RaftctlError } from '../../base/errors.js';
-import type { Random } from '../../base/random.js';
 
 /** The options of a client. Only `endpoints` is required. */
 export interface ClientOptions {
@@ -12,7 +11,7 @@ export interface ClientOptions {
   /** If set, all connections use TLS. By default only connections to other machines do. */
   readonly tls?: TlsOptions;
   /** Authenticates the client instead of a certificate. It is never sent to another machine in plain text. */
-  readonly token?: string;
+  readonly token?: string | undefined;
   /**
    * For the audit trail: the user, such as `anna@desk`, and the command, such as `member replace`. The user is recorded
    * as not verified, and only if there is no certificate or token.
@@ -28,21 +27,22 @@ export interface ClientOptions {
   readonly discover?: boolean;
   /** Whether clients in this process share connections. Nodes limit the calls per connection. Default: true. */
   readonly shareConnections?: boolean;
-  /** See `Client.clientId`. 1 to 64 bytes. Default: a random UUID. */
+  /** 1 to 64 bytes. If a later client has this id and sends the same writes, they count as retries. Default: random. */
   readonly clientId?: string;
   /** Called before each retry, with the error of the last attempt. */
   readonly onRetry?: (error: RaftctlError) => void;
-  /** The source of the backoff jitter. */
-  readonly random?: Random;
+  /** The source of the backoff jitter. Default: `Math.random`. */
+  readonly random?: () => number;
 }
 
 /** TLS credentials, as the contents of PEM files. */
 export interface TlsOptions {
   /** The authorities that sign the nodes' certificates. Default: those that the machine trusts. */
-  readonly ca?: Uint8Array;
+  readonly ca?: string | Uint8Array;
   /** The client certificate. Requires `key`. */
-  readonly cert?: Uint8Array;
-  readonly key?: Uint8Array;
+  readonly cert?: string | Uint8Array;
+  /** The private key of `cert`. */
+  readonly key?: string | Uint8Array;
   /** The name to expect in the nodes' certificates. Default: the dialled host. */
   readonly serverName?: string;
 }
@@ -57,6 +57,6 @@ export type Settings = ReturnType<typeof toSettings>;
 /** Fills in the defaults. */
 export function toSettings(options: ClientOptions) {
   const dialTimeoutMs = Math.min(options.dialTimeoutMs ?? defaultDialTimeoutMs, defaultDialTimeoutMs);
-  const defaults = { timeoutMs: defaultTimeoutMs, discover: true, shareConnections: true, random: Math.random };
-  return { ...defaults, ...options, dialTimeoutMs };
+  const { timeoutMs = defaultTimeoutMs, discover = true, shareConnections = true, random = Math.random } = options;
+  return { ...options, timeoutMs, dialTimeoutMs, discover, shareConnections, random };
 }

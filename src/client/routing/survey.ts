@@ -57,8 +57,8 @@ const sharedSurveys = new WeakMap<ClientContext, Promise<readonly Probe[]>>();
 export function lookForLeader(context: ClientContext, deadlineMs: number): Promise<readonly Probe[]> {
   const look = () => survey(context, deadlineMs, (seen) => namedLeader(seen, context.directory) !== undefined);
   if (deadlineMs < context.dialDeadline()) return look();
-  const shared = sharedSurveys.get(context) ?? look().finally(() => sharedSurveys.delete(context));
-  sharedSurveys.set(context, shared);
+  const shared = sharedSurveys.get(context.root) ?? look().finally(() => sharedSurveys.delete(context.root));
+  sharedSurveys.set(context.root, shared);
   return shared;
 }
 
@@ -94,7 +94,7 @@ export async function getStatus(node: Connection, deadlineMs: number, signal?: A
  * @throws RaftctlError E_WRONG_CLUSTER
  */
 export async function requireOneCluster(context: ClientContext, deadlineMs: number): Promise<void> {
-  if (context.isOneCluster) return;
+  if (context.root.isOneCluster) return;
   const limitMs = context.dialDeadline(deadlineMs);
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
   const foreign = (await Promise.all(probes)).filter(isAnswer).filter(({ isForeign }) => isForeign);
@@ -104,7 +104,7 @@ export async function requireOneCluster(context: ClientContext, deadlineMs: numb
       hint: 'give endpoints of only one cluster: -e HOST:PORT,…',
     });
   }
-  context.isOneCluster = true;
+  context.root.isOneCluster = true;
 }
 
 export function isAnswer(probe: Probe): probe is Answer {

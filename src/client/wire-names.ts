@@ -8,12 +8,14 @@ import type {
   Role,
   SpaceLevel,
   StateHashPhase,
-} from '../../client/index.js';
+} from './index.js';
+import type * as names from './library/cluster-types.js';
+import type { ChangePhase as PhaseName } from './library/member-types.js';
 
 // Names for the enums of the protocol. The keys are plain numbers, because importing the enums would load gRPC. The
 // types keep the lists complete.
 
-export const roleNames: Record<Role, string> = {
+export const roleNames: Record<Role, names.Role> = {
   0: 'unknown',
   1: 'follower',
   2: 'pre-candidate',
@@ -45,7 +47,7 @@ export const hashPhaseNames: Record<StateHashPhase, 'unknown' | 'waiting' | 'run
   4: 'missed',
 };
 
-export const phaseNames: Record<ChangePhase, string> = {
+export const phaseNames: Record<ChangePhase, PhaseName> = {
   0: 'unknown',
   1: 'planned',
   2: 'adding-learners',
@@ -89,7 +91,7 @@ export const checkNames: Record<CheckStatus, 'unknown' | 'ok' | 'warn' | 'fail'>
 
 export const entryTypeNames = { 0: 'normal', 1: 'conf-change', 2: 'conf-change-v2' } as const;
 
-export const eventTypeNames: Record<EventType, string> = {
+export const eventTypeNames: Record<EventType, names.EventType> = {
   0: 'unknown',
   1: 'leader',
   2: 'config',

@@ -1,0 +1,138 @@
+import { randomBytes } from 'node:crypto';
+import { RaftctlError } from '../../base/errors.js';
+import { type ChangeMembersRequest, type ChangeMembersResponse, PromoteWhen } from '../../gen/raftctl/v1/member.js';
+import * as check from './arguments.js';
+import type { CallOptions } from './data-types.js';
+import type {
+  AbortResult,
+  AppliedConfiguration,
+  ChangeOptions,
+  ChangePhase,
+  ChangeProgress,
+  ChangeRecord,
+  MemberChange,
+} from './member-types.js';
+import { toConfiguration, toProgress, toRecord } from './results.js';
+import type { Open, Runner } from './runner.js';
+
+const waitTimeoutMs = 300_000;
+
+/** Inspects and controls membership changes. Without an id, a method takes the running change. */
+export class Changes {
+  readonly #runner: Runner;
+
+  /** Only the client creates it. @hidden */
+  constructor(runner: Runner) {
+    this.#runner = runner;
+  }
+
+  /** The recorded changes, newest first. Needs no leader. */
+  async list(options: CallOptions = {}): Promise<ChangeRecord[]> {
+    return (await this.#runner.call(options, {}, (wire) => wire.changes.list())).map(toRecord);
+  }
+
+  /** One change, by default the newest. Needs no leader. @throws RaftctlError E_NOT_FOUND */
+  async get(id = '', options: CallOptions = {}): Promise<ChangeRecord> {
+    check.text(id, 'id');
+    return toRecord((await this.#runner.call(options, {}, (wire) => wire.changes.get(id))).change);
+  }
+
+  /** Waits until a change is done. @throws RaftctlError E_NOT_FOUND, E_CHANGE_FAILED, E_ABORTED, E_PENDING */
+  async wait(id = '', options: ChangeOptions = {}): Promise<ChangeProgress> {
+    check.text(id, 'id');
+    return follow(this.#runner, options, [], (wire, signal) => wire.changes.watch(id, signal));
+  }
+
+  /** Rolls a change back. @throws RaftctlError E_NOT_FOUND; E_CONFLICT if it has already ended */
+  async abort(id = '', options: CallOptions = {}): Promise<AbortResult> {
+    check.text(id, 'id');
+    const { notedBy } = await this.#runner.call(options, {}, (wire) => wire.changes.abort({ id }));
+    return { notedBy };
+  }
+
+  /** Continues a change with `promoteWhen: 'manual'`. @throws RaftctlError E_CONFLICT if it is not waiting */
+  async promote(id = '', options: CallOptions = {}): Promise<ChangeRecord> {
+    check.text(id, 'id');
+    return toRecord(await this.#runner.call(options, {}, (wire) => wire.changes.promote({ id })));
+  }
+
+  /** Leaves the joint configuration of a change with `explicitLeave`. @throws RaftctlError E_NOT_JOINT */
+  async leave(id = '', options: CallOptions = {}): Promise<AppliedConfiguration> {
+    check.text(id, 'id');
+    const { configIndex, confState } = await this.#runner.call(options, {}, (wire) => wire.changes.leave(id));
+    return { configIndex, ...toConfiguration(confState) };
+  }
+}
+
+/** Runs a change until it is done, or until it waits for the caller. */
+export async function runChange(runner: Runner, change: MemberChange, options: ChangeOptions): Promise<ChangeProgress> {
+  const request = toRequest(change, false);
+  const restsIn: ChangePhase[] = [];
+  if (change.explicitLeave) restsIn.push('joint');
+  if (change.promoteWhen === 'manual') restsIn.push('ready');
+  return follow(runner, options, restsIn, (wire, signal) => wire.changeMembers(request, signal));
+}
+
+async function follow(
+  runner: Runner,
+  options: ChangeOptions,
+  restsIn: readonly ChangePhase[],
+  open: Open<ChangeMembersResponse>,
+): Promise<ChangeProgress> {
+  let last: ChangeProgress | undefined;
+  for await (const event of runner.stream(options, { onProgress: check.callback }, open, waitTimeoutMs)) {
+    last = toProgress(event);
+    options.onProgress?.(last);
+    if (restsIn.includes(last.phase)) return last;
+  }
+  if (last?.phase === 'done') return last;
+  const details = { changed: 'unknown', hint: 'raftctl member change status' } as const;
+  if (last?.phase === 'failed') throw new RaftctlError('E_CHANGE_FAILED', last.text, details);
+  if (last?.phase === 'aborted') throw new RaftctlError('E_ABORTED', last.text, details);
+  throw new RaftctlError('E_PENDING', 'the change has not ended yet', details);
+}
+
+export const memberFields = {
+  name: check.text,
+  address: check.text,
+  zone: check.text,
+  priority: check.integer(-check.int32Max, check.int32Max),
+};
+
+const checkChange = check.object({
+  voters: check.listOf(check.id),
+  learners: check.listOf(check.id),
+  peers: check.listOf(check.object({ id: check.id, ...memberFields }, ['id', 'address'])),
+  requestId: check.text,
+  ifConfigIndex: check.integer(1),
+  planHash: check.text,
+  acceptRisks: check.listOf(check.text),
+  leaderAfter: check.id,
+  maxLag: check.count,
+  stallMs: check.count,
+  promoteWhen: check.oneOf('ready', 'manual'),
+  explicitLeave: check.boolean,
+  reason: check.text,
+} satisfies Record<keyof MemberChange, check.Check>);
+
+export function toRequest(change: MemberChange, dryRun: boolean): ChangeMembersRequest {
+  checkChange(change, 'change');
+  const { voters, learners, peers = [], acceptRisks = [], promoteWhen, ...rest } = change;
+  return {
+    ...rest,
+    dryRun,
+    voters: voters && { ids: [...voters] },
+    learners: learners && { ids: [...learners] },
+    peers: peers.map((peer) => ({ ...peer, name: peer.name ?? `n${peer.id}`, addedIndex: 0 })),
+    acceptRisks: [...acceptRisks],
+    promotion: promoteWhen && {
+      when: promoteWhen === 'ready' ? PromoteWhen.READY : PromoteWhen.MANUAL,
+      voterDownMs: 0,
+    },
+    requestId: change.requestId || randomBytes(8).toString('hex'),
+    ifConfigIndex: change.ifConfigIndex ?? 0,
+    maxLag: change.maxLag ?? 0,
+    explicitLeave: change.explicitLeave ?? false,
+    reason: change.reason ?? '',
+  };
+}

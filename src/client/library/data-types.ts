@@ -1,0 +1,104 @@
+import type { RaftctlError } from '../../base/errors.js';
+import type { ReadConsistency } from '../kv-client.js';
+
+/** The last argument of every call. */
+export interface CallOptions {
+  /** Makes the call throw `signal.reason`. A write that was already sent may still be applied. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * The limit of the whole call, with its retries. Default: the client's `timeoutMs`. A stream has no limit by default,
+   * and a membership change has 5 minutes. These two throw E_PENDING at the limit.
+   */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** The options of a read. */
+export interface ReadOptions extends CallOptions {
+  /** Default: `quorum`. */
+  readonly consistency?: ReadConsistency | undefined;
+}
+
+/** Selects the keys to list. */
+export interface KvListOptions extends ReadOptions {
+  readonly prefix?: string | undefined;
+  /** List only keys after this one. */
+  readonly after?: string | undefined;
+  /** Default and maximum: 1000. */
+  readonly limit?: number | undefined;
+}
+
+/** A key and its value. */
+export interface KvPair {
+  readonly key: string;
+  readonly value: string;
+  /** The store's revision at the last write of this key. It only grows, so it can serve as a fencing token. */
+  readonly version: number;
+}
+
+/** One page of keys, in order. */
+export interface KvPage {
+  readonly pairs: KvPair[];
+  /** If true, pass the last key as `after` for the next page. */
+  readonly more: boolean;
+}
+
+/** The condition of a compare-and-set. Version 0 means absent. Two JSON values are compared as JSON. */
+export type KvCondition = { readonly version: number } | { readonly value: string } | { readonly absent: true };
+
+/** The result of a write. */
+export interface WriteResult {
+  /** The version after the call; 0 if there is no value. */
+  readonly version: number;
+}
+
+/** The result of a compare-and-set. */
+export interface CasResult extends WriteResult {
+  /** Whether the condition held, and the value was written. */
+  readonly swapped: boolean;
+}
+
+/** The result of a deletion. */
+export interface DeleteResult {
+  /** Whether the key existed. */
+  readonly deleted: boolean;
+}
+
+/** The content of the register. */
+export interface RegisterValue {
+  readonly value: Uint8Array;
+  /** 0 if the register was never written. */
+  readonly version: number;
+}
+
+/** The condition of a compare-and-set on the register. */
+export type RegisterCondition = { readonly version: number } | { readonly value: string | Uint8Array };
+
+/** The options of a proposal. */
+export interface ProposeOptions extends CallOptions {
+  /** Send opaque bytes, and not a command in the state machine's encoding. */
+  readonly raw?: boolean | undefined;
+}
+
+/** An applied command. */
+export interface ProposeResult {
+  /** The state machine's answer, in its own encoding. */
+  readonly result: Uint8Array;
+  /** The index of the log entry. Several commands may share one entry. */
+  readonly index: number;
+  readonly term: number;
+  /** Whether this was a retry. The other fields are then those of the first attempt. */
+  readonly duplicate: boolean;
+}
+
+/** The outcome of one command of a stream. `position` is its place in the input, from 0. */
+export type ProposeOutcome =
+  | ({ readonly ok: true; readonly position: number } & ProposeResult)
+  | { readonly ok: false; readonly position: number; readonly error: RaftctlError };
+
+/** The answer to a query. */
+export interface QueryResult {
+  /** In the state machine's own encoding. */
+  readonly result: Uint8Array;
+  /** The answer includes the log up to this index. */
+  readonly index: number;
+}

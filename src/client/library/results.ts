@@ -1,0 +1,118 @@
+/** Converts the messages of the protocol to plain data. Enums become names, and "0 for none" becomes undefined. */
+import { ConfState } from '../../gen/raft/v1/raft.js';
+import type * as cluster from '../../gen/raftctl/v1/cluster.js';
+import type { HistoryEvent } from '../../gen/raftctl/v1/history.js';
+import * as member from '../../gen/raftctl/v1/member.js';
+import type { ClusterView } from '../cluster-view.js';
+import { checkNames, eventTypeNames, phaseNames, resultNames, roleNames } from '../wire-names.js';
+import type { ClusterEvent, ClusterStatus, NodeStatus } from './cluster-types.js';
+import type { ChangePlan, ChangeProgress, ChangeRecord, Configuration, Member } from './member-types.js';
+
+export function toConfiguration({ voters, learners, votersOutgoing } = ConfState.create()): Configuration {
+  return { voters, learners, votersOutgoing };
+}
+
+export function toMember({ id, name, address, zone, priority = 0 } = member.Member.create()): Member {
+  return { id, name, address, zone: zone || undefined, priority };
+}
+
+export function toNodeStatus(status: cluster.NodeStatus): NodeStatus {
+  const { id, log, drained = false, electionsPaused = false, version, uptimeMs } = status;
+  return {
+    id,
+    role: roleNames[status.role] ?? 'unknown',
+    term: status.hardState?.term ?? 0,
+    leader: status.leader || undefined,
+    lastIndex: log?.last ?? 0,
+    commitIndex: log?.commit ?? 0,
+    appliedIndex: log?.applied ?? 0,
+    drained,
+    electionsPaused,
+    version,
+    uptimeMs,
+  };
+}
+
+export function toClusterStatus({ clusterId, name, ledBy, configIndex, confState, nodes }: ClusterView): ClusterStatus {
+  return {
+    clusterId,
+    name,
+    leader: ledBy?.id,
+    configIndex,
+    ...toConfiguration(confState),
+    nodes: nodes.map(({ id, name, address, status, error }) => ({
+      id,
+      name,
+      address,
+      status: status && toNodeStatus(status),
+      error,
+    })),
+  };
+}
+
+export function toEvent({
+  seq,
+  atMs,
+  type,
+  cause,
+  text,
+  node,
+  term,
+  changeId,
+  by,
+  reason,
+}: HistoryEvent): ClusterEvent {
+  return {
+    seq,
+    at: toDate(atMs),
+    type: eventTypeNames[type] ?? 'unknown',
+    cause,
+    text,
+    node: node || undefined,
+    term,
+    changeId: changeId || undefined,
+    by: by || undefined,
+    reason: reason || undefined,
+  };
+}
+
+export function toPlan({ from, to, steps, checks, hash } = member.ChangePlan.create()): ChangePlan {
+  return {
+    from: toConfiguration(from),
+    to: toConfiguration(to),
+    steps: steps.map(({ text }) => text),
+    checks: checks.map(({ id, status, message }) => ({ id, status: checkNames[status] ?? 'unknown', message })),
+    hash,
+  };
+}
+
+export function toProgress(event: member.ChangeMembersResponse): ChangeProgress {
+  const { changeId, phase, text, unchanged, configIndex, confState, catchUp } = event;
+  return {
+    id: changeId,
+    phase: unchanged ? 'done' : (phaseNames[phase] ?? 'unknown'),
+    text,
+    unchanged,
+    configIndex,
+    ...toConfiguration(confState),
+    catchUp: catchUp.map(({ id, lag, etaMs }) => ({ id, lag, etaMs })),
+  };
+}
+
+export function toRecord(record = member.ChangeRecord.create()): ChangeRecord {
+  const { id, from, to, phase, result, text, startedMs, endedMs } = record;
+  return {
+    id,
+    from: toConfiguration(from),
+    to: toConfiguration(to),
+    phase: phaseNames[phase] ?? 'unknown',
+    result: resultNames[result] ?? 'unknown',
+    text,
+    startedAt: new Date(startedMs),
+    endedAt: toDate(endedMs),
+  };
+}
+
+function toDate(unixMs: number): Date | undefined {
+  return unixMs === 0 ? undefined : new Date(unixMs);
+}

@@ -1,0 +1,105 @@
+import { RaftctlError } from '../../base/errors.js';
+import { Client as WireClient } from '../client.js';
+import { type ClientContext, closedError } from '../routing/context.js';
+import * as check from './arguments.js';
+import type { CallOptions } from './data-types.js';
+
+export type Open<Item> = (wire: WireClient, signal: AbortSignal) => AsyncGenerator<Item>;
+
+/** Runs the calls of one client. Ends each at once if its signal is aborted, or if the client is closed. */
+export class Runner {
+  /** The running calls, by the caller's signal. A signal gets one listener, because Node warns about more than ten. */
+  readonly #running = new Map<AbortSignal | undefined, Set<AbortController>>();
+  #isClosed = false;
+
+  constructor(private readonly context: ClientContext) {}
+
+  /** @param fields the options that this call has besides those of `CallOptions` */
+  async call<T>(options: CallOptions, fields: check.Fields, run: (wire: WireClient) => Promise<T>): Promise<T> {
+    const { stop, release } = this.#begin(options, fields);
+    try {
+      const wire = new WireClient(this.context.limitedBy(stop.signal, options.timeoutMs));
+      return await untilAborted(stop.signal, () => run(wire));
+    } finally {
+      release();
+    }
+  }
+
+  /** `timeoutMs` limits the whole stream. The client's own timeout still limits each search for a node. */
+  async *stream<Item>(
+    options: CallOptions,
+    fields: check.Fields,
+    open: Open<Item>,
+    defaultTimeoutMs?: number,
+  ): AsyncGenerator<Item> {
+    const { stop, release } = this.#begin(options, fields);
+    const { timeoutMs = defaultTimeoutMs } = options;
+    const expire = () =>
+      stop.abort(new RaftctlError('E_PENDING', `stopped waiting after ${timeoutMs} ms`, { changed: 'unknown' }));
+    const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
+    stop.signal.addEventListener('abort', () => clearTimeout(timer));
+    try {
+      const items = open(new WireClient(this.context.limitedBy(stop.signal)), stop.signal);
+      for (;;) {
+        const next = await untilAborted(stop.signal, () => items.next());
+        if (next.done) return;
+        yield next.value;
+      }
+    } finally {
+      stop.abort();
+      release();
+    }
+  }
+
+  /** A stream that has no end of its own, so closing the client ends it without an error. */
+  async *watch<Item>(options: CallOptions, fields: check.Fields, open: Open<Item>): AsyncGenerator<Item> {
+    if (this.#isClosed) throw closedError();
+    try {
+      yield* this.stream(options, fields, open);
+    } catch (thrown) {
+      if (!this.#isClosed) throw thrown;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    const reason = closedError().with({ changed: 'unknown' });
+    for (const calls of this.#running.values()) for (const call of calls) call.abort(reason);
+    this.context.close();
+  }
+
+  #begin(options: CallOptions, fields: check.Fields) {
+    check.options(fields)(options, 'options');
+    if (this.#isClosed) throw closedError();
+    const { signal } = options;
+    signal?.throwIfAborted();
+    const stop = new AbortController();
+    const calls = this.#running.get(signal) ?? new Set();
+    if (calls.size === 0) signal?.addEventListener('abort', this.#onAbort);
+    this.#running.set(signal, calls.add(stop));
+    const release = () => {
+      calls.delete(stop);
+      if (calls.size > 0) return;
+      this.#running.delete(signal);
+      signal?.removeEventListener('abort', this.#onAbort);
+    };
+    return { stop, release };
+  }
+
+  readonly #onAbort = (event: Event) => {
+    const signal = event.target as AbortSignal;
+    for (const call of this.#running.get(signal) ?? []) call.abort(signal.reason);
+  };
+}
+
+/** Rejects without waiting for the work, which may be sharing a search for the leader with other calls. */
+function untilAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const abort = () => reject(signal.reason);
+    signal.addEventListener('abort', abort);
+    work()
+      .finally(() => signal.removeEventListener('abort', abort))
+      .then(resolve, reject);
+  });
+}

@@ -1,0 +1,161 @@
+import { getEventListeners } from 'node:events';
+import { describe, expect, test } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
+import { type Client, type ClientOptions, createClient } from '../../src/client/library/index.js';
+import { afterThisTest } from '../clean-up.js';
+import { RunningDaemons } from '../daemon/running-daemons.js';
+
+function open(options: ClientOptions): Client {
+  const client = createClient(options);
+  afterThisTest(() => client.close());
+  return client;
+}
+
+/** A real cluster of one node. */
+async function start(stateMachine = 'kv') {
+  const running = new RunningDaemons();
+  afterThisTest(() => running.close());
+  const { address } = await running.start(1, { stateMachine });
+  const client = open({ endpoints: [address], timeoutMs: 60_000 });
+  await client.bootstrap({ name: 'test', voters: [{ id: 1, address }] });
+  await client.leader();
+  return { client, running };
+}
+
+async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const found: Item[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+test('keys are written, compared, listed and deleted, and every text reads back unchanged', async () => {
+  const { kv } = (await start()).client;
+  for (const value of [
+    'green',
+    '',
+    '"quoted"',
+    ' 1.0 ',
+    '{"b": 1, "a": 2}',
+    'ä\n',
+    '1e999',
+    '12345678901234567890',
+    '['.repeat(500) + ']'.repeat(500),
+  ]) {
+    const { version } = await kv.put('a', value);
+    expect(await kv.get('a')).toEqual({ key: 'a', value, version });
+    expect(await kv.cas('a', { value }, 'next')).toMatchObject({ swapped: true });
+  }
+  const { version } = await kv.cas('b', { absent: true }, '1');
+  expect(await kv.cas('b', { absent: true }, '2')).toEqual({ swapped: false, version });
+  expect(await kv.cas('b', { version }, '3')).toMatchObject({ swapped: true });
+  expect(await kv.cas('b', { version }, '4')).toMatchObject({ swapped: false });
+  expect(await kv.list({ limit: 1 })).toMatchObject({ pairs: [{ key: 'a', value: 'next' }], more: true });
+  expect(await kv.list({ after: 'a' })).toMatchObject({ pairs: [{ value: '3' }], more: false });
+  expect(await kv.delete('a')).toEqual({ deleted: true });
+  expect(await kv.get('a', { consistency: 'local' })).toBeUndefined();
+});
+
+test('the register takes text and bytes, and a snapshot can be saved', async () => {
+  const { client } = await start('register');
+  await client.register.write('one');
+  const { version } = await client.register.cas({ value: 'one' }, Buffer.from('two'));
+  expect(await client.register.read()).toEqual({ value: Buffer.from('two'), version });
+  expect(await client.propose('a', { raw: true })).toMatchObject({ duplicate: false });
+  expect(await all(client.proposeStream(['b', 'c'], { raw: true }))).toMatchObject([
+    { ok: true, position: 0 },
+    { ok: true, position: 1 },
+  ]);
+  expect(Buffer.concat(await all(client.saveSnapshot())).length).toBeGreaterThan(0);
+});
+
+test('a change is planned, waits for its promotion, and ends', async () => {
+  const { client, running } = await start();
+  const peers = await Promise.all(
+    [2, 3].map(async (id) => ({
+      id,
+      address: (await running.start(id, { join: [(await client.leader()).address] })).address,
+    })),
+  );
+  const voters = [1, 2, 3];
+  expect(await client.planChange({ voters, peers })).toMatchObject({ from: { voters: [1] }, to: { voters } });
+  const phases: string[] = [];
+  const { id } = await client.changeMembers(
+    { voters, peers, promoteWhen: 'manual' },
+    { onProgress: ({ phase }) => phases.push(phase) },
+  );
+  expect([phases[0], phases.at(-1)]).toEqual(['planned', 'ready']);
+  await expect(client.changes.wait(id, { timeoutMs: 1 })).rejects.toMatchObject({ code: 'E_PENDING' });
+  await client.changes.promote(id);
+  expect(await client.changes.wait(id)).toMatchObject({ phase: 'done', voters });
+  expect(await client.changes.list()).toMatchObject([{ id, result: 'done', endedAt: expect.any(Date) }]);
+  expect(await client.changeMembers({ voters })).toMatchObject({ phase: 'done', unchanged: true, voters });
+  expect(await client.updateMember(2, { zone: 'b' })).toMatchObject({ id: 2, zone: 'b' });
+  expect(new Set((await client.listEvents({ types: ['config'] })).map(({ type }) => type))).toEqual(
+    new Set(['config']),
+  );
+});
+
+test('a signal ends calls and streams, and close ends the rest', async () => {
+  const { client } = await start();
+  const stop = new AbortController();
+  const { signal } = stop;
+  async function* stalled() {
+    yield 'a';
+    await deferred().promise;
+  }
+  const streams = [
+    client.watchStatus({ signal }),
+    client.watchEvents({ since: 0, signal }),
+    client.proposeStream(stalled(), { raw: true, signal }),
+  ];
+  for (const stream of streams) await stream.next();
+  const ended = Promise.allSettled([
+    ...streams.map((stream) => all<unknown>(stream)),
+    client.kv.put('a', '1', { signal }),
+  ]);
+  expect(getEventListeners(signal, 'abort')).toHaveLength(1);
+  stop.abort('enough');
+  expect(await ended).toEqual(Array(4).fill({ status: 'rejected', reason: 'enough' }));
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+  await expect(client.kv.put('a', '1', { signal })).rejects.toBe('enough');
+  await client.kv.put('b', '1');
+  expect(await client.kv.get('a')).toBeUndefined();
+
+  const watch = client.watchStatus();
+  expect((await watch.next()).value).toMatchObject({ leader: 1, nodes: [{ status: { role: 'leader' } }] });
+  const [rest, write] = [all(watch), client.kv.put('c', '1')];
+  client.close();
+  await expect(write).rejects.toMatchObject({ code: 'E_STOPPED', changed: 'unknown' });
+  expect(await rest).toEqual([]);
+  await expect(client.leader()).rejects.toMatchObject({ code: 'E_STOPPED', changed: 'no' });
+});
+
+describe('from plain JavaScript', () => {
+  const endpoints = ['127.0.0.1:1'];
+
+  test.each<[string, (client: Client) => unknown]>([
+    ['options must be an object, not undefined', () => createClient(undefined as never)],
+    ['options.endpoints must be an array, not a string', () => createClient({ endpoints: 'a:1' as never })],
+    [
+      'options.tls.ca must be the content of a PEM file, not its path',
+      () => createClient({ endpoints, tls: { ca: 'ca.pem' } }),
+    ],
+    ['key must be a string, not 1', ({ kv }) => kv.get(1 as never)],
+    ['value must be a string, not an object', ({ kv }) => kv.put('a', {} as never)],
+    [
+      'condition must have exactly one of version, value, absent',
+      ({ kv }) => kv.cas('a', { version: undefined } as never, ''),
+    ],
+    ['options.timeout is unknown; use signal, timeoutMs', (client) => client.leader({ timeout: 1 } as never)],
+    [
+      'options must be an object, not an AbortSignal',
+      (client) => all(client.watchStatus(AbortSignal.abort() as never)),
+    ],
+    [
+      'change.voters[1] must be an integer of 1 or more, not a string',
+      (client) => client.changeMembers({ voters: [1, '2' as never] }),
+    ],
+  ])('%s', async (message, call) => {
+    await expect((async () => call(open({ endpoints })))()).rejects.toMatchObject({ code: 'E_USAGE', message });
+  });
+});
