@@ -34,6 +34,7 @@ const long = [
   'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
   'test/maelstrom/router-run.test.ts',
   'test/docs/{client,pages,tour}.test.ts',
+  'test/embed/{cluster,programs}.test.ts',
   'test/torture/torture.test.ts',
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
   'test/end-to-end/{benchmarks,check-commands,large-reads,overload,overload-burst}.test.ts',

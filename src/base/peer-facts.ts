@@ -4,7 +4,7 @@
  * The format of log, state, data directory and snapshots. Nodes of different formats refuse each other. Raise it if a
  * file's layout changes, or if an existing kind of entry gets another effect (test/node/golden-log.test.ts).
  */
-export const DATA_FORMAT = 4;
+export const DATA_FORMAT = 5;
 
 /** The oldest format of data directories and snapshots that this version opens. */
 export const DATA_FORMAT_MIN = 3;

@@ -51,7 +51,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   'raftctl.v1.LogService': { GetLogInfo: 'viewer', ListEntries: 'viewer' },
   // A snapshot contains all data of the cluster.
   'raftctl.v1.SnapshotService': { TriggerSnapshot: 'operator', SaveSnapshot: 'operator', ListSnapshots: 'viewer' },
-  'raftctl.v1.ProposalService': { Propose: 'operator', ProposeStream: 'operator', Query: 'viewer' },
+  'raftctl.v1.ProposalService': { Propose: 'operator', ProposeStream: 'operator', Query: 'viewer', Forward: 'node' },
   'raftctl.v1.KvService': {
     Get: 'viewer',
     Put: 'operator',

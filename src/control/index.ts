@@ -23,3 +23,4 @@ export { errorDetailKey } from './error-status.js';
 export { Admission } from './server/admission.js';
 export type { CallObserver, Rank } from './server/call.js';
 export { Dispatcher } from './server/dispatcher.js';
+export { commandsMax } from './services/proposal-batch.js';

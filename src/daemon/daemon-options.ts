@@ -1,7 +1,9 @@
 import { createRequire } from 'node:module';
 import { formatAddress, isLoopback, isUnspecified, parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
+import { checkName } from '../control/request-checks.js';
 import { defaultNodeConfig, type NodeConfig, PROPOSAL_BYTES_LIMIT } from '../node/options.js';
+import type { UnknownMachine } from '../state-machine/machine-interface.js';
 
 /** Log levels, the most verbose first. */
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const;
@@ -21,14 +23,18 @@ export interface DaemonOptions {
   readonly dataDir: string;
   /** HOST:PORT; port 0 picks a free port. */
   readonly listen: string;
+  /** With port 0, the node first tries the port of its last run, so that its peers still find it. */
+  readonly keepsPort?: boolean | undefined;
+  /** Founds a cluster of this node alone, unless the data directory belongs to a cluster already. */
+  readonly bootstrap?: boolean | undefined;
   /** HOST:PORT that others dial. Default: `listen`. */
   readonly advertise?: string | undefined;
   /** Default: `n` and the id. */
   readonly name?: string | undefined;
   /** Nodes of a cluster to announce this one to. */
   readonly join?: readonly string[] | undefined;
-  /** `kv`, `register`, or a module. Default: `kv`. */
-  readonly stateMachine?: string | undefined;
+  /** `kv`, `register`, the path of a module, or the machine itself. Default: `kv`. */
+  readonly stateMachine?: string | UnknownMachine | undefined;
   /** HOST:PORT for Prometheus. Default: no metrics. */
   readonly metrics?: string | undefined;
   /** Default: plain text. */
@@ -63,6 +69,7 @@ export function checkOptions(options: DaemonOptions): CheckedOptions {
   if (!Number.isSafeInteger(options.id) || options.id < 1) throw usage(`--id ${options.id}: must be 1 or more`);
   if (options.dataDir === '') throw usage('--data-dir: must name a folder');
   const { host, port } = readAddress('--listen', options.listen);
+  if (options.name !== undefined) checkName('--name', options.name);
   if (options.metrics !== undefined) readAddress('--metrics', options.metrics);
   if (options.metrics === options.listen && port !== 0) throw usage('--metrics and --listen need different ports');
   if (options.advertise !== undefined) checkDialled('--advertise', options.advertise);
@@ -71,6 +78,8 @@ export function checkOptions(options: DaemonOptions): CheckedOptions {
     const message = `--listen ${options.listen} means every address of this machine, which others cannot dial`;
     throw new RaftctlError('E_USAGE', message, { hint: 'say where others find this node: --advertise HOST:PORT' });
   }
+  if (options.bootstrap && options.join?.length)
+    throw usage('give bootstrap to the first node, and join to the others');
   checkPlaintext(options);
   checkTokens(options);
   const given = Object.entries(options.config ?? {}).filter(([, value]) => value !== undefined);
@@ -120,6 +129,7 @@ const mayBeZero = new Set(['keepEntries', 'spaceReserveBytes', 'appendReserveByt
 
 function checkConfig(config: NodeConfig): NodeConfig {
   for (const [name, value] of Object.entries(config)) {
+    if (!(name in defaultNodeConfig)) throw usage(`there is no setting ${name}`);
     const least = mayBeZero.has(name) ? 0 : 1;
     if (!Number.isSafeInteger(value) || value < least) throw usage(`${name} ${value}: must be ${least} or more`);
   }

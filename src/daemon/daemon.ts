@@ -1,5 +1,8 @@
 import { once } from 'node:events';
+import { randomBytes } from 'node:crypto';
 import type { Server as HttpServer } from 'node:http';
+import { parseAddress } from '../base/address.js';
+import { assert } from '../base/assert.js';
 import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
@@ -22,6 +25,8 @@ import { openTraceFile, type TraceFile } from './log.js';
 import { monitoringServer } from './monitoring/http-server.js';
 import { PrometheusMetrics } from './monitoring/metrics.js';
 import { Announcer, forwardAudit, peerTls } from './peers.js';
+import { ForwardStream } from './relay/forward-stream.js';
+import { Relay } from './relay/relay.js';
 import type { TlsMaterial } from './tls-files.js';
 
 /** At shutdown: time for open calls to finish before the leadership is handed over. */
@@ -37,6 +42,8 @@ export interface Daemon {
   readonly address: string;
   /** HOST:PORT of its metrics, if enabled. */
   readonly metricsAddress: string | undefined;
+  /** Proposals and reads for code in this process, whichever node leads. Created at the first use. */
+  readonly relay: Relay;
   /** Hands over the leadership, ends open calls, flushes and closes. Idempotent. */
   stop(): Promise<void>;
   /** Rejects when the node cannot go on. */
@@ -82,6 +89,7 @@ class RunningDaemon implements Daemon {
   readonly #server: GrpcServer;
   readonly #transport: GrpcTransport;
   #node: RaftNode | undefined;
+  #relay: Relay | undefined;
   #control: ControlServices | undefined;
   #announcer: Announcer | undefined;
   #metricsServer: HttpServer | undefined;
@@ -118,7 +126,7 @@ class RunningDaemon implements Daemon {
     if (trace !== undefined) this.#trace = openTraceFile(trace, logger);
     // The proto loader is slow to load and rarely needed.
     if (reflection) (await import('../control/services/reflection.js')).addReflection(dispatcher);
-    this.address = withPort(listen, await listener.listen(listen));
+    this.address = withPort(listen, await this.#listen());
     this.store.serve?.(this.address);
     // No `await` until the services are registered, so that no call arrives before them.
     const node = this.#makeNode(advertise ?? this.address, stateMachine);
@@ -135,6 +143,7 @@ class RunningDaemon implements Daemon {
       this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer, metrics));
     }
     await node.start();
+    if (this.options.bootstrap) await this.#bootstrap(node, advertise ?? this.address);
     this.#startAnnouncing(advertise ?? this.address);
     const onPoll = () => {
       listener.closeRevoked(Date.now());
@@ -151,6 +160,34 @@ class RunningDaemon implements Daemon {
 
   reloadCredentials(): Promise<void> {
     return this.credentials.reload();
+  }
+
+  get relay(): Relay {
+    assert(this.#node !== undefined, 'the node has started');
+    this.#relay ??= new Relay(
+      this.#node,
+      this.options.config,
+      ({ id, address }, onLost) =>
+        new ForwardStream(address, peerTls(this.credentials.tls, id), this.store.identity.instance, onLost),
+    );
+    return this.#relay;
+  }
+
+  #listen(): Promise<number> {
+    const { listen, keepsPort } = this.options;
+    const { listener } = this.#server;
+    const last = parseAddress(this.store.settings.address ?? '');
+    if (!keepsPort || last === undefined || parseAddress(listen)?.port !== 0) return listener.listen(listen);
+    return listener.listen(withPort(listen, last.port)).catch(() => listener.listen(listen));
+  }
+
+  async #bootstrap(node: RaftNode, address: string): Promise<void> {
+    const { identity } = this.store;
+    if (identity.clusterId !== '') return;
+    const { id, name } = this.options;
+    const clusterId = this.credentials.tls?.identity.clusterId ?? randomBytes(16).toString('hex');
+    const members = [{ id, name, address, addedIndex: 0, instance: identity.instance }];
+    await node.bootstrap({ clusterId, name: '', members, voters: [id], learners: [] }, id);
   }
 
   #makeNode(address: string, stateMachine: StateMachine): RaftNode {
@@ -219,6 +256,7 @@ class RunningDaemon implements Daemon {
     this.#control?.endWatches();
     await this.#server.admission.untilAnswered(answerMs);
     await this.#step('node', () => this.#node?.stop({ signal }));
+    this.#relay?.close();
     this.#control?.endStreams();
     await this.#step('transport', () => Promise.race([this.#transport.close(), expired]));
     await this.#server.close(Math.max(0, Math.min(shutdownMs, deadlineMs - monotonicClock())));

@@ -50,7 +50,8 @@ export function describeSettings(options: CheckedOptions): Record<string, string
   const { stateMachine, logLevel, logFormat, trace, reflection } = options;
   const settings = {
     ...{ id, name, dataDir, listen, advertise, join, metrics, insecure },
-    ...{ stateMachine, logLevel, logFormat, trace, reflection },
+    stateMachine: typeof stateMachine === 'object' ? stateMachine.name : stateMachine,
+    ...{ logLevel, logFormat, trace, reflection },
     tls: tls !== undefined,
     clientTokens: clientTokens !== undefined,
     ...config,

@@ -1,29 +1,34 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { types } from 'node:util';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { StateMachine } from '../node/ports.js';
-import { KvMachine, RegisterMachine } from '../state-machine/index.js';
+import { CustomMachine, KvMachine, RegisterMachine } from '../state-machine/index.js';
+import type { UnknownMachine } from '../state-machine/machine-interface.js';
 
 const builtInMachines = new Map<string, () => StateMachine>([
   ['kv', () => new KvMachine()],
   ['register', () => new RegisterMachine()],
 ]);
-const METHODS = ['apply', 'read', 'describe'] as const;
+const METHODS = ['apply', 'read'] as const;
+const OPTIONAL_METHODS = ['validate', 'describe', 'shorten'] as const;
 
 /**
- * Loads `kv`, `register` or a module. The module's default export is a `StateMachine`, a class without constructor
- * arguments, or a factory function, which may be async.
- * @param nameOrPath a path is resolved against the working directory
+ * Loads `kv`, `register`, a module or a program's own machine. A module's default export is a `StateMachine`, a class
+ * without constructor arguments, or a factory function, which may be async.
+ * @param source a path is resolved against the working directory
  * @throws RaftctlError E_USAGE
  */
-export async function loadStateMachine(nameOrPath: string): Promise<StateMachine> {
-  const own = builtInMachines.get(nameOrPath);
+export async function loadStateMachine(source: string | UnknownMachine): Promise<StateMachine> {
+  const own = typeof source === 'string' ? builtInMachines.get(source) : undefined;
   if (own !== undefined) return own();
-  const machine = await makeMachine(nameOrPath, await importDefault(nameOrPath));
+  const label = typeof source === 'string' ? source : 'the option stateMachine';
+  const machine = typeof source === 'string' ? await makeMachine(source, await importDefault(source)) : source;
+  assertMachine(label, machine);
   if (builtInMachines.has(machine.name)) {
-    throw refusal(nameOrPath, `it calls itself "${machine.name}", which is the name of a machine of raftctl's own`);
+    throw refusal(label, `it calls itself "${machine.name}", which is the name of a machine of raftctl's own`);
   }
-  return machine;
+  return new CustomMachine(machine);
 }
 
 async function importDefault(path: string): Promise<unknown> {
@@ -37,7 +42,7 @@ async function importDefault(path: string): Promise<unknown> {
   return loaded.default;
 }
 
-async function makeMachine(path: string, exported: unknown): Promise<StateMachine> {
+async function makeMachine(path: string, exported: unknown): Promise<unknown> {
   let made = exported;
   try {
     if (typeof exported === 'function') {
@@ -46,19 +51,27 @@ async function makeMachine(path: string, exported: unknown): Promise<StateMachin
   } catch (cause) {
     throw refusal(path, `making it failed: ${messageOf(cause)}`, cause);
   }
-  assertMachine(path, made);
   return made;
 }
 
-function assertMachine(path: string, made: unknown): asserts made is StateMachine {
+function assertMachine(path: string, made: unknown): asserts made is UnknownMachine {
   if (typeof made !== 'object' || made === null) {
-    throw refusal(path, `its default export gives ${made === null ? 'null' : `a ${typeof made}`}, not a state machine`);
+    throw refusal(path, `it gives ${made === null ? 'null' : `a ${typeof made}`}, not a state machine`);
   }
-  const machine: Partial<StateMachine> = made;
-  const { name } = machine;
+  const machine: Partial<UnknownMachine> = made;
+  const { name, codec } = machine;
   const missing = METHODS.filter((method) => typeof machine[method] !== 'function').map((method) => `${method}()`);
   if (typeof name !== 'string' || name === '') missing.unshift('a name');
   if (missing.length > 0) throw refusal(path, `it lacks ${missing.join(', ')}`);
+  for (const method of [...METHODS, ...OPTIONAL_METHODS]) {
+    const given = machine[method];
+    if (given === undefined || (typeof given === 'function' && !types.isAsyncFunction(given))) continue;
+    throw refusal(path, `${method} must be a synchronous function`);
+  }
+  if (codec === undefined || codec === 'json') return;
+  if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function') {
+    throw refusal(path, "its codec must be 'json', or have encode() and decode()");
+  }
 }
 
 /** Only the source text tells a class from a function. */
@@ -69,6 +82,6 @@ function isClass(made: object): made is new () => unknown {
 function refusal(path: string, why: string, cause?: unknown): RaftctlError {
   return new RaftctlError('E_USAGE', `cannot use ${path} as a state machine: ${why}`, {
     cause,
-    hint: '--state-machine kv, register, or the path of a module whose default export is a state machine',
+    hint: 'use kv, register, or a state machine as in docs/state-machines.md',
   });
 }

@@ -19,18 +19,7 @@
  * or gRPC. Read next: ports.ts, loop/driver.ts, and node-parts.ts, which connects all parts.
  */
 
-export type {
-  CallOptions,
-  Configuration,
-  DescribedEntry,
-  NodeApi,
-  OutcomeListener,
-  Proposal,
-  ProposalResult,
-  QueryResult,
-  ReadPermits,
-  TransferResult,
-} from './api.js';
-export { type CredentialsStatus, defaultNodeConfig, type NodeConfig, type NodeOptions } from './options.js';
+export type { NodeApi } from './api.js';
+export { defaultNodeConfig } from './options.js';
 export type * from './ports.js';
 export { RaftNode } from './raft-node.js';

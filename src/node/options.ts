@@ -27,7 +27,7 @@ export interface NodeOptions {
   readonly stateMachine: StateMachine;
   readonly ticker: Ticker;
   readonly clock: MonotonicClock;
-  /** Milliseconds since the Unix epoch. May jump, so it is for display only. */
+  /** Milliseconds since the Unix epoch. May jump, so it never measures a duration. */
   readonly wallClock: () => number;
   /** Runs a function after pending I/O, like `setImmediate`. */
   readonly defer: (run: () => void) => void;

@@ -45,26 +45,32 @@ export interface StateTxn extends StateView {
 }
 
 /** A committed command, as the state machine sees it. */
-export interface AppliedCommand {
+export interface AppliedCommand<Payload = Uint8Array> {
   /** Index of the entry. Commands that were proposed together may share one. */
   readonly index: number;
   readonly term: number;
-  /** The store's revision if this command writes. Never reused, even after a restore: usable as a fencing token. */
+  /** The command's own number. It rises and is never reused, even after a restore: usable as a fencing token. */
   readonly revision: number;
+  /** The leader's clock when it appended the command, in Unix milliseconds. Equal on all nodes; never decreases. */
+  readonly timeMs: number;
   /** `machine`: the payload is in the machine's own format. `raw`: arbitrary bytes. */
   readonly kind: 'machine' | 'raw';
-  readonly payload: Uint8Array;
+  readonly payload: Payload;
   /** Approximate limit for the result, at least 1 KiB. A result should omit what does not fit, and say so. */
   readonly resultBytesMax: number;
 }
 
 /**
- * The replicated application. It must be deterministic: no clock, randomness or I/O. It keeps all state in the given
+ * The replicated application, on bytes. It must be deterministic: no clock, randomness or I/O. It keeps all state in the given
  * keyspace, so it needs no code for snapshots, restores or hashes.
  */
 export interface StateMachine {
   /** Must be the same on all nodes of a cluster. */
   readonly name: string;
+  /** Whether the leader stamps commands with its time. If not, `timeMs` is 0, and only writes use up a revision. */
+  readonly isStamped?: boolean;
+  /** Why the leader must not append this command; undefined if it may. */
+  problemOf?(kind: 'machine' | 'raw', payload: Uint8Array): string | undefined;
   /** Applies a command and returns its result. Report an invalid command in the result: throwing stops the node. */
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array;
   /** Shortens a result of over 1 KiB before a session stores it. The short form should say what it omits. */

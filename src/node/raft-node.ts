@@ -1,4 +1,4 @@
-import { messageOf } from '../base/errors.js';
+import { type LeaderHint, messageOf } from '../base/errors.js';
 import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
 import type { PeerMembers } from '../gen/raftctl/v1/member.js';
 import type { CallOptions, NodeApi } from './api.js';
@@ -57,6 +57,13 @@ export class RaftNode implements NodeApi {
   /** Passes on the member list that a seed node (`--join`) has reported. */
   hearMembers(members: PeerMembers): void {
     this.parts.peers.hearAtSeed(members);
+  }
+
+  /** The leader that this node follows, or itself. Undefined if it knows none, or has stopped. */
+  leader(): LeaderHint | undefined {
+    const { leaderId: id, term } = this.context.core.raft;
+    const member = this.context.stopping ? undefined : this.context.memberById(id);
+    return member && { id, address: member.address, term };
   }
 
   // The rest routes each call to the part that serves it. `NodeApi` documents the calls.

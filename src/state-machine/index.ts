@@ -11,13 +11,14 @@
  *
  * - `kv`: string keys to JSON values, with versions and conditional writes (kv-machine.ts, kv-queries.ts)
  * - `register`: one buffer; read it first when you write a machine of your own (register-machine.ts)
- * - custom machines are loaded by src/daemon/load-state-machine.ts
+ * - custom machines: the interface for users, and its adapter (custom-machine.ts)
  *
  * A machine must never use a clock, randomness or I/O, because every replica must compute the same bytes. It must
  * never throw for an invalid command, but return a result that says so: a log may hold anything.
  *
  * Read next: `StateMachine` in src/node/ports.ts, and src/node/state/sessions.ts, which filters out retries.
  */
+export { CustomMachine, codecOf } from './custom-machine.js';
 export { KvMachine } from './kv-machine.js';
 export { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 export { RegisterMachine } from './register-machine.js';

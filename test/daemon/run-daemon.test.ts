@@ -18,6 +18,9 @@ test('a node that cannot go on has failed, whether or not all of it can still be
   vi.mocked(daemonModule.startDaemon).mockResolvedValue({
     address: '127.0.0.1:1',
     metricsAddress: undefined,
+    get relay(): never {
+      throw new Error('not used');
+    },
     failed: Promise.reject(failure),
     reloadCredentials: async () => {},
     stop: async () => {

@@ -13,7 +13,7 @@ import { applyWholeLog } from '../../src/node/loop/applier.js';
 import type { StateMachine } from '../../src/node/ports.js';
 import { memberRecords, TOMBSTONES_MAX } from '../../src/node/state/member-records.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
-import { KvMachine, RegisterMachine } from '../../src/state-machine/index.js';
+import { CustomMachine, KvMachine, RegisterMachine } from '../../src/state-machine/index.js';
 import { bytes, clusterSpec, openTestStore, temporaryFolder } from '../storage/store-fixture.js';
 
 /**
@@ -29,6 +29,15 @@ const golden: Record<number, object> = {
     trimming: '12c2dd00389e1deb',
     limits: [100_000, 4096],
   },
+  5: {
+    kv: 'e2d878bbdeb67767',
+    register: '756e4e61d3c49150',
+    sessions: 'a1b1424757ba2bcf',
+    members: 'f3c8b273618bb703',
+    trimming: '12c2dd00389e1deb',
+    stamps: 'e0ce7d8a16a71437',
+    limits: [100_000, 4096],
+  },
 };
 
 test('the golden logs have the effect that is recorded for this data format', async () => {
@@ -38,6 +47,7 @@ test('the golden logs have the effect that is recorded for this data format', as
     sessions: await digestOf(sessionLog()),
     members: await digestOf(memberLog()),
     trimming: await digestOf(trimmingLog()),
+    stamps: await digestOf(stampLog(), stampMachine),
     // A log that reaches these would take too long.
     limits: [SESSIONS_MAX, TOMBSTONES_MAX],
   };
@@ -132,6 +142,21 @@ function sessionLog(): Log {
     command(MACHINE, put('c', '1'), 9, 9, 'unknown'),
     times(1100, (at) => write(at, 10 + at, 4)),
   ];
+}
+
+const stampMachine = new CustomMachine({
+  name: 'stamps',
+  codec: 'json',
+  apply(txn, { payload, revision, timeMs }) {
+    if (typeof payload === 'string' || typeof payload === 'number') txn.table('seen').put(payload, [revision, timeMs]);
+  },
+  read: () => undefined,
+});
+
+function stampLog(): Log {
+  const payload = batch(['true', '"a"', '7'].map(bytes));
+  const stamped = (timeMs?: number) => ({ data: Command.encode({ kind: BATCH, payload, timeMs }).finish() });
+  return [stamped(), stamped(2000), stamped(1000), command(RAW, garbage), command(RAW, bytes('8'))];
 }
 
 function memberLog(): Log {

@@ -23,7 +23,7 @@ export class Kv {
     const { resultBytesMax } = this;
     const position = { index: this.#index, term: 1, revision: this.#revision + 1 };
     const result = KvResult.decode(
-      this.machine.apply(this.keyspace, { ...position, kind: 'machine', payload, resultBytesMax }),
+      this.machine.apply(this.keyspace, { ...position, timeMs: 0, kind: 'machine', payload, resultBytesMax }),
     );
     if (result.applied) this.#revision += 1;
     return result;

@@ -107,6 +107,7 @@ it('is the same on every replica, whatever bytes are in the log', () => {
             index: position + 1,
             term: 1,
             revision: position + 1,
+            timeMs: 0,
             resultBytesMax: 1024,
           }),
         );

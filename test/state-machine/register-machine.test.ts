@@ -16,7 +16,15 @@ class Register {
   apply(kind: 'machine' | 'raw', payload: Uint8Array): RegisterResult {
     this.#index += 1;
     const { resultBytesMax } = this;
-    const command = { index: this.#index, term: 1, revision: this.#revision + 1, kind, payload, resultBytesMax };
+    const command = {
+      index: this.#index,
+      term: 1,
+      revision: this.#revision + 1,
+      timeMs: 0,
+      kind,
+      payload,
+      resultBytesMax,
+    };
     const result = RegisterResult.decode(this.machine.apply(this.keyspace, command));
     if (result.applied) this.#revision += 1;
     return result;

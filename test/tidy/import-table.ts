@@ -127,6 +127,12 @@ export const areas: readonly Area[] = [
     forbiddenGlobals: ['console'],
   },
   {
+    path: 'src/embed',
+    areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/state-machine': any, 'src/daemon': any },
+    packages: ['node:events'],
+    forbiddenGlobals: outside,
+  },
+  {
     path: 'src/client',
     areas: { 'src/base': any, 'src/gen': any },
     packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
@@ -221,6 +227,7 @@ export const areas: readonly Area[] = [
   // Examples import the package by its name, as users do.
   { path: 'docs/examples/client', areas: {}, packages: ['raftctl'], forbiddenGlobals: [] },
   { path: 'docs/examples', areas: {}, packages: ['raftctl'], forbiddenGlobals: [...timeAndChance, ...outside] },
+  { path: 'docs/examples/node', areas: {}, packages: ['raftctl', 'node:*'], forbiddenGlobals: [] },
 ];
 
 /** Tests and benchmarks may import every area. */
@@ -239,6 +246,7 @@ function everything(): Record<string, ImportForm> {
     'state-machine',
     'control',
     'daemon',
+    'embed',
   ];
   const inside = [...names, 'client', 'etcd', 'load', 'cli'].map((name) => `src/${name}`);
   return Object.fromEntries(

@@ -7,6 +7,7 @@ import type {
   ProposeStreamResponse,
 } from '../../gen/raftctl/v1/proposal.js';
 import type { NodeApi, Proposal, ProposalResult } from '../../node/api.js';
+import { instanceKey } from '../callers/audit-trail.js';
 import { toErrorDetail } from '../error-status.js';
 import { decodeRequest, readConsistency } from '../request-checks.js';
 import type { Call } from '../server/call.js';
@@ -21,8 +22,19 @@ export function proposalService(node: NodeApi, timeoutMs: number): Handlers<Prop
       return node.propose(request);
     }),
     proposeStream: stream('changes', (_, call) => new ProposeStream(call, node, timeoutMs).run()),
+    forward: stream('changes', (_, call) =>
+      new ProposeStream(call, node, timeoutMs, () => requireMember(call, node)).run(),
+    ),
     query: unary('reads', ({ query, consistency }, call) => node.query(query, readConsistency(consistency), call)),
   };
+}
+
+/** A certificate outlives the removal of its node. Without TLS, the data directory keeps other clusters out. */
+function requireMember({ caller, stream }: Call<ProposeStreamResponse>, node: NodeApi): void {
+  const [instance = ''] = stream.metadata.get(instanceKey);
+  const member = node.listMembers().members.find((one) => one.instance === instance);
+  if (member !== undefined && (caller.via === 'nothing' || caller.nodeId === member.id)) return;
+  throw new RaftctlError('E_PERMISSION', 'only members may forward proposals', { hint: 'raftctl member list' });
 }
 
 /** A stream is not read while it has this many proposals in flight, bytes in flight, or unsent responses. */
@@ -46,6 +58,8 @@ class ProposeStream {
     private readonly call: Call<ProposeStreamResponse>,
     private readonly node: NodeApi,
     private readonly timeoutMs: number,
+    /** Runs before proposals are made. If it throws, the stream ends. */
+    private readonly authorize?: () => void,
   ) {}
 
   /** Resolves when the caller has ended its side and every proposal is answered. */
@@ -82,6 +96,7 @@ class ProposeStream {
 
   #propose(firstTag: number, commands: readonly Proposal[]): void {
     if (commands.length === 0) return;
+    this.authorize?.();
     const bytes = commands.reduce((sum, { payload }) => sum + payload.length, 0);
     const isSettled = commands.map(() => false);
     let waiting = commands.length;

@@ -99,11 +99,13 @@ export class Proposing {
   toEntries(proposals: readonly QueuedProposal[]): ProposedEntry[] {
     const mayShare = proposals.length > 1 && this.context.quorum.allUnderstand('command-batches');
     const { proposalBytesMax } = this.context.options.config;
+    const { stateMachine, wallClock } = this.context.options;
+    const timeMs = stateMachine.isStamped ? Math.max(0, Math.floor(wallClock())) : undefined;
     const entries: ProposedEntry[] = [];
     for (let start = 0; start < proposals.length; ) {
       const count = mayShare ? batchLength(proposals, start, proposalBytesMax) : 1;
       const together = proposals.slice(start, start + count);
-      entries.push({ context: this.pending.add(together), data: encodeCommands(together) });
+      entries.push({ context: this.pending.add(together), data: encodeCommands(together, timeMs) });
       start += count;
     }
     return entries;
@@ -161,14 +163,11 @@ export class Proposing {
     this.context.space.requireForProposal(kind, this.context.quorum.blockingFullDisks);
   }
 
-  private refusalOf({ payload, session }: Proposal): RaftctlError | undefined {
-    const problem = session === undefined ? undefined : sessionProblem(session);
-    if (problem !== undefined) return new RaftctlError('E_USAGE', problem);
+  private refusalOf({ kind, payload, session }: Proposal): RaftctlError | undefined {
     const { proposalBytesMax } = this.context.options.config;
-    if (payload.length <= proposalBytesMax) return undefined;
-    const message = `the proposal has ${payload.length} bytes, the limit is ${proposalBytesMax}`;
-    const hint = 'propose less at once, or start the nodes with a larger --proposal-size-max';
-    return new RaftctlError('E_TOO_LARGE', message, { hint });
+    if (payload.length > proposalBytesMax) return tooLarge(payload.length, proposalBytesMax);
+    const problem = (session && sessionProblem(session)) ?? this.context.state.problemOf(kind, payload);
+    return problem === undefined ? undefined : new RaftctlError('E_USAGE', problem);
   }
 
   private overloaded(reason: string): RaftctlError {
@@ -176,6 +175,12 @@ export class Proposing {
       retryable: true,
     });
   }
+}
+
+/** The error for a proposal beyond `proposalBytesMax`. */
+export function tooLarge(bytes: number, bytesMax: number): RaftctlError {
+  const hint = 'propose less at once, or start the nodes with a larger --proposal-size-max';
+  return new RaftctlError('E_TOO_LARGE', `the proposal has ${bytes} bytes, the limit is ${bytesMax}`, { hint });
 }
 
 function outcomeUnknown(why: string): RaftctlError {

@@ -119,12 +119,12 @@ function isNext(first: Proposal, next: Proposal, distance: number): boolean {
 }
 
 /** Encodes proposals as one `Command`. A `CommandBatch` is written by hand, to copy each payload only once. */
-export function encodeCommands(proposals: readonly Proposal[]): Uint8Array {
+export function encodeCommands(proposals: readonly Proposal[], timeMs?: number): Uint8Array {
   const [first] = proposals;
   assert(first !== undefined, 'an entry is for a proposal');
-  if (proposals.length === 1) return encode(Command, first, entryMemory);
   const { kind, session } = first;
-  const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING });
+  if (proposals.length === 1) return encode(Command, { kind, session, payload: first.payload, timeMs }, entryMemory);
+  const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING, timeMs });
   let batchBytes = 2;
   for (const { payload } of proposals) batchBytes += fieldBytes(payload.length);
   const data = entryMemory.take(head.length + fieldBytes(batchBytes));

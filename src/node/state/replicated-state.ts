@@ -52,10 +52,16 @@ export class ReplicatedState {
       const control = decodeControl(command.payload);
       return { outcomes: [firstResult(at, applyControl(txn, at, control))], control: control.command };
     }
-    const machineTxn = new MachineTxn(txn);
+    const machineTxn = new MachineTxn(txn, command.timeMs);
     const outcomes = this.#applyProposals(txn, machineTxn, at, command);
     machineTxn.finish();
     return { outcomes };
+  }
+
+  /** Why the state machine refuses a proposal before it enters the log; undefined if it does not. */
+  problemOf(commandKind: CommandKind, payload: Uint8Array): string | undefined {
+    const kind = machineKind(commandKind);
+    return kind && this.#machine.problemOf?.(kind, payload);
   }
 
   /** Queries the state machine. @throws RaftctlError E_USAGE for an invalid query */
@@ -84,6 +90,7 @@ export class ReplicatedState {
   /** Proposals in a batch behave as if they came alone, but share an index and a limit for their results. */
   #applyProposals(txn: StateTxn, machineTxn: MachineTxn, at: EntryId, command: Command): readonly SessionOutcome[] {
     const { index, term } = at;
+    const { timeMs } = machineTxn;
     const isBatch = command.kind === CommandKind.BATCH;
     const { kind: commandKind, payloads } = proposalsOf(command);
     if (payloads.length === 0) return [];
@@ -94,7 +101,7 @@ export class ReplicatedState {
       if (kind === undefined) return NO_RESULT;
       const payload = payloads[position] ?? NO_RESULT;
       const revision = machineTxn.beginCommand();
-      const result = this.#machine.apply(machineTxn, { index, term, revision, kind, payload, resultBytesMax });
+      const result = this.#machine.apply(machineTxn, { index, term, revision, timeMs, kind, payload, resultBytesMax });
       resultBytesMax = Math.max(resultBytesMax - result.length, SHORT_RESULT_BYTES);
       return result;
     };

@@ -2,34 +2,50 @@ import { RaftctlError } from '../../base/errors.js';
 import type { StateTxn, StateView } from '../ports.js';
 import { KeyspacePrefix, readU64, ScopedTxn, u64Bytes } from './keyspace.js';
 
-/** The only record under its prefix: the revision of the store, as 8 bytes. */
+/** The only record under its prefix: the revision of the store, then the latest time of a command, if any. */
 const KEY = Uint8Array.of(KeyspacePrefix.revision);
 
-/** The store's revision, initially 0. Each command that writes raises it by 1, however many keys it writes. */
+/** The store's revision, initially 0. Each command that writes or is stamped with a time raises it by 1. */
 export function readRevision(view: StateView): number {
+  return readRecord(view).revision;
+}
+
+function readRecord(view: StateView): { revision: number; timeMs: number } {
   const bytes = view.get(KEY);
-  return bytes === undefined ? 0 : readU64(bytes, 0);
+  if (bytes === undefined) return { revision: 0, timeMs: 0 };
+  return { revision: readU64(bytes, 0), timeMs: bytes.length > 8 ? readU64(bytes, 8) : 0 };
+}
+
+function writeRecord(txn: StateTxn, revision: number, timeMs: number): void {
+  txn.put(KEY, timeMs === 0 ? u64Bytes(revision) : u64Bytes(revision, timeMs));
 }
 
 /** Skips revisions, so that a restored store reuses none. @throws RaftctlError E_REFUSED if too few would remain */
 export function skipRevisions(txn: StateTxn, count: number): void {
-  const revision = readRevision(txn);
+  const { revision, timeMs } = readRecord(txn);
   if (revision + count > Number.MAX_SAFE_INTEGER / 2) {
     throw new RaftctlError('E_REFUSED', `the store is at revision ${revision}: ${count} more would exceed the limit`);
   }
-  txn.put(KEY, u64Bytes(revision + count));
+  writeRecord(txn, revision + count, timeMs);
 }
 
-/** The state machine's keyspace while one entry is applied. Counts the commands that write. */
+/** The state machine's keyspace while one entry is applied. Numbers the commands. */
 export class MachineTxn extends ScopedTxn {
+  /** The time of the entry's commands. It stands still while the leader's clock is behind an earlier stamp. */
+  readonly timeMs: number;
   readonly #before: number;
   #revision: number;
   #commandRevision = 0;
 
-  constructor(txn: StateTxn) {
+  constructor(
+    txn: StateTxn,
+    private readonly stampMs?: number,
+  ) {
     super(txn, KeyspacePrefix.machine);
-    this.#before = readRevision(txn);
-    this.#revision = this.#before;
+    const { revision, timeMs } = readRecord(txn);
+    this.#before = revision;
+    this.#revision = revision;
+    this.timeMs = Math.max(timeMs, stampMs ?? 0);
   }
 
   override put(key: Uint8Array, value: Uint8Array): void {
@@ -42,14 +58,15 @@ export class MachineTxn extends ScopedTxn {
     super.delete(key);
   }
 
-  /** Starts the next command, and returns the revision that it gets if it writes. */
+  /** Starts the next command, and returns its revision. A command without a stamp keeps it only if it writes. */
   beginCommand(): number {
     this.#commandRevision = this.#revision + 1;
+    if (this.stampMs !== undefined) this.#revision = this.#commandRevision;
     return this.#commandRevision;
   }
 
   /** Stores the revision, after the last command of the entry. */
   finish(): void {
-    if (this.#revision !== this.#before) this.txn.put(KEY, u64Bytes(this.#revision));
+    if (this.#revision !== this.#before) writeRecord(this.txn, this.#revision, this.timeMs);
   }
 }

@@ -1,0 +1,51 @@
+import { RaftctlError, usageError } from '../../base/errors.js';
+
+/** Limits how long a call waits. */
+export interface CallOptions {
+  /** Includes all retries; `Infinity` for no limit. Default: 10,000. */
+  readonly timeoutMs?: number | undefined;
+  /** Ends the wait. It does not undo a command that was already sent. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const defaultTimeoutMs = 10_000;
+/** Node fires a longer timer at once. */
+const timerMsMax = 2 ** 31 - 1;
+
+/** The calls of a signal share one listener, because Node warns of more than ten. */
+const callsBySignal = new WeakMap<AbortSignal, Set<() => void>>();
+
+/**
+ * Calls `onEnd` at the timeout or the abort. Returns a function that cancels this.
+ * @param lastError why the last attempt failed; this says more than a timeout
+ * @throws RaftctlError E_USAGE for an invalid timeout, E_ABORTED if the signal is aborted already
+ */
+export function limitCall(
+  { timeoutMs = defaultTimeoutMs, signal }: CallOptions,
+  lastError: () => RaftctlError | undefined,
+  onEnd: (error: RaftctlError) => void,
+): () => void {
+  if (!(timeoutMs > 0)) throw usageError(`timeoutMs ${timeoutMs}: must be more than 0`);
+  const aborted = () => new RaftctlError('E_ABORTED', 'the call was aborted', { cause: signal?.reason });
+  if (signal?.aborted) throw aborted();
+  const late = () => new RaftctlError('E_CONN_TIMEOUT', `no answer within ${timeoutMs} ms`, { retryable: true });
+  const timer = timeoutMs > timerMsMax ? undefined : setTimeout(() => onEnd(lastError() ?? late()), timeoutMs);
+  const onAbort = () => onEnd(aborted());
+  const calls = signal && callsOf(signal).add(onAbort);
+  return () => {
+    clearTimeout(timer);
+    calls?.delete(onAbort);
+  };
+}
+
+function callsOf(signal: AbortSignal): Set<() => void> {
+  const known = callsBySignal.get(signal);
+  if (known !== undefined) return known;
+  const calls = new Set<() => void>();
+  callsBySignal.set(signal, calls);
+  const abortAll = () => {
+    for (const onAbort of calls) onAbort();
+  };
+  signal.addEventListener('abort', abortAll, { once: true });
+  return calls;
+}

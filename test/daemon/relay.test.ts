@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
+import { Relay } from '../../src/daemon/relay/relay.js';
+import type { Proposal, ProposalResult } from '../../src/node/api.js';
+import { defaultNodeConfig } from '../../src/node/options.js';
+
+const applied = { index: 5, term: 1, result: Uint8Array.of(1), duplicate: false };
+const unknown = new RaftctlError('E_OUTCOME_UNKNOWN', 'lost', { changed: 'unknown' });
+const expired = new RaftctlError('E_SESSION_EXPIRED', 'evicted', { changed: 'unknown' });
+
+/** Makes one proposal on a node that gives these outcomes in turn, and then none. */
+function proposeWith(outcomes: (ProposalResult | RaftctlError)[], timeoutMs = Infinity) {
+  const sent: Proposal[] = [];
+  const relay = new Relay(
+    {
+      id: 1,
+      leader: () => undefined,
+      onStatusChange: () => () => {},
+      query: () => expect.unreachable(),
+      proposeMany(proposals, onOutcome) {
+        sent.push(...proposals);
+        const outcome = outcomes.shift();
+        if (outcome !== undefined) onOutcome(outcome, 0);
+      },
+    },
+    defaultNodeConfig,
+    () => expect.unreachable(),
+  );
+  return { sent, outcome: relay.propose(Uint8Array.of(7), { timeoutMs }).catch(({ code }) => code) };
+}
+
+test('a retry has the session and sequence of the first attempt', async () => {
+  const { sent, outcome } = proposeWith([unknown, applied]);
+  expect(await outcome).toBe(applied);
+  expect(sent[0]?.session?.sequence).toBe(1);
+  expect(sent[1]).toEqual(sent[0]);
+});
+
+test('an evicted session is replaced', async () => {
+  const { sent, outcome } = proposeWith([expired, applied]);
+  expect(await outcome).toBe(applied);
+  expect(sent[1]?.session?.clientId).not.toBe(sent[0]?.session?.clientId);
+});
+
+test('a command that may be applied is neither reported as refused, nor sent under a new session', async () => {
+  expect(await proposeWith([unknown, expired, applied]).outcome).toBe('E_OUTCOME_UNKNOWN');
+  expect(await proposeWith([unknown, new RaftctlError('E_NO_SPACE', 'full')]).outcome).toBe('E_OUTCOME_UNKNOWN');
+  expect(await proposeWith([], 1).outcome).toBe('E_OUTCOME_UNKNOWN');
+});
