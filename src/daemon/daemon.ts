@@ -1,5 +1,5 @@
-import { once } from 'node:events';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import { parseAddress } from '../base/address.js';
 import { assert } from '../base/assert.js';
