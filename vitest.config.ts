@@ -32,6 +32,7 @@ const alone = [
 const long = [
   'test/etcd/*.test.ts',
   'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
+  'test/embedding/file-storage.test.ts',
   'test/maelstrom/router-run.test.ts',
   'test/docs/{client,pages,tour}.test.ts',
   'test/embed/{cluster,programs}.test.ts',

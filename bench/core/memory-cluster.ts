@@ -9,9 +9,18 @@ export interface Member {
   readonly storage: MemStorage;
 }
 
-/** Settings of every measured node: those of `defaultConfig`, with the time-outs of the two projects' own benchmarks. */
+/** Settings of every measured node: those of the two projects' own benchmarks. The guards are off, as in a real node. */
 export function benchConfig(id: number, settings: Partial<Config> = {}): Config {
-  return { ...defaultConfig(id, seededRandom(id), silentLogger), electionTick: 10, heartbeatTick: 1, ...settings };
+  return {
+    ...defaultConfig(id, seededRandom(id), silentLogger),
+    electionTick: 10,
+    heartbeatTick: 1,
+    preVote: false,
+    checkQuorum: false,
+    guardEntries: false,
+    guardConfChanges: false,
+    ...settings,
+  };
 }
 
 /** `count` entries of 16 bytes, the last of them at `from + count - 1`. */

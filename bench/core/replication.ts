@@ -157,6 +157,7 @@ export const replicationBenchmarks: readonly Benchmark[] = [
   ofManyBytes(256),
   oneByOne(false),
   oneByOne(true),
+  replication('replicate: 3 voters, batches of 64, guardEntries', 3, 64, 0, { guardEntries: true }),
   jointCommit,
   conflictRepair,
   snapshotPath,

@@ -1,6 +1,5 @@
 import {
   decodeConfChange,
-  defaultConfig,
   type Entry,
   EntryType,
   MemStorage,
@@ -8,7 +7,6 @@ import {
   RaftError,
   RawNode,
   seededRandom,
-  silentLogger,
 } from 'raftctl/raft';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
@@ -30,8 +28,7 @@ class Member {
     private readonly send: (message: Message) => void,
   ) {
     // Each node has its own seed, so that timeouts differ. The table starts empty, so the whole log is applied.
-    const config = { ...defaultConfig(id, seededRandom(id), silentLogger), preVote: true, checkQuorum: true };
-    this.node = new RawNode(config, storage);
+    this.node = new RawNode({ id, random: seededRandom(id) }, storage);
   }
 
   /** @throws ProposalDroppedError if this node does not lead */
@@ -48,9 +45,7 @@ class Member {
       if (ready.ss !== undefined && ready.ss.raftState !== 'leader') this.#giveUp();
       // A leader's messages need not wait for its own disk.
       ready.messages.forEach(this.send);
-      if (ready.snapshot !== undefined) this.storage.applySnapshot(ready.snapshot);
-      this.storage.append(ready.entries);
-      if (ready.hs !== undefined) this.storage.setHardState(ready.hs);
+      this.storage.write(ready);
       // Votes and acknowledgements must wait until the write is durable.
       ready.persistedMessages.forEach(this.send);
       const light = this.node.advanceAppend(ready);
@@ -160,7 +155,8 @@ export class FiveNodeCluster {
       this.#members.get(message.to)?.node.step(message);
     } catch (error) {
       // A refused message changes nothing, and the sender retries.
-      if (!(error instanceof RaftError) || error.kind === 'fatal') throw error;
+      if (!(error instanceof RaftError) || !['step-peer-not-found', 'proposal-dropped'].includes(error.kind))
+        throw error;
     }
   }
 }

@@ -5,10 +5,10 @@ import {
   type HardState,
   limitSize,
   type RaftState,
-  type Ready,
   type Snapshot,
   SnapshotTemporarilyUnavailableError,
   type Storage,
+  type StorageWrite,
   UnavailableError,
 } from 'raftctl/raft';
 
@@ -23,8 +23,7 @@ export type JournalRecord =
 /**
  * A custom `Storage`: an append-only journal, and the state that results from it. A restart replays the journal.
  *
- * The core needs contiguous indexes and the term before the first entry. The write of one Ready must be atomic. Here
- * that is one `push`; in a file it is one write and one flush.
+ * The core needs contiguous indexes and the term before the first entry. Each record must be atomic: see `Storage`.
  */
 export class JournalStorage implements Storage {
   readonly #journal: JournalRecord[];
@@ -79,7 +78,7 @@ export class JournalStorage implements Storage {
   // Writes by the application.
 
   /** Writes a Ready in order: the snapshot replaces the log, then the entries follow. */
-  write({ snapshot, entries, hs }: Pick<Ready, 'snapshot' | 'entries' | 'hs'>): void {
+  write({ snapshot, entries, hs }: StorageWrite): void {
     const records: JournalRecord[] = [];
     if (snapshot !== undefined) records.push({ kind: 'snapshot', snapshot, keepsLog: false });
     for (const entry of entries) records.push({ kind: 'entry', entry });
@@ -93,8 +92,8 @@ export class JournalStorage implements Storage {
   }
 
   /** Keeps the state of the application at an applied index, for peers that lag too far behind. */
-  takeSnapshot(index: number, data: Uint8Array): void {
-    const snapshot = { data, metadata: { index, term: this.term(index), confState: this.#confState } };
+  createSnapshot(index: number, confState: ConfState, data: Uint8Array): void {
+    const snapshot = { data, metadata: { index, term: this.term(index), confState } };
     this.#append([{ kind: 'snapshot', snapshot, keepsLog: true }]);
   }
 
@@ -141,8 +140,5 @@ export class JournalStorage implements Storage {
     this.#entries = [];
     this.#before = { index, term };
     this.#confState = confState;
-    // A lower bound, until the core hands out the hard state that belongs to the snapshot.
-    const { vote, commit } = this.#hardState;
-    this.#hardState = { term: Math.max(this.#hardState.term, term), vote, commit: Math.max(commit, index) };
   }
 }

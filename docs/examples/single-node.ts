@@ -1,4 +1,4 @@
-import { defaultConfig, type Entry, EntryType, MemStorage, RawNode, seededRandom, silentLogger } from 'raftctl/raft';
+import { type Entry, EntryType, MemStorage, RawNode } from 'raftctl/raft';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
@@ -7,7 +7,7 @@ const toText = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 export class SingleNode {
   readonly table = new Map<string, string>();
   readonly #storage = MemStorage.withConfState({ voters: [1] });
-  readonly #node = new RawNode(defaultConfig(1, seededRandom(1), silentLogger), this.#storage);
+  readonly #node = new RawNode({ id: 1 }, this.#storage);
   /** Callbacks by proposal id. The id is part of the entry: match results by id, never by order. */
   readonly #waiting = new Map<string, () => void>();
   #proposals = 0;
@@ -30,8 +30,7 @@ export class SingleNode {
   #work(): void {
     while (this.#node.hasReady()) {
       const ready = this.#node.ready();
-      this.#storage.append(ready.entries);
-      if (ready.hs !== undefined) this.#storage.setHardState(ready.hs);
+      this.#storage.write(ready);
       const light = this.#node.advanceAppend(ready);
       for (const entry of [...ready.committedEntries, ...light.committedEntries]) this.#apply(entry);
       this.#node.advanceApply();

@@ -194,7 +194,7 @@ export function isReachable(confState: ConfState): boolean {
 }
 
 /** Builds a configuration from the changes that lead to it, so that an impossible one is refused. */
-function replay({ voters, votersOutgoing, learners, learnersNext, autoLeave }: ConfState): Configuration {
+export function replay({ voters, votersOutgoing, learners, learnersNext, autoLeave }: ConfState): Configuration {
   const { ADD_NODE, ADD_LEARNER_NODE, REMOVE_NODE } = ConfChangeType;
   const outgoing = votersOutgoing.map((id) => newConfChangeSingle(id, ADD_NODE));
   const incoming = [

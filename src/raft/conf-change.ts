@@ -21,6 +21,7 @@ export function intoV2(change: ConfChange | ConfChangeV2): ConfChangeV2 {
     transition: ConfChangeTransition.AUTO,
     changes: [newConfChangeSingle(change.nodeId, change.changeType)],
     context: change.context,
+    base: change.base,
   };
 }
 

@@ -1,5 +1,6 @@
-import type { Logger } from '../base/logger.js';
+import { type Logger, silentLogger } from '../base/logger.js';
 import type { Random } from '../base/random.js';
+import { systemRandom } from '../base/system-random.js';
 import { INVALID_ID, isCount, NO_LIMIT } from './counts.js';
 import { RaftError } from './errors.js';
 import type { Tracer } from './trace.js';
@@ -15,7 +16,10 @@ export interface Config {
   readonly electionTick: number;
   /** Ticks between heartbeats; less than `electionTick`. */
   readonly heartbeatTick: number;
-  /** Last applied index at a restart: `Ready` hands out nothing at or below it. */
+  /**
+   * Last index that the application's state contains at a restart: `Ready` hands out nothing at or below it. With 0 it
+   * hands out `RaftState.snapshot`, if storage gives one, and the committed entries after it.
+   */
   readonly applied: number;
   /** Maximum bytes of entries in one append; 0 sends one entry per message. */
   readonly maxSizePerMsg: number;
@@ -66,14 +70,35 @@ export interface Config {
   readonly stepDownOnRemoval: boolean;
   /** Sends the commit index on responses and vote messages, so that it travels faster (raft-rs). */
   readonly piggybackCommit: boolean;
+  /**
+   * Election timeouts after which a leader checks whether a snapshot has arrived, and sends it again if not. Use
+   * NO_LIMIT if the transport always calls `reportSnapshot`.
+   */
+  readonly snapshotRetryTimeouts: number;
+  /**
+   * Copies proposals, messages and committed entries, so that the application may reuse or change them. Also moves the
+   * committed entries of an ignored `LightReady` to the next `Ready`. If off, bytes are shared and must never change.
+   */
+  readonly guardEntries: boolean;
+  /**
+   * Each configuration change records the members that it starts from. New nodes learn the members from it, and a
+   * restart, which then reads the whole log, may repeat it. Turn this off, on all nodes, if the application rejects
+   * committed changes or forces a configuration. It must then store the configuration and `applied` in one write, and
+   * found the group with `bootstrap` or a snapshot.
+   */
+  readonly guardConfChanges: boolean;
+  /** For election timeouts and read tokens. Pass `seededRandom` to make a test repeatable. */
   readonly random: Random;
   readonly logger: Logger;
   /** Receives the node's events, for trace validation. */
   readonly trace?: Tracer | undefined;
 }
 
-/** Defaults that suit most groups: safe reads, no pre-vote, no check-quorum (raft-rs `Config::new`). */
-export function defaultConfig(id: number, random: Random, logger: Logger): Config {
+/** An id, and the settings that differ from `defaultConfig`. */
+export type RawNodeOptions = Pick<Config, 'id'> & { readonly [Name in keyof Config]?: Config[Name] | undefined };
+
+/** Defaults that suit most groups: safe reads, pre-vote, check-quorum and both guards. */
+export function defaultConfig(id: number, random: Random = systemRandom, logger: Logger = silentLogger): Config {
   return {
     id,
     electionTick: 20,
@@ -82,9 +107,9 @@ export function defaultConfig(id: number, random: Random, logger: Logger): Confi
     maxSizePerMsg: 1024 * 1024,
     maxInflightMsgs: 256,
     maxInflightBytes: NO_LIMIT,
-    checkQuorum: false,
+    checkQuorum: true,
     leaseOutlivesRestart: false,
-    preVote: false,
+    preVote: true,
     settleRivals: false,
     minElectionTick: 0,
     maxElectionTick: 0,
@@ -100,9 +125,29 @@ export function defaultConfig(id: number, random: Random, logger: Logger): Confi
     disableConfChangeValidation: false,
     stepDownOnRemoval: false,
     piggybackCommit: false,
+    snapshotRetryTimeouts: 3,
+    guardEntries: true,
+    guardConfChanges: true,
     random,
     logger,
+    trace: undefined,
   };
+}
+
+/** Fills in the defaults. @throws RaftError of kind `config-invalid` for an unknown setting */
+export function completeConfig(options: RawNodeOptions): Config {
+  const config = defaultConfig(options.id);
+  const settings: Partial<Record<keyof Config, unknown>> = config;
+  settings.leaseOutlivesRestart = options.readOnlyOption === 'lease-based';
+  let name: keyof Config;
+  for (name in options) {
+    const value = options[name];
+    const preset = settings[name];
+    if (value === undefined || value === preset) continue;
+    if (!(name in config)) throw new RaftError('config-invalid', `there is no setting ${name}`);
+    settings[name] = value;
+  }
+  return config;
 }
 
 /** Lower end of the randomized election timeout, in ticks. */
@@ -129,6 +174,7 @@ const COUNTS = [
   'maxUncommittedSize',
   'maxCommittedSizePerReady',
   'maxApplyUnpersistedLogLimit',
+  'snapshotRetryTimeouts',
 ] as const satisfies readonly (keyof Config)[];
 
 /**
@@ -152,13 +198,13 @@ export function validateConfig(config: Config): void {
       'read_only_option == LeaseBased requires check_quorum == true',
     ],
     [config.maxUncommittedSize < config.maxSizePerMsg, 'max uncommitted size should greater than max_size_per_msg'],
-    ...COUNTS.map((field): [boolean, string] => [
-      !isCount(config[field]),
-      `${field} must be a whole number from 0 to ${NO_LIMIT}, not ${config[field]}`,
-    ]),
     [!Number.isSafeInteger(config.priority), `priority must be a whole number, not ${config.priority}`],
   ];
   for (const [broken, message] of rules) {
     if (broken) throw new RaftError('config-invalid', message);
   }
+  const field = COUNTS.find((name) => !isCount(config[name]));
+  if (field === undefined) return;
+  const value = typeof config[field] === 'string' ? `the string "${config[field]}"` : config[field];
+  throw new RaftError('config-invalid', `${field} must be a whole number from 0 to ${NO_LIMIT}, not ${value}`);
 }

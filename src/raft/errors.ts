@@ -1,6 +1,7 @@
 /** Errors of the core. Names and wording follow raft-rs and etcd/raft, so that a reader of either knows them. */
 export type RaftErrorKind =
   | 'config-invalid'
+  | 'invalid-argument'
   | 'step-local-message'
   | 'step-peer-not-found'
   | 'proposal-dropped'

@@ -124,7 +124,8 @@ function handleSnapshot(raft: Raft, message: Message): void {
  * Replaces log and configuration with a snapshot, unless it is stale, omits this member, or ends at a known entry.
  *
  * Unlike in etcd/raft and raft-rs, a node that is not a member yet accepts a snapshot that omits it. The change that
- * adds it comes later in the log, so it would otherwise have to wait for a newer snapshot.
+ * adds it comes later in the log, so it would otherwise have to wait for a newer snapshot. With
+ * `guardConfChanges` every node does, because a new node may have been started with itself among the members.
  * @returns whether the application must install it
  */
 function installSnapshot(raft: Raft, snapshot: Snapshot): boolean {
@@ -134,7 +135,9 @@ function installSnapshot(raft: Raft, snapshot: Snapshot): boolean {
   const requested = raft.pendingRequestSnapshot !== INVALID_INDEX && index >= raft.pendingRequestSnapshot;
   if (index < raftLog.committed || (index === raftLog.committed && !requested)) return false;
   const confState = snapshot.metadata?.confState ?? emptyConfState();
-  if (!configuredIds(confState).has(raft.id) && raft.tracker.get(raft.id) !== undefined) {
+  const mayJoinLater =
+    raft.tracker.get(raft.id) === undefined || (raft.config.guardConfChanges && confState.voters.length > 0);
+  if (!configuredIds(confState).has(raft.id) && !mayJoinLater) {
     raft.config.logger.warn('ignores a snapshot of a configuration that it is not in', { id: raft.id, index });
     return false;
   }

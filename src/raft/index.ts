@@ -19,7 +19,7 @@
  * Start reading at `raw-node.ts`, the public interface. `raft.ts` holds the state. `step.ts` handles terms and ticks,
  * then calls `election.ts`, `follower.ts` or `leader.ts`. `ready.ts` collects the output. `raft-log.ts` is the log.
  *
- * The core does no I/O and has no clock or global randomness. It visits peers in ascending id, so the same inputs give
+ * The core does no I/O and has no clock. It visits peers in ascending id, so the same inputs and `Config.random` give
  * the same outputs. Names are those of raft-rs, in camelCase. The message flow is that of etcd/raft: a node's own vote
  * and acknowledgement count only once they are durable.
  */
@@ -54,7 +54,7 @@ export {
   parseConfChange,
   stringifyConfChange,
 } from './conf-change.js';
-export { type Config, defaultConfig, type ReadOnlyOption, validateConfig } from './config.js';
+export { type Config, defaultConfig, type RawNodeOptions, type ReadOnlyOption, validateConfig } from './config.js';
 export { INVALID_ID, INVALID_INDEX, NO_LIMIT } from './counts.js';
 export {
   CommitConflictError,
@@ -96,7 +96,7 @@ export { type ProposedEntry, RawNode } from './raw-node.js';
 export type { ReadState } from './read-only.js';
 export type { LightReady, Ready } from './ready.js';
 export { type BasicStatus, type ProgressStatus, type Status, statusJson } from './status.js';
-export { canAsync, type GetEntriesContext, type RaftState, type Storage } from './storage.js';
+export { canAsync, type GetEntriesContext, type RaftState, type Storage, type StorageWrite } from './storage.js';
 export {
   type TraceConfAction,
   type TraceConfChange,

@@ -1,5 +1,5 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { INVALID_ID, INVALID_INDEX } from './counts.js';
+import { INVALID_ID, INVALID_INDEX, NO_LIMIT } from './counts.js';
 import { becomeFollower } from './election.js';
 import { maybeAutoLeave } from './membership.js';
 import { EMPTY, newEntry } from './messages.js';
@@ -67,6 +67,10 @@ function handleAcknowledgement(raft: Raft, message: Message, progress: Progress)
     progress.becomeProbe();
     progress.becomeReplicate();
     progress.pendingRequestSnapshot = INVALID_INDEX;
+  } else if (progress.matched >= progress.pendingSnapshot) {
+    // The snapshot has arrived, but the log was compacted again meanwhile. The peer needs a newer one.
+    progress.becomeProbe();
+    progress.pendingRequestSnapshot = INVALID_INDEX;
   }
   const committed = commitAndBroadcast(raft);
   if (from === raft.id) return;
@@ -108,6 +112,19 @@ export function reportSnapshot(raft: Raft, id: number, status: 'finish' | 'failu
   progress.becomeProbe();
   progress.pause();
   progress.pendingRequestSnapshot = INVALID_INDEX;
+}
+
+/** Runs once per election timeout. Probes peers whose snapshot may be lost: if it is, they reject, and get it again. */
+export function retrySnapshots(raft: Raft): void {
+  const { snapshotRetryTimeouts, logger } = raft.config;
+  if (snapshotRetryTimeouts === NO_LIMIT) return;
+  for (const [id, progress] of raft.tracker.progress) {
+    if (progress.state === 'snapshot') {
+      if (++progress.snapshotTimeouts > snapshotRetryTimeouts) reportSnapshot(raft, id, 'finish');
+    } else if (progress.recentActive && progress.nextIdx < raft.raftLog.firstIndex()) {
+      logger.warn('a peer needs compacted entries, and waits until storage has a snapshot of them', { peer: id });
+    }
+  }
 }
 
 /** Steps down if no quorum was active in the last period (Thesis §6.2), and starts the next period. */

@@ -3,8 +3,11 @@ import { isReachable } from './changer.js';
 import { decodeConfChange } from './conf-change.js';
 import { isCount, isNodeId } from './counts.js';
 import { RaftError } from './errors.js';
+import { resultOf } from './guarded-changes.js';
 import { checkAcknowledged, checkCommitted } from './lost-entries.js';
 import type { Raft } from './raft.js';
+
+const USE_CODEC = 'send messages with Message.encode and Message.decode, not as JSON';
 
 function refuse(what: string): never {
   throw new RaftError('malformed-message', `malformed message: ${what}`);
@@ -78,6 +81,7 @@ function checkContent(raft: Readonly<Raft>, message: Message): void {
 
 function checkFields(message: Message): void {
   const { msgType } = message;
+  if (msgType === undefined) refuse(`it has no type: ${USE_CODEC}`);
   if (!Number.isInteger(msgType) || MessageType[msgType] === undefined) refuse(`type ${msgType}`);
   if (
     !isCount(message.to) ||
@@ -97,7 +101,7 @@ function checkFields(message: Message): void {
     refuse('a number is out of range');
   }
   if (!Array.isArray(message.entries)) refuse('entries is not a list');
-  if (!(message.context instanceof Uint8Array)) refuse('the context is not bytes');
+  if (!(message.context instanceof Uint8Array)) refuse(`the context is not bytes: ${USE_CODEC}`);
   if (typeof message.reject !== 'boolean') refuse('reject is not a boolean');
 }
 
@@ -125,8 +129,7 @@ function checkAppend(message: Message): void {
   let term = message.logTerm;
   for (const entry of message.entries) {
     checkEntry(entry);
-    // No node could apply an undecodable change once it is committed.
-    if (entry.entryType !== EntryType.NORMAL) decodeConfChange(entry);
+    if (entry.entryType !== EntryType.NORMAL) checkChange(entry);
     if (entry.index !== ++index) refuse(`entry ${entry.index} where ${index} should be`);
     if (!(entry.term >= term && entry.term > 0)) refuse(`term ${entry.term} after term ${term}`);
     term = entry.term;
@@ -134,6 +137,16 @@ function checkAppend(message: Message): void {
   if (!Number.isSafeInteger(index)) refuse('an index is out of range');
   if (!Number.isSafeInteger(term) || term > message.term)
     refuse(`an entry of term ${term} in a message of ${message.term}`);
+}
+
+/** A change must be readable and fit its base, or no node could apply it once it is committed. */
+function checkChange(entry: Entry): void {
+  const change = decodeConfChange(entry);
+  try {
+    if (change.base !== undefined) resultOf(change.base, change);
+  } catch {
+    refuse('a configuration change does not fit its base');
+  }
 }
 
 function checkSnapshot(message: Message): void {

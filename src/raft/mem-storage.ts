@@ -1,4 +1,6 @@
 import type { ConfState, Entry, HardState, Snapshot } from '../gen/raft/v1/raft.js';
+import { copyArgument } from './copies.js';
+import { isCount } from './counts.js';
 import {
   CompactedError,
   FatalRaftError,
@@ -9,8 +11,17 @@ import {
   SnapshotTemporarilyUnavailableError,
   UnavailableError,
 } from './errors.js';
-import { EMPTY, emptyConfState, newEntry, pageEnd, snapshotIndex, snapshotTerm } from './messages.js';
-import { canAsync, type GetEntriesContext, type RaftState, type Storage } from './storage.js';
+import { caughtUp } from './guarded-changes.js';
+import {
+  EMPTY,
+  emptyConfState,
+  isConfChangeEntry,
+  newEntry,
+  pageEnd,
+  snapshotIndex,
+  snapshotTerm,
+} from './messages.js';
+import { canAsync, type GetEntriesContext, type RaftState, type Storage, type StorageWrite } from './storage.js';
 
 /**
  * `Storage` in memory, for tests, simulations and examples. A dummy entry keeps the term of `firstIndex() - 1`, so that
@@ -24,13 +35,18 @@ export class MemStorage implements Storage {
   #entries: Entry[] = [newEntry(0, EMPTY, EMPTY)];
   /** Index of the dummy. */
   #offset = 0;
+  /**
+   * False until a node has applied entries from it. Until then it may be a copy, just loaded from the application's
+   * own files. A snapshot that is handed back would go to those files, and replace the later entries there.
+   */
+  protected isOriginal = false;
   #snapshotUnavailableOnce = false;
   #logUnavailable = false;
   #fetchContext: GetEntriesContext | undefined;
 
   /**
-   * Storage with these members and an empty log. Nodes that join later cannot learn the members from it. For a group
-   * that will grow, use `RawNode.bootstrap`, or `applySnapshot` with a snapshot at index 1.
+   * Founds a group: give each first member the same lists. A node that joins later starts with `new MemStorage()`,
+   * and learns the members from the leader.
    */
   static withConfState(confState: Partial<ConfState>): MemStorage {
     const storage = new MemStorage();
@@ -43,11 +59,13 @@ export class MemStorage implements Storage {
     if (this.#confState.voters.length + this.#confState.learners.length > 0) {
       throw new RaftError('config-invalid', 'storage has a configuration already');
     }
-    this.#confState = confState;
+    this.setConfState(confState);
   }
 
   initialState(): RaftState {
-    return { hardState: { ...this.#hardState }, confState: this.#confState };
+    const index = snapshotIndex(this.#snapshot);
+    const snapshot = index > 0 && (this.isOriginal || index === this.lastIndex()) ? this.#snapshot : undefined;
+    return { hardState: { ...this.#hardState }, confState: this.#confState, snapshot };
   }
 
   entries(low: number, high: number, maxBytes: number, context: GetEntriesContext): Entry[] {
@@ -57,6 +75,7 @@ export class MemStorage implements Storage {
       this.#fetchContext = context;
       throw new LogTemporarilyUnavailableError();
     }
+    if (context.kind === 'gen-ready') this.isOriginal = true;
     const from = low - this.#offset;
     return this.#entries.slice(from, pageEnd(this.#entries, from, high - this.#offset, maxBytes));
   }
@@ -81,12 +100,20 @@ export class MemStorage implements Storage {
       this.#snapshotUnavailableOnce = false;
       throw new SnapshotTemporarilyUnavailableError();
     }
-    if (snapshotIndex(this.#snapshot) < requestIndex) throw new SnapshotTemporarilyUnavailableError();
+    if (snapshotIndex(this.#snapshot) < Math.max(1, requestIndex)) throw new SnapshotTemporarilyUnavailableError();
     return this.#snapshot;
   }
 
   get hardState(): HardState {
     return { ...this.#hardState };
+  }
+
+  /** Stores the snapshot, entries and hard state of a Ready. */
+  write(ready: StorageWrite): void {
+    const { snapshot, entries, hs } = ready;
+    if (snapshot !== undefined) this.applySnapshot(snapshot);
+    this.append(entries);
+    if (hs !== undefined) this.setHardState(hs);
   }
 
   /** Stores the `hs` of a Ready. */
@@ -137,10 +164,11 @@ export class MemStorage implements Storage {
    */
   applySnapshot(snapshot: Snapshot): void {
     const index = snapshotIndex(snapshot);
+    // See `RaftState.snapshot`. The later entries may be acknowledged, so they must stay.
+    const isStored = index === snapshotIndex(this.#snapshot) && snapshotTerm(snapshot) === snapshotTerm(this.#snapshot);
+    if (isStored && index >= this.#offset && index < this.lastIndex()) return;
     if (index < snapshotIndex(this.#snapshot) || index < this.#offset) throw new SnapshotOutOfDateError();
-    this.#snapshot = snapshot;
-    this.#entries = [dummyAt(index, snapshotTerm(snapshot))];
-    this.#offset = index;
+    this.resetLog(index, snapshotTerm(snapshot), snapshot);
     this.#confState = snapshot.metadata?.confState ?? emptyConfState();
     const { term, vote, commit } = this.#hardState;
     this.#hardState = { term: Math.max(term, snapshotTerm(snapshot)), vote, commit: Math.max(commit, index) };
@@ -153,8 +181,20 @@ export class MemStorage implements Storage {
   createSnapshot(index: number, confState: ConfState, data: Uint8Array): Snapshot {
     if (index <= snapshotIndex(this.#snapshot)) throw new SnapshotOutOfDateError();
     this.#checkInLog('snapshot', index);
-    this.#snapshot = { data, metadata: { confState, index, term: this.term(index) } };
+    // A crash may have kept the application from storing a change. The log is about to lose it too.
+    const applied = this.#entries.slice(1, index + 1 - this.#offset);
+    const metadata = { confState: caughtUp(confState, applied), index, term: this.term(index) };
+    this.#snapshot = { data: copyArgument('the data of a snapshot', data), metadata };
+    const hasLaterChange = this.#entries.slice(applied.length + 1).some(isConfChangeEntry);
+    if (!hasLaterChange) this.#confState = caughtUp(this.#confState, applied);
     return this.#snapshot;
+  }
+
+  /** Starts an empty log after this entry. */
+  protected resetLog(index: number, term: number, snapshot = this.#snapshot): void {
+    this.#snapshot = snapshot;
+    this.#entries = [dummyAt(index, term)];
+    this.#offset = index;
   }
 
   /** For tests: makes the next `snapshot` call fail as temporarily unavailable. */
@@ -175,6 +215,7 @@ export class MemStorage implements Storage {
   }
 
   #checkInLog(operation: string, index: number): void {
+    if (!isCount(index)) throw new RaftError('invalid-argument', `${operation} needs an index, not ${index}`);
     const last = this.lastIndex();
     if (index > last) throw new FatalRaftError(`${operation} ${index} is after the last entry, ${last}`);
   }

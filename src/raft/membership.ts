@@ -5,12 +5,12 @@ import {
   type ConfState,
   EntryType,
 } from '../gen/raft/v1/raft.js';
-import { Changer } from './changer.js';
 import { encodeConfChange, intoV2, newConfChangeSingle } from './conf-change.js';
 import { INVALID_ID, isNodeId } from './counts.js';
 import { becomeFollower, startCampaign } from './election.js';
 import { ProposalDroppedError, RaftError } from './errors.js';
-import { EMPTY, newEntry } from './messages.js';
+import { applyToBase } from './guarded-changes.js';
+import { EMPTY, emptyConfState, newEntry } from './messages.js';
 import { propose } from './proposals.js';
 import type { HandedOut, Raft } from './raft.js';
 import { releaseEarlyReads, releaseReads } from './reads.js';
@@ -25,7 +25,7 @@ export interface MembershipTarget {
 
 /** Switches to a new configuration. Unlike in Thesis §4.1, that happens on apply, not on append. */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
-  const { conf, changes } = new Changer(raft.tracker).apply(change);
+  const { conf, changes } = applyToBase(raft.tracker.conf, change);
   traceApplyConfChange(raft, conf.voters.incoming.ids);
   raft.tracker.applyConf(conf, changes, raft.raftLog.lastIndex());
   for (const { id } of changes) {
@@ -34,6 +34,11 @@ export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
   }
   raft.config.logger.info('switched to configuration', { id: raft.id, configuration: String(conf) });
   if (raft.role === 'leader') leadNewConfiguration(raft);
+  const { awaitedChanges } = raft;
+  if (awaitedChanges !== undefined) {
+    awaitedChanges.remove(change);
+    if (awaitedChanges.reported > raft.raftLog.applied) appliedTo(raft, awaitedChanges.reported);
+  }
   return conf.toConfState();
 }
 
@@ -64,8 +69,9 @@ function stepDown(raft: Raft): void {
   becomeFollower(raft, raft.term, INVALID_ID);
 }
 
-/** Records that entries up to `index` are applied, and continues the work that waited for that. */
-export function appliedTo(raft: Raft, index: number): void {
+/** Records that entries up to `reported` are applied, and continues the work that waited for that. */
+export function appliedTo(raft: Raft, reported: number): void {
+  const index = raft.awaitedChanges?.report(reported) ?? reported;
   if (index > raft.raftLog.applied) raft.raftLog.applied = index;
   releaseQuota(raft);
   maybeAutoLeave(raft);
@@ -143,9 +149,10 @@ export function bootstrap(raft: Raft, peers: readonly Peer[]): void {
   }
   becomeFollower(raft, BOOTSTRAP_TERM, INVALID_ID);
   const changes = peers.map(({ id, context }) => ({ id: 0, changeType: ConfChangeType.ADD_NODE, nodeId: id, context }));
+  const base = raft.config.guardConfChanges ? { ...emptyConfState(), voters: [...ids] } : undefined;
   raftLog.append(
     changes.map((change, at) => {
-      const { data } = encodeConfChange(change);
+      const { data } = encodeConfChange({ ...change, base });
       return { ...newEntry(EntryType.CONF_CHANGE, data, change.context), term: BOOTSTRAP_TERM, index: at + 1 };
     }),
   );

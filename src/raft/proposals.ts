@@ -1,7 +1,9 @@
 import { type ConfChangeV2, type Entry, EntryType, MessageType } from '../gen/raft/v1/raft.js';
+import { Changer } from './changer.js';
 import { decodeConfChange, isRollback, leaveJoint } from './conf-change.js';
 import { INVALID_ID } from './counts.js';
-import { ProposalDroppedError } from './errors.js';
+import { ProposalDroppedError, RaftError } from './errors.js';
+import { withBase } from './guarded-changes.js';
 import { EMPTY, isConfChangeEntry, newEntry, newMessage, payloadSize } from './messages.js';
 import { forward, type Raft, send } from './raft.js';
 import { bcastAppend } from './replication.js';
@@ -27,6 +29,8 @@ export function forwardProposal(raft: Raft, entries: Entry[], from: number): voi
 function proposeAsLeader(raft: Raft, entries: Entry[]): void {
   if (raft.tracker.get(raft.id) === undefined) throw new ProposalDroppedError('the leader was removed');
   if (raft.leadTransferee !== INVALID_ID) throw new ProposalDroppedError('a transfer of leadership is under way');
+  // Without the bases, so that the empty entry that leaves a joint configuration always fits.
+  let bytes = payloadSize(entries);
   let { pendingConfIndex } = raft;
   const changes: ConfChangeV2[] = [];
   for (let i = 0; i < entries.length; i++) {
@@ -37,12 +41,16 @@ function proposeAsLeader(raft: Raft, entries: Entry[]): void {
     if (refusal === undefined || raft.config.disableConfChangeValidation) {
       pendingConfIndex = raft.raftLog.lastIndex() + i + 1;
       changes.push(change);
+      const isGuarded = raft.config.guardConfChanges && !raft.config.disableConfChangeValidation;
+      const base = isGuarded ? raft.tracker.toConfState() : undefined;
+      if (base !== change.base) entry.data = withBase(entry, base);
     } else {
       raft.config.logger.info('ignores a configuration change', { refusal });
+      bytes -= entry.data.length;
       entries[i] = newEntry(EntryType.NORMAL, EMPTY, EMPTY);
     }
   }
-  if (!fitsQuota(raft, payloadSize(entries))) throw new ProposalDroppedError('too much is uncommitted');
+  if (!fitsQuota(raft, bytes)) throw new ProposalDroppedError('too much is uncommitted');
   raft.pendingConfIndex = pendingConfIndex;
   for (const change of changes) traceChangeConf(raft, change);
   appendEntries(raft, entries);
@@ -67,7 +75,19 @@ export function refuseConfChange(raft: Raft, change: ConfChangeV2, pendingConfIn
   const leaves = leaveJoint(change) || (isRollback(change) && empty);
   if (raft.tracker.conf.isJoint()) return leaves ? undefined : 'must transition out of joint config first';
   if (isRollback(change)) return 'not in joint state; refusing rollback';
-  return empty ? 'not in joint state; refusing empty conf change' : undefined;
+  if (empty) return 'not in joint state; refusing empty conf change';
+  return raft.config.guardConfChanges ? whyInapplicable(raft, change) : undefined;
+}
+
+/** The error that every node would get from `applyConfChange`, if any. */
+function whyInapplicable(raft: Raft, change: ConfChangeV2): string | undefined {
+  try {
+    new Changer(raft.tracker).apply(change);
+    return undefined;
+  } catch (thrown) {
+    if (thrown instanceof RaftError) return thrown.message;
+    throw thrown;
+  }
 }
 
 /** A proposal always fits if it has no data, or if nothing else is uncommitted. */

@@ -292,8 +292,8 @@ export class RaftLog {
       if (thrown instanceof SnapshotTemporarilyUnavailableError) return undefined;
       throw this.#failed('failed to give a snapshot', thrown);
     }
-    if (snapshotIndex(snapshot) === 0) throw this.#failed('gave an empty snapshot', requestIndex);
-    return snapshot;
+    // A peer could not continue from a snapshot that ends before the log begins.
+    return snapshotIndex(snapshot) >= Math.max(1, this.firstIndex() - 1) ? snapshot : undefined;
   }
 
   /** Replaces the log with a snapshot. */

@@ -1,13 +1,14 @@
 import { assert } from '../base/assert.js';
 import { randomInt } from '../base/random.js';
-import { type Entry, type HardState, type Message, MessageType } from '../gen/raft/v1/raft.js';
-import { isReachable, restore } from './changer.js';
+import { type Entry, type HardState, type Message, MessageType, type Snapshot } from '../gen/raft/v1/raft.js';
+import { restore } from './changer.js';
 import { type Config, maxElectionTick, minElectionTick, validateConfig } from './config.js';
-import { INVALID_ID, INVALID_INDEX, isCount } from './counts.js';
-import { FatalRaftError } from './errors.js';
+import { INVALID_ID, INVALID_INDEX } from './counts.js';
+import type { AwaitedChanges } from './guarded-changes.js';
 import { newMessage } from './messages.js';
 import { type EntryId, RaftLog } from './raft-log.js';
 import { ForwardedReads, type PendingRead, ReadOnly, type ReadState } from './read-only.js';
+import { loadState } from './restart.js';
 import type { Storage } from './storage.js';
 import { TermLimit } from './terms.js';
 import { traceMessage, traceState } from './trace.js';
@@ -54,6 +55,10 @@ export class Raft {
   takesOverWhenApplied = false;
   /** Bound on the index of the last configuration change. No other is accepted until it is applied (Thesis §4.1). */
   pendingConfIndex = INVALID_INDEX;
+  /** Exists once a guarded change was handed out. */
+  awaitedChanges: AwaitedChanges | undefined;
+  /** The stored snapshot, if the first Ready must hand it out. */
+  snapshotToRestore: Snapshot | undefined;
   /** The newest entry that a peer has reported committed. This node may lack it. Not persisted. */
   committedElsewhere: EntryId = { index: 0, term: 0 };
   /** Minimum index of the snapshot that this follower has requested; 0: none (raft-rs). */
@@ -112,43 +117,16 @@ export class Raft {
     this.tracker = new ProgressTracker(config.maxInflightMsgs, config.maxInflightBytes);
     this.forwardedReads = new ForwardedReads(config.random());
 
-    const { hardState, confState } = this.raftLog.initialState();
-    if (!isReachable(confState)) {
-      throw new FatalRaftError('the configuration in storage is not one that changes can lead to');
-    }
+    const { term, vote, confState, snapshot } = loadState(this.raftLog, config);
     restore(this.tracker, this.raftLog.lastIndex() + 1, confState);
-    this.#loadHardState(hardState);
-    this.#loadApplied(config.applied);
+    this.term = term;
+    this.vote = vote;
+    this.snapshotToRestore = snapshot;
     this.termLimit = new TermLimit(config.electionTick);
     this.termLimit.reset(this.term);
     if (config.leaseOutlivesRestart && this.term > 0) this.earlierLease = config.electionTick;
     this.randomizedElectionTimeout = this.drawElectionTimeout();
     traceState(this, 'InitState');
-  }
-
-  #loadHardState(hardState: HardState): void {
-    const { committed } = this.raftLog;
-    const last = this.raftLog.lastIndex();
-    const { term, vote, commit } = hardState;
-    if (term === 0 && vote === 0 && commit === 0) return;
-    if (!isCount(term) || !isCount(vote) || !isCount(commit)) {
-      throw new FatalRaftError(`the hard state in storage is invalid: term ${term}, vote ${vote}, commit ${commit}`);
-    }
-    if (commit < committed || commit > last) {
-      throw new FatalRaftError(`hard state's commit ${commit} is out of [${committed}, ${last}]`);
-    }
-    this.raftLog.committed = commit;
-    this.term = term;
-    this.vote = vote;
-  }
-
-  #loadApplied(applied: number): void {
-    const { raftLog } = this;
-    if (applied <= raftLog.applied) return;
-    raftLog.applied = applied;
-    // Applied entries were committed, even if the commit index was not durable. But if entries may be applied before
-    // they are persisted, the log may still hold different entries at these indexes.
-    if (this.config.maxApplyUnpersistedLogLimit === 0) raftLog.commitTo(Math.min(applied, raftLog.lastIndex()));
   }
 
   /** A new randomized election timeout, in ticks. */

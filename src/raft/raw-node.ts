@@ -1,6 +1,14 @@
-import { type ConfChange, type ConfChangeV2, type ConfState, EntryType, type Message } from '../gen/raft/v1/raft.js';
+import {
+  type ConfChange,
+  type ConfChangeV2,
+  type ConfState,
+  type Entry,
+  EntryType,
+  type Message,
+} from '../gen/raft/v1/raft.js';
 import { encodeConfChange, intoV2 } from './conf-change.js';
-import type { Config } from './config.js';
+import { completeConfig, type RawNodeOptions } from './config.js';
+import { copyArgument, copyMessage } from './copies.js';
 import { hup } from './election.js';
 import { FatalRaftError, ProposalDroppedError, RaftError } from './errors.js';
 import { forgetLeader, forwardTransfer, requestSnapshot } from './follower.js';
@@ -49,10 +57,10 @@ export class RawNode {
 
   /** @throws RaftError of kind `config-invalid`; FatalRaftError if storage contradicts itself */
   constructor(
-    config: Config,
+    options: RawNodeOptions,
     readonly store: Storage,
   ) {
-    this.#raft = new Raft(config, store);
+    this.#raft = new Raft(completeConfig(options), store);
     this.#readies = new ReadyTracker(this.#raft);
     this.knobs = new Knobs(this.#raft);
   }
@@ -94,7 +102,9 @@ export class RawNode {
       throw new RaftError('step-peer-not-found', 'raft: cannot step as peer not found');
     }
     checkMessage(this.#raft, message);
-    step(this.#raft, message);
+    // The content of a message from an older term is neither validated nor kept.
+    const copies = this.#raft.config.guardEntries && (message.term === 0 || message.term >= this.#raft.term);
+    step(this.#raft, copies ? copyMessage(message) : message);
   }
 
   /**
@@ -124,11 +134,12 @@ export class RawNode {
   }
 
   /**
-   * Proposes a command. It is committed when it appears in `committedEntries`, which may never happen.
-   * @throws ProposalDroppedError
+   * Proposes a command. It is committed when it appears in `committedEntries`, which may never happen. A follower
+   * forwards it, so a duplicated message can commit it twice. The bytes are copied, unless `guardEntries` is off.
+   * @throws ProposalDroppedError; RaftError of kind `invalid-argument`
    */
   propose(context: Uint8Array, data: Uint8Array): void {
-    propose(this.#raft, [newEntry(EntryType.NORMAL, data, context)]);
+    propose(this.#raft, [this.#entry(EntryType.NORMAL, data, context)]);
   }
 
   /**
@@ -136,7 +147,7 @@ export class RawNode {
    * @throws ProposalDroppedError
    */
   proposeBatch(proposals: readonly ProposedEntry[]): void {
-    const entries = proposals.map(({ context, data }) => newEntry(EntryType.NORMAL, data, context));
+    const entries = proposals.map(({ context, data }) => this.#entry(EntryType.NORMAL, data, context));
     if (entries.length > 0) propose(this.#raft, entries);
   }
 
@@ -146,7 +157,7 @@ export class RawNode {
    */
   proposeConfChange(context: Uint8Array, change: ConfChange | ConfChangeV2): void {
     const { entryType, data } = encodeConfChange(change);
-    propose(this.#raft, [newEntry(entryType, data, context)]);
+    propose(this.#raft, [this.#entry(entryType, data, context)]);
   }
 
   /** Why this leader would refuse the change now; undefined if it would accept it, or is not the leader. */
@@ -170,8 +181,8 @@ export class RawNode {
   }
 
   /**
-   * Applies a committed change and returns the new configuration. Call it exactly when its entry is applied, unless the
-   * application rejects the change.
+   * Applies a committed change and returns the new configuration. Call it exactly when its entry is applied, and store
+   * the result. The application may reject a change only if `guardConfChanges` is off.
    * @throws RaftError of kind `conf-change` if the change does not fit the configuration
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
@@ -180,7 +191,7 @@ export class RawNode {
 
   /** Requests a read index. The result is a `ReadState` with this context. A leader change drops the request. */
   readIndex(context: Uint8Array): void {
-    readIndex(this.#raft, context);
+    readIndex(this.#raft, this.#raft.config.guardEntries ? copyArgument('context', context) : context);
   }
 
   /** Transfers leadership to a voter, or asks the leader to (Thesis §3.10). Expires after an election timeout. */
@@ -205,7 +216,7 @@ export class RawNode {
     if (progress?.state === 'replicate') progress.becomeProbe();
   }
 
-  /** Reports the result of sending a snapshot to this peer. */
+  /** Reports the result of sending a snapshot to this peer. Without it, a retry waits for `snapshotRetryTimeouts`. */
   reportSnapshot(id: number, status: 'finish' | 'failure'): void {
     reportSnapshot(this.#raft, id, status);
   }
@@ -308,6 +319,11 @@ export class RawNode {
   withProgress(visit: (progress: ProgressStatus) => void): void {
     if (this.#raft.role !== 'leader') return;
     for (const [id, progress] of this.#raft.tracker.progress) visit(progressOf(this.#raft, id, progress));
+  }
+
+  #entry(type: EntryType, data: Uint8Array, context: Uint8Array): Entry {
+    if (!this.#raft.config.guardEntries) return newEntry(type, data, context);
+    return newEntry(type, copyArgument('data', data), copyArgument('context', context));
   }
 
   #acceptDurable(ready: Ready): void {

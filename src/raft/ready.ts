@@ -1,8 +1,10 @@
 import type { Entry, HardState, Message, Snapshot } from '../gen/raft/v1/raft.js';
+import { copyEntry, copyMessage } from './copies.js';
 import { NO_LIMIT } from './counts.js';
 import { FatalRaftError } from './errors.js';
+import { AwaitedChanges } from './guarded-changes.js';
 import { appliedTo } from './membership.js';
-import { snapshotIndex } from './messages.js';
+import { isConfChangeEntry, snapshotIndex } from './messages.js';
 import type { Raft, SoftState } from './raft.js';
 import type { ReadState } from './read-only.js';
 import { step } from './step.js';
@@ -26,7 +28,7 @@ export interface Ready {
   /** Reads that may be answered once their index is applied. */
   readonly readStates: readonly ReadState[];
   readonly entries: readonly Entry[];
-  /** Replaces log and state. Comes before `entries`, never with `committedEntries`. */
+  /** Replaces log and state. Comes before `entries`, never with `committedEntries`. See also `RaftState.snapshot`. */
   readonly snapshot: Snapshot | undefined;
   /** In order, each exactly once until the node restarts. Skip normal entries without data. */
   readonly committedEntries: readonly Entry[];
@@ -40,7 +42,7 @@ export interface Ready {
 
 /** Work that results from `advance` or `advanceAppend` and need not wait for the next `Ready`. */
 export interface LightReady {
-  /** The commit index, if it has changed. It must be durable only before the log is compacted past the old one. */
+  /** The commit index, if it has changed. Storing it lets a restart apply entries sooner. */
   readonly commitIndex: number | undefined;
   readonly committedEntries: readonly Entry[];
   /** A leader's messages. */
@@ -73,11 +75,17 @@ export class ReadyTracker {
   #open: Ready | undefined;
   /** Readys that have an effect once they are durable, oldest first. */
   #records: ReadyRecord[] = [];
+  /**
+   * Set if another Ready is due. It holds the committed entries of the last LightReady until the application reads them
+   * (`Config.guardEntries`). It is empty at a start that must hand out the stored snapshot.
+   */
+  #unread: Entry[] | undefined;
 
   constructor(private readonly raft: Raft) {
     this.#softState = raft.softState;
     this.#hardState = raft.hardState;
     this.commitSince = raft.raftLog.applied;
+    if (raft.snapshotToRestore !== undefined) this.#unread = [];
   }
 
   /** Leader and role, if they have changed since the last Ready. */
@@ -95,7 +103,7 @@ export class ReadyTracker {
   }
 
   hasCommitted(): boolean {
-    return this.raft.raftLog.hasNextEntriesSince(this.commitSince);
+    return this.raft.raftLog.hasNextEntriesSince(this.commitSince) || this.#unread !== undefined;
   }
 
   /** Moves all pending work from the node into a Ready. */
@@ -104,9 +112,17 @@ export class ReadyTracker {
     this.#refuseAfterFailure();
     if (this.#open !== undefined)
       throw new FatalRaftError(`ready() was called before Ready ${this.#open.number} was advanced`);
-    const committedEntries = this.#takeCommitted();
     const { snapshot } = raft.raftLog.unstable;
-    if (snapshot !== undefined) this.commitSince = Math.max(this.commitSince, snapshotIndex(snapshot));
+    const { snapshotToRestore } = raft;
+    let committedEntries = snapshotToRestore === undefined ? this.#takeCommitted() : [];
+    if (snapshot !== undefined) {
+      this.commitSince = Math.max(this.commitSince, snapshotIndex(snapshot));
+      raft.awaitedChanges = undefined;
+    } else if (this.#unread !== undefined) {
+      committedEntries = [...this.#unread.splice(0), ...committedEntries];
+    }
+    this.#unread = undefined;
+    raft.snapshotToRestore = undefined;
     const entries = raft.raftLog.unstable.all();
     const messages = takeMessages(raft);
     const afterAppend = takeAfterAppend(raft);
@@ -117,7 +133,7 @@ export class ReadyTracker {
       hs: this.hardStateChange(),
       readStates: takeReadStates(raft),
       entries,
-      snapshot,
+      snapshot: snapshot ?? snapshotToRestore,
       committedEntries,
       messages: leads ? messages : [],
       persistedMessages: leads ? afterAppend.toOthers : joined(messages, afterAppend.toOthers),
@@ -128,7 +144,7 @@ export class ReadyTracker {
         raft.vote !== this.#hardState.vote,
     };
     if (entries.length > 0 || snapshot !== undefined || afterAppend.toSelf.length > 0) {
-      const record = recordOf(ready, afterAppend.toSelf);
+      const record = recordOf(ready, snapshot, afterAppend.toSelf);
       if (this.#records.length === 0) this.#records = [record];
       else this.#records.push(record);
     }
@@ -163,12 +179,24 @@ export class ReadyTracker {
       if (record.snapshotIndex !== 0) {
         this.raft.raftLog.persistSnapshot(record.snapshotIndex);
         appliedTo(this.raft, record.snapshotIndex);
+        this.#checkWritten(record);
       }
       if (record.lastEntry !== 0) this.raft.raftLog.maybePersist(record.lastEntry, record.lastTerm, bound);
+      if (this.raft.raftLog.persisted < record.lastEntry) this.#checkWritten(record);
     }
     for (const { toSelf } of done) {
       for (const message of toSelf) step(this.raft, message);
     }
+  }
+
+  /** @throws FatalRaftError if storage lacks the contents of the newest Ready. Older ones may have been replaced. */
+  #checkWritten({ number, lastEntry, snapshotIndex }: ReadyRecord): void {
+    const { raftLog } = this.raft;
+    if (number < this.#number || raftLog.store.lastIndex() >= Math.max(lastEntry, snapshotIndex)) return;
+    raftLog.failure = new FatalRaftError(
+      `Ready ${number} was advanced before its snapshot and entries were in storage`,
+    );
+    throw raftLog.failure;
   }
 
   /** Removes and returns the records up to `number`, which are usually all. */
@@ -189,11 +217,28 @@ export class ReadyTracker {
     const { committed } = raft.raftLog;
     const { term, vote, commit } = this.#hardState;
     if (committed !== commit) this.#hardState = { term, vote, commit: committed };
-    return {
+    const light = {
       commitIndex: committed === commit ? undefined : committed,
       committedEntries,
       // Other roles must persist before they send, so their messages wait for a Ready.
       messages: raft.role === 'leader' ? takeMessages(raft) : [],
+    };
+    return raft.config.guardEntries && committedEntries.length > 0 ? this.#watched(light, committedEntries) : light;
+  }
+
+  /** `Advance` of etcd/raft returns nothing, so programs often ignore the result. That must not lose entries. */
+  #watched({ commitIndex, messages }: LightReady, entries: Entry[]): LightReady {
+    this.#unread = entries;
+    const read = () => {
+      if (this.#unread === entries) this.#unread = undefined;
+      return entries;
+    };
+    return {
+      commitIndex,
+      messages,
+      get committedEntries() {
+        return read();
+      },
     };
   }
 
@@ -205,12 +250,28 @@ export class ReadyTracker {
 
   #takeCommitted(): Entry[] {
     const { raft } = this;
+    if (!raft.raftLog.hasNextEntriesSince(this.commitSince)) return [];
     const entries = raft.raftLog.nextEntriesSince(this.commitSince, raft.maxCommittedSizePerReady);
     const last = entries.at(-1);
-    if (last === undefined) return entries;
+    if (last?.index !== this.commitSince + entries.length) throw compactedTooFar(raft, this.commitSince);
     this.commitSince = last.index;
     if (raft.role === 'leader') raft.handedOut.push({ index: last.index, bytes: countedBytes(raft, entries) });
-    return entries;
+    if (raft.config.guardConfChanges) awaitChanges(raft, entries);
+    return raft.config.guardEntries ? entries.map(copyEntry) : entries;
+  }
+}
+
+function compactedTooFar({ raftLog }: Raft, handedOut: number): FatalRaftError {
+  return new FatalRaftError(
+    `the log is compacted up to ${raftLog.firstIndex() - 1}, but entry ${handedOut + 1} is not applied: compact only applied entries`,
+  );
+}
+
+function awaitChanges(raft: Raft, entries: readonly Entry[]): void {
+  for (const entry of entries) {
+    if (!isConfChangeEntry(entry)) continue;
+    raft.awaitedChanges ??= new AwaitedChanges();
+    raft.awaitedChanges.add(entry);
   }
 }
 
@@ -227,7 +288,7 @@ function takeMessages(raft: Raft): Message[] {
   const { messages } = raft;
   if (messages.length === 0) return [];
   raft.messages = [];
-  return messages;
+  return raft.config.guardEntries ? messages.map(copyMessage) : messages;
 }
 
 function takeReadStates(raft: Raft): ReadState[] {
@@ -257,8 +318,7 @@ function joined(first: Message[], second: Message[]): Message[] {
   return first.length === 0 ? second : [...first, ...second];
 }
 
-function recordOf(ready: Ready, toSelf: readonly Message[]): ReadyRecord {
-  const { entries, snapshot, number } = ready;
+function recordOf({ entries, number }: Ready, snapshot: Snapshot | undefined, toSelf: readonly Message[]): ReadyRecord {
   const last = entries.at(-1);
   return {
     number,

@@ -3,7 +3,7 @@ import { INVALID_ID } from './counts.js';
 import { becomeFollower, handleVoteRequest, handleVoteResponse, heardFromLeader, hup } from './election.js';
 import { ProposalDroppedError } from './errors.js';
 import { stepFollower } from './follower.js';
-import { abortTransfer, checkQuorum, stepLeader } from './leader.js';
+import { abortTransfer, checkQuorum, retrySnapshots, stepLeader } from './leader.js';
 import { isTransferCampaign, newMessage } from './messages.js';
 import { type Raft, send } from './raft.js';
 import { bcastHeartbeat } from './replication.js';
@@ -72,6 +72,7 @@ function answerLowerTerm(raft: Raft, message: Message): void {
 
 /** Advances the clock by one tick. @returns whether the node acted on it */
 export function tick(raft: Raft): boolean {
+  raft.awaitedChanges?.tick(raft.config.electionTick);
   if (raft.earlierLease > 0) raft.earlierLease--;
   raft.termLimit.tick(raft.term, raft.leaderId !== INVALID_ID);
   return raft.role === 'leader' ? tickHeartbeat(raft) : tickElection(raft);
@@ -96,6 +97,7 @@ function tickHeartbeat(raft: Raft): boolean {
   let gaveUp = false;
   if (raft.electionElapsed >= raft.config.electionTick) {
     raft.electionElapsed = 0;
+    retrySnapshots(raft);
     if (raft.checkQuorum) checkQuorum(raft);
     if (raft.role !== 'leader') return true;
     // A transfer expires after one election timeout (Thesis §3.10).

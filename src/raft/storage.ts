@@ -4,6 +4,18 @@ import type { ConfState, Entry, HardState, Snapshot } from '../gen/raft/v1/raft.
 export interface RaftState {
   readonly hardState: HardState;
   readonly confState: ConfState;
+  /**
+   * The newest snapshot. The first Ready hands this object back if it has data and the application's state needs it.
+   * Writing it then must keep the later entries. If storage omits it, the application restores its state itself.
+   */
+  readonly snapshot?: Snapshot | undefined;
+}
+
+/** The parts of a `Ready` that go to storage. */
+export interface StorageWrite {
+  readonly snapshot?: Snapshot | undefined;
+  readonly entries: readonly Entry[];
+  readonly hs?: HardState | undefined;
 }
 
 /**
@@ -25,6 +37,18 @@ export function canAsync(context: GetEntriesContext): boolean {
 /**
  * Synchronous read access to the stable log, hard state and configuration (raft-rs `Storage`). The application writes
  * them from each `Ready`. Indexes are contiguous. Any error other than those listed below is fatal.
+ *
+ * Each of these is **one write**: a crash must leave all of it or none.
+ *
+ * 1. A snapshot from a Ready, its configuration, and the removal of the old log.
+ * 2. An entry, and the removal of all old entries from its index on.
+ * 3. The hard state: term, vote and commit.
+ * 4. The configuration.
+ * 5. A compaction, and the term of the last entry that it removes.
+ * 6. The application's state and its applied index, if the state is durable.
+ *
+ * A Ready must become durable at once, or in the order 1, 2, 3. Writes 4 and 6 follow in any order. The core recovers
+ * from a crash between any two. Compact only entries that a snapshot covers. `raftctl/raft/storage-tests` tests a storage.
  */
 export interface Storage {
   /** Called once, when the node is created. */

@@ -72,7 +72,7 @@ describe('a custom storage', () => {
     work(node, storage);
     for (const letter of ['a', 'b', 'c']) node.propose(EMPTY, new TextEncoder().encode(letter));
     work(node, storage);
-    storage.takeSnapshot(3, new TextEncoder().encode('a, b'));
+    storage.createSnapshot(3, storage.initialState().confState, new TextEncoder().encode('a, b'));
     storage.compact(2);
 
     const restored = new JournalStorage(journal);
@@ -120,7 +120,7 @@ describe('a custom storage', () => {
           entries: [],
           hs: undefined,
         }),
-      takeSnapshot: async () => storage.takeSnapshot(storage.lastIndex(), EMPTY),
+      takeSnapshot: async () => storage.createSnapshot(storage.lastIndex(), confState, EMPTY),
       restart: async () => onJournal(journal),
     };
   }

@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import * as fs from 'node:fs';
+import * as os from 'node:os';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
+import * as fileStorage from '../../src/file-storage/index.js';
 import * as core from '../../src/raft/index.js';
+import * as storageTests from '../../src/storage-tests/index.js';
 import { checkout } from '../tidy/source-tree.js';
 
 /** The code blocks of the tutorial form one program. It must compile strictly, and its assertions must hold. */
 
-const text = readFileSync(join(checkout, 'docs/tutorial.md'), 'utf8');
+const text = fs.readFileSync(join(checkout, 'docs/tutorial.md'), 'utf8');
 const file = join(checkout, 'docs/tutorial.ts');
 
 /** Extracts the TypeScript blocks of a page. Keeps their line numbers, so that errors point into the page. */
@@ -45,19 +48,23 @@ function diagnosticsOf(program: string): string[] {
 }
 
 /** Runs a program that imports the core and assertions. */
-function run(program: string): void {
+function run(program: string): Promise<void> {
   const { outputText } = ts.transpileModule(program, {
     compilerOptions: { module: ts.ModuleKind.CommonJS, target: ts.ScriptTarget.ES2023, esModuleInterop: true },
   });
   const modules: Record<string, unknown> = {
     'raftctl/raft': core,
+    'raftctl/raft/file-storage': fileStorage,
+    'raftctl/raft/storage-tests': storageTests,
+    'node:fs': fs,
+    'node:os': os,
     'node:assert/strict': Object.assign(assert, { __esModule: true, default: assert }),
   };
   const load = (name: string) => {
     if (modules[name] === undefined) throw new Error(`the tutorial imports ${name}`);
     return modules[name];
   };
-  new Function('require', 'exports', outputText)(load, {});
+  return new Function('require', 'exports', `return (async () => {${outputText}})()`)(load, {});
 }
 
 describe('the tutorial', () => {
@@ -75,7 +82,11 @@ describe('the tutorial', () => {
   test('imports only the public API', () => {
     expect([...program.matchAll(/from '([^']+)'/g)].map((match) => match[1])).toEqual([
       'node:assert/strict',
+      'node:fs',
+      'node:os',
       'raftctl/raft',
+      'raftctl/raft/file-storage',
+      'raftctl/raft/storage-tests',
     ]);
   });
 });
@@ -89,8 +100,8 @@ describe('the tutorial check itself', () => {
     expect(diagnosticsOf(program)).toEqual([expect.stringContaining(`${file}:4 `)]);
   }, 120_000);
 
-  test('an assertion that does not hold fails', () => {
+  test('an assertion that does not hold fails', async () => {
     const program = "import assert from 'node:assert/strict';\nassert.equal(1, 2);\n";
-    expect(() => run(program)).toThrow(assert.AssertionError);
+    await expect(run(program)).rejects.toThrow(assert.AssertionError);
   });
 });

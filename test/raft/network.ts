@@ -23,13 +23,17 @@ export function text(data: Uint8Array): string {
   return new TextDecoder().decode(data);
 }
 
-/** Settings of tests: short timeouts, whole messages. */
+/** Settings of tests: short timeouts, whole messages, and the plain protocol. */
 export function testConfig(id: number, settings: Partial<Config> = {}): Config {
   return {
     ...defaultConfig(id, seededRandom(id), silentLogger),
     electionTick: 10,
     heartbeatTick: 1,
     maxSizePerMsg: NO_LIMIT,
+    preVote: false,
+    checkQuorum: false,
+    guardEntries: false,
+    guardConfChanges: false,
     ...settings,
   };
 }

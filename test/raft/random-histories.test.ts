@@ -35,6 +35,8 @@ const options = fc.record({
   batchAppend: fc.boolean(),
   skipBcastCommit: fc.boolean(),
   stepDownOnRemoval: fc.boolean(),
+  guardEntries: fc.boolean(),
+  guardConfChanges: fc.boolean(),
   maxInflightMsgs: fc.constantFrom(1, 2, 256),
   maxSizePerMsg: fc.constantFrom(0, 30, 10_000),
   maxCommittedSizePerReady: fc.constantFrom(1, 10_000),

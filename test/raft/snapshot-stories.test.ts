@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { type ConfState, type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
-import { FatalRaftError } from '../../src/raft/errors.js';
 import { EMPTY, emptyConfState } from '../../src/raft/messages.js';
 import { bytes, message, Network, Peer, storageWith, testConfig } from './network.js';
 
@@ -108,7 +107,7 @@ describe('a peer that needs a snapshot', () => {
     expect(String(progressOf(peer))).toBe(before);
   });
 
-  test('is never sent an empty one: that is a storage failure', () => {
+  test('is never sent an empty one: it waits for a real one', () => {
     const storage = storageWith({ voters: [1, 2] }, [1, 1, 1]);
     storage.setHardState({ term: 1, vote: 0, commit: 3 });
     storage.compact(3);
@@ -116,9 +115,9 @@ describe('a peer that needs a snapshot', () => {
     peer.node.campaign();
     peer.work();
     peer.node.step(message(MessageType.REQUEST_VOTE_RESPONSE, { from: 2, to: 1, term: 2 }));
-    expect(() =>
-      peer.node.step(message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 2, index: 3, reject: true })),
-    ).toThrow(FatalRaftError);
+    storage.snapshot = () => ({ data: new Uint8Array(), metadata: undefined });
+    peer.node.step(message(MessageType.APPEND_RESPONSE, { from: 2, to: 1, term: 2, index: 3, reject: true }));
+    expect(peer.work().map(({ msgType }) => msgType)).not.toContain(MessageType.SNAPSHOT);
   });
 
   test('a slow node comes back by a snapshot and continues with the log', () => {

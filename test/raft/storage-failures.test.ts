@@ -77,14 +77,13 @@ describe('storage whose reads fail', () => {
     expect(() => node.ready()).toThrow(FatalRaftError);
   });
 
-  test.each<[string, () => unknown, string]>([
-    ['fails', broken, 'storage failed to give a snapshot: the disk is gone'],
-    ['is empty', () => ({ data: EMPTY, metadata: undefined }), 'storage gave an empty snapshot: 0'],
-  ])('a snapshot that %s', (_, fail, error) => {
+  test('a snapshot that fails', () => {
     const { network, storage } = leaderOnFailingStorage();
     network.peer(1).compact();
-    storage.fails = { snapshot: fail };
-    expect(() => network.node(1).step(answerOf3(network))).toThrow(error);
+    storage.fails = { snapshot: broken };
+    expect(() => network.node(1).step(answerOf3(network))).toThrow(
+      'storage failed to give a snapshot: the disk is gone',
+    );
   });
 
   test('a failed read during a campaign keeps the node’s own vote from being sent', () => {

@@ -51,6 +51,8 @@ export function drawSettings(random: Random, steps: number): Settings {
       stepDownOnRemoval: chance(0.5),
       piggybackCommit: chance(0.5),
       readOnlyOption: 'safe',
+      guardEntries: chance(0.5),
+      guardConfChanges: chance(0.5),
     },
   };
 }

@@ -26,6 +26,8 @@ const timeAndChance = ['Date', 'performance', 'Math.random', 'crypto', ...timers
 
 export const areas: readonly Area[] = [
   { path: 'src/base', areas: {}, packages: [], forbiddenGlobals: [...timeAndChance, ...outside] },
+  // The default of `Config.random`.
+  { path: 'src/base/system-random.ts', areas: {}, packages: [], forbiddenGlobals: [...timers, ...outside] },
   {
     path: 'src/gen',
     areas: {},
@@ -34,7 +36,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/raft',
-    areas: { 'src/base': any, 'src/gen': any },
+    areas: { 'src/base': any, 'src/base/system-random.ts': any, 'src/gen': any },
     packages: ['@bufbuild/protobuf'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
     synchronous: true,
@@ -81,6 +83,18 @@ export const areas: readonly Area[] = [
     areas: { 'src/base': any, 'src/gen': any, 'src/raft': any, 'src/node': types, 'src/wire': any },
     packages: ['lmdb', '@bufbuild/protobuf', 'node:*'],
     forbiddenGlobals: ['console'],
+  },
+  {
+    path: 'src/file-storage',
+    areas: { 'src/base': any, 'src/raft': any, 'src/storage': any },
+    packages: ['@bufbuild/protobuf', 'node:*'],
+    forbiddenGlobals: ['console'],
+  },
+  {
+    path: 'src/storage-tests',
+    areas: { 'src/raft': any },
+    packages: ['node:*'],
+    forbiddenGlobals: [...timeAndChance, ...outside],
   },
   {
     path: 'src/transport',
@@ -242,6 +256,8 @@ function everything(): Record<string, ImportForm> {
     'node',
     'wire',
     'storage',
+    'file-storage',
+    'storage-tests',
     'transport',
     'state-machine',
     'control',

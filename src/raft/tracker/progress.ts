@@ -21,6 +21,8 @@ export class Progress {
   msgAppFlowPaused = false;
   /** Index of the snapshot in flight while in `snapshot`; 0 otherwise. */
   pendingSnapshot = INVALID_INDEX;
+  /** Election timeouts that have ended since that snapshot was sent. */
+  snapshotTimeouts = 0;
   /** Minimum index of the snapshot that the peer has requested; 0: none (raft-rs). */
   pendingRequestSnapshot = INVALID_INDEX;
   /** Whether the peer has responded in this check-quorum period. */
@@ -74,6 +76,7 @@ export class Progress {
   becomeSnapshot(index: number): void {
     this.#enter('snapshot');
     this.pendingSnapshot = index;
+    this.snapshotTimeouts = 0;
     this.nextIdx = index + 1;
     this.#sentCommit = index;
   }

@@ -55,8 +55,8 @@ export const coreMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'raft/membership',
-        from: 'const { conf, changes } = new Changer(raft.tracker).apply(change);',
-        to: "raft.enteredAsLeader = raft.role === 'leader';\n    const { conf, changes } = new Changer(raft.tracker).apply(change);",
+        from: 'const { conf, changes } = applyToBase(raft.tracker.conf, change);',
+        to: "raft.enteredAsLeader = raft.role === 'leader';\n    const { conf, changes } = applyToBase(raft.tracker.conf, change);",
       },
       {
         file: 'raft/membership',

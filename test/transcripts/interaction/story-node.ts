@@ -89,5 +89,10 @@ export function storyConfig(id: number): Config {
     maxSizePerMsg: NO_LIMIT,
     maxInflightMsgs: 2 ** 31 - 1,
     applyUnstableEntries: true,
+    snapshotRetryTimeouts: NO_LIMIT,
+    preVote: false,
+    checkQuorum: false,
+    guardEntries: false,
+    guardConfChanges: false,
   };
 }
