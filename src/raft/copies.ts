@@ -4,7 +4,7 @@ import { RaftError } from './errors.js';
 
 /** A copy of the same class. The `slice` of a Node buffer would share its memory. */
 function copyBytes(bytes: Uint8Array): Uint8Array {
-  return Uint8Array.prototype.slice.call(bytes);
+  return bytes.length === 0 ? bytes : Uint8Array.prototype.slice.call(bytes);
 }
 
 /** Copies an argument. @throws RaftError of kind `invalid-argument` if it is not bytes */

@@ -255,8 +255,8 @@ export class RaftLog {
   /** Committed entries after `since` that may be applied, within `maxBytes`, at least one if there is any. */
   nextEntriesSince(since: number, maxBytes: number): Entry[] {
     if (!this.hasNextEntriesSince(since)) return [];
-    const low = Math.max(since + 1, this.firstIndex());
-    return this.slice(low, this.#appliable() + 1, maxBytes, FOR_READY);
+    if (since + 1 < this.firstIndex()) throw compactedTooFar(this.firstIndex() - 1, since + 1);
+    return this.slice(since + 1, this.#appliable() + 1, maxBytes, FOR_READY);
   }
 
   /**
@@ -317,4 +317,10 @@ export class RaftLog {
     this.failure = new FatalRaftError(`storage ${what}: ${detail instanceof Error ? detail.message : detail}`);
     return this.failure;
   }
+}
+
+function compactedTooFar(compacted: number, next: number): FatalRaftError {
+  return new FatalRaftError(
+    `the log is compacted up to ${compacted}, but entry ${next} is not applied: compact only applied entries`,
+  );
 }

@@ -250,21 +250,14 @@ export class ReadyTracker {
 
   #takeCommitted(): Entry[] {
     const { raft } = this;
-    if (!raft.raftLog.hasNextEntriesSince(this.commitSince)) return [];
     const entries = raft.raftLog.nextEntriesSince(this.commitSince, raft.maxCommittedSizePerReady);
     const last = entries.at(-1);
-    if (last?.index !== this.commitSince + entries.length) throw compactedTooFar(raft, this.commitSince);
+    if (last === undefined) return entries;
     this.commitSince = last.index;
     if (raft.role === 'leader') raft.handedOut.push({ index: last.index, bytes: countedBytes(raft, entries) });
     if (raft.config.guardConfChanges) awaitChanges(raft, entries);
     return raft.config.guardEntries ? entries.map(copyEntry) : entries;
   }
-}
-
-function compactedTooFar({ raftLog }: Raft, handedOut: number): FatalRaftError {
-  return new FatalRaftError(
-    `the log is compacted up to ${raftLog.firstIndex() - 1}, but entry ${handedOut + 1} is not applied: compact only applied entries`,
-  );
 }
 
 function awaitChanges(raft: Raft, entries: readonly Entry[]): void {
