@@ -115,6 +115,9 @@ describe('bad input, what is around the messages', () => {
     ['13: a message of two gigabytes', lie(2 ** 31), {}, status.RESOURCE_EXHAUSTED],
     ['13: a message that is longer than its call', lie(full.length + 1), {}, undefined],
     ['13: two messages where there is one', Buffer.concat([framed(full), framed(full)]), {}, undefined],
+    ['10: GET with a message', framed(full), { ':method': 'GET' }, undefined],
+    ['10: PUT with a message', framed(full), { ':method': 'PUT' }, undefined],
+    ['14: a compressed flag without an encoding', framed(full, true), {}, undefined],
     ['14: a compression that is not known', framed(full, true), { 'grpc-encoding': 'br' }, status.UNIMPLEMENTED],
     ['14: bytes that do not unpack', framed(full, true), { 'grpc-encoding': 'gzip' }, status.INTERNAL],
     [
@@ -129,14 +132,6 @@ describe('bad input, what is around the messages', () => {
     if (code !== undefined) expect(end.grpcStatus).toBe(code);
     const kept = await node.get('bad-input-13');
     expect(kept).toBeUndefined();
-  });
-
-  test('bad input 14: the compressed flag is ignored if the call names no encoding', async () => {
-    const message = Buffer.from(
-      PutRequest.encode(PutRequest.fromPartial({ key: 'bad-input-14', value: '1' })).finish(),
-    );
-    const end = await call({ path: put, raw: framed(message, true), timeoutMs: 20_000 });
-    expect([end.grpcStatus, await node.get('bad-input-14')]).toEqual([status.OK, '1']);
   });
 
   test('bad input 43: a name of metadata with upper case, and a line break in a value, end the connection or the call', async () => {

@@ -4,6 +4,7 @@ import { hostOf } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
 import { FairShare } from '../../base/fair-share.js';
 import { permissionOf } from '../../base/permissions.js';
+import { RenewedMap } from '../../base/renewed-map.js';
 import type { Caller, Callers } from '../callers/callers.js';
 import { overloaded } from '../error-status.js';
 import type { Call, Rank } from './call.js';
@@ -56,7 +57,7 @@ interface AdmissionOptions {
 /** Limits the number of open calls, their time and their memory. See docs/overload.md. */
 export class Admission {
   /** Open calls of clients and admins, oldest first. */
-  readonly #calls = new Set<Call>();
+  readonly #calls = new RenewedMap<Call, Call>();
   readonly #strangers = new FairShare<Call>();
   /** Created once: refusing a call must be much cheaper than serving it. */
   readonly #errors: Record<'tooMany' | 'tooFast' | 'memoryFull' | 'tooSlow', RaftctlError>;
@@ -98,7 +99,7 @@ export class Admission {
       call.refuse({ code: status.RESOURCE_EXHAUSTED, details });
     } else {
       if (rank === 'stranger') this.#addStranger(call);
-      else this.#calls.add(call);
+      else this.#calls.set(call, call);
       stream.on('cancelled', () => this.release(call));
     }
     return !call.isFinished;
@@ -132,7 +133,8 @@ export class Admission {
 
   /** Stops counting a call. */
   release(call: Call): void {
-    if (!this.#calls.delete(call)) this.#strangers.delete(call);
+    if (call.rank === 'stranger') this.#strangers.delete(call);
+    else this.#calls.delete(call);
   }
 
   /** Checked again just before a read, because many small requests can have large responses. */
@@ -143,7 +145,8 @@ export class Admission {
   /** Resolves when all calls except streams of requests are answered, or after the timeout. */
   async untilAnswered(timeoutMs: number): Promise<void> {
     const untilMs = performance.now() + timeoutMs;
-    while ([...this.#calls].some(({ phase }) => phase !== 'streaming') && performance.now() < untilMs) await pause(5);
+    while ([...this.#calls.values()].some(({ phase }) => phase !== 'streaming') && performance.now() < untilMs)
+      await pause(5);
   }
 
   #refusalOf(path: string, rank: Rank): RaftctlError | undefined {
@@ -207,7 +210,7 @@ export class Admission {
     this.#isMemoryFull = isFull;
     for (const call of this.#strangers) this.#expire(call, limits.strangerRequestMs, limits.shortUnreadMs);
     let arrivals = 0;
-    for (const call of this.#calls) {
+    for (const call of this.#calls.values()) {
       this.#expire(call, limits.requestMs, isFull ? limits.shortUnreadMs : limits.unreadMs);
       // The small request of an admin may merely be a moment later than its headers.
       if (call.rank === 'admin' && performance.now() - call.phaseSinceMs < limits.strangerRequestMs) continue;
