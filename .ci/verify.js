@@ -15,6 +15,7 @@ const checks = {
   'sources are formatted and clean': () => tool('biome', 'check', '--error-on-warnings', '.'),
   'nothing is unused': () => tool('knip'),
   'man pages say what the commands say': () => node('man/generate.js', '--check'),
+  'public types are exported and documented': () => node('.ci/api-pages.js', '--check'),
   'transcripts agree': () => node('dist/test/transcripts/run.js'),
   'the package is complete, and works': () => node('.ci/check-package.js'),
 };

@@ -236,7 +236,10 @@ export class Client {
     return { name, role, via };
   }
 
-  /** Closes all connections, so that the process can exit. Watches end. Other calls fail with E_STOPPED. */
+  /**
+   * Closes all connections. Watches end, and other calls fail with E_STOPPED. Only an unanswered TCP or TLS handshake
+   * can then delay the exit of the process, because grpc-js cannot cancel it.
+   */
   close(): void {
     this.#runner.close();
   }

@@ -8,7 +8,7 @@
  * ```
  *
  * Start at {@link Client}. `docs/client.md` has a whole program.
- * @module raftctl/client
+ * @module
  */
 export type { ErrorCode } from '../../base/error-codes.js';
 export { type Changed, type ErrorDetails, type LeaderHint, RaftctlError } from '../../base/errors.js';
