@@ -21,7 +21,15 @@ const app = await Application.bootstrap({
   skipErrorChecking: true,
   validation: { notExported: true, notDocumented: true, invalidLink: true },
   // The first two only define other types. The rest are inner parts of `Raft`, which programs do not use.
-  intentionallyNotExported: ['errorCodes', 'MessageFns', 'PendingRead', 'ForwardedReads', 'ReadOnly', 'TermLimit'],
+  intentionallyNotExported: [
+    'errorCodes',
+    'MessageFns',
+    'PendingRead',
+    'ForwardedReads',
+    'ReadOnly',
+    'TermLimit',
+    'AwaitedChanges',
+  ],
   // The generated codecs cannot have comments, so test/raft/public-api.test.ts checks the variables.
   requiredToBeDocumented: ['Class', 'Interface', 'TypeAlias', 'Enum', 'Function', 'Method', 'Accessor'],
 });

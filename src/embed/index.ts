@@ -10,6 +10,7 @@
  *
  * Unlike `raftctl node start`, it leaves signals, stdout and the exit to your program.
  * Read next: docs/embed-a-node.md.
+ * @module
  */
 export type { ErrorCode } from '../base/error-codes.js';
 export { RaftctlError } from '../base/errors.js';

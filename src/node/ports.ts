@@ -34,13 +34,17 @@ export interface StateRange {
 
 /** Read access to a keyspace. Keys are 1 to 1900 bytes. */
 export interface StateView {
+  /** Undefined if the key does not exist. */
   get(key: Uint8Array): Uint8Array | undefined;
+  /** The records of a range, ordered by the bytes of their keys. */
   range(range: StateRange): Iterable<StateRecord>;
 }
 
 /** Read and write access while entries are applied. Reads see all earlier writes, flushed or not. */
 export interface StateTxn extends StateView {
+  /** Creates or replaces a record. */
   put(key: Uint8Array, value: Uint8Array): void;
+  /** Deletes a record if it exists. */
   delete(key: Uint8Array): void;
 }
 

@@ -22,6 +22,7 @@
  * The core does no I/O and has no clock. It visits peers in ascending id, so the same inputs and `Config.random` give
  * the same outputs. Names are those of raft-rs, in camelCase. The message flow is that of etcd/raft: a node's own vote
  * and acknowledgement count only once they are durable.
+ * @module
  */
 export { type LogFields, type Logger, silentLogger } from '../base/logger.js';
 export { majority } from '../base/majority.js';

@@ -104,6 +104,7 @@ export class MemStorage implements Storage {
     return this.#snapshot;
   }
 
+  /** A copy of the stored term, vote and commit index. */
   get hardState(): HardState {
     return { ...this.#hardState };
   }
@@ -122,6 +123,7 @@ export class MemStorage implements Storage {
     this.#hardState = { term, vote, commit };
   }
 
+  /** The stored configuration. */
   get confState(): ConfState {
     return this.#confState;
   }

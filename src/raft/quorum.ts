@@ -38,6 +38,7 @@ export class MajorityConfig {
     this.#acked = new Float64Array(this.ids.length);
   }
 
+  /** The number of voters. */
   get size(): number {
     return this.ids.length;
   }

@@ -134,10 +134,12 @@ export class Raft {
     return randomInt(this.config.random, minElectionTick(this.config), maxElectionTick(this.config));
   }
 
+  /** The role and the leader, which need not be stored. */
   get softState(): SoftState {
     return { leaderId: this.leaderId, raftState: this.role };
   }
 
+  /** The current term, vote and commit index. They may not be durable yet. */
   get hardState(): HardState {
     return { term: this.term, vote: this.vote, commit: this.raftLog.committed };
   }

@@ -19,6 +19,7 @@ export class Unstable {
     this.offset = offset;
   }
 
+  /** The number of entries that are not yet stable. */
   get length(): number {
     return this.#entries.length;
   }

@@ -27,6 +27,7 @@ export type UnknownMachine = StateMachine<unknown, unknown, unknown, unknown>;
 
 /** A format for any value, such as MessagePack. A value must give the same bytes on every node. */
 export interface Codec {
+  /** Returns bytes that `decode` turns into an equal value. */
   encode(value: unknown): Uint8Array;
   /** Throws if the bytes are malformed. */
   decode(bytes: Uint8Array): unknown;
@@ -34,11 +35,13 @@ export interface Codec {
 
 /** Read access to the state, as tables or as bytes. Tables use the keys that start with the byte 0xff. */
 export interface View extends StateView {
+  /** The table with this name. It is empty if it was never written. */
   table<Value, Key extends string | number = string | number>(name: string): ReadonlyTable<Value, Key>;
 }
 
 /** Read and write access to the state. It is valid only during `apply`. */
 export interface Transaction extends StateTxn {
+  /** The table with this name. It need not be created first. */
   table<Value, Key extends string | number = string | number>(name: string): Table<Value, Key>;
 }
 
@@ -55,6 +58,8 @@ export interface ReadonlyTable<Value, Key = string | number> {
 
 /** A table that a command can change, also while it iterates. */
 export interface Table<Value, Key = string | number> extends ReadonlyTable<Value, Key> {
+  /** Creates or replaces a value. */
   put(key: Key, value: Value): void;
+  /** Deletes a key if it exists. */
   delete(key: Key): void;
 }

@@ -2,9 +2,10 @@ import { contractCases } from './contract.js';
 import { faultCases } from './faults.js';
 import type { StorageHarness, WritableStorage } from './group.js';
 
-/** One case. `run` rejects if the storage fails it. */
+/** One case. */
 export interface StorageTest {
   readonly name: string;
+  /** Rejects if the storage fails the case. */
   readonly run: () => Promise<void>;
 }
 

@@ -33,6 +33,7 @@ export class ProgressTracker implements GroupAckedIndexer {
     readonly maxInflightBytes = NO_LIMIT,
   ) {}
 
+  /** The configuration in effect. */
   get conf(): Configuration {
     return this.#conf;
   }
