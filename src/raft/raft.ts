@@ -55,10 +55,6 @@ export class Raft {
   takesOverWhenApplied = false;
   /** Bound on the index of the last configuration change. No other is accepted until it is applied (Thesis §4.1). */
   pendingConfIndex = INVALID_INDEX;
-  /** Exists once a guarded change was handed out. */
-  awaitedChanges: AwaitedChanges | undefined;
-  /** The stored snapshot, if the first Ready must hand it out. */
-  snapshotToRestore: Snapshot | undefined;
   /** The newest entry that a peer has reported committed. This node may lack it. Not persisted. */
   committedElsewhere: EntryId = { index: 0, term: 0 };
   /** Minimum index of the snapshot that this follower has requested; 0: none (raft-rs). */
@@ -69,6 +65,8 @@ export class Raft {
   heartbeatElapsed = 0;
   /** Ticks left of a lease that this node may have granted before it restarted. */
   earlierLease = 0;
+  /** Exists once a guarded change was handed out. */
+  awaitedChanges: AwaitedChanges | undefined;
   /** Ticks since this node began to lead. */
   leaderTicks = 0;
   /** The voters that elected this leader, ascending, without late votes. Empty in other roles. */
@@ -88,6 +86,8 @@ export class Raft {
   /** Reads that wait for the first commit of this term, before which the commit index may be stale (Paper §8). */
   earlyReads: PendingRead[] = [];
   readStates: ReadState[] = [];
+  /** The stored snapshot, if the first Ready must hand it out. */
+  snapshotToRestore: Snapshot | undefined;
 
   /** Messages that a leader may send before its own write is durable. */
   messages: Message[] = [];
