@@ -9,6 +9,8 @@ import {
 import { callAny, callLeader, isTransient, unary, type Write } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
+import type { KnownLeader } from './routing/directory.js';
+import { streamOfLeader } from './routing/lookout.js';
 import { timeoutError } from './routing/status-error.js';
 import { answersOf, survey } from './routing/survey.js';
 
@@ -145,12 +147,14 @@ async function* followLeader(
 ): ChangeEvents {
   let phase: ChangePhase | undefined;
   for (let opens = 1; ; opens++) {
+    let leader: KnownLeader | undefined;
     try {
       const { first, rest } = await callLeader(context, firstEvent(open, signal), write);
+      leader = context.directory.leader;
       // `unchanged` is the last event if another caller's change has reached the same target meanwhile.
       if (phase === undefined || first.plan === undefined || first.unchanged) yield first;
       phase = first.phase;
-      for await (const event of rest) {
+      for await (const event of leader === undefined ? rest : streamOfLeader(context, leader, rest)) {
         yield event;
         phase = event.phase;
       }
@@ -160,7 +164,7 @@ async function* followLeader(
       if (signal?.aborted) return;
       const isLast = finalPhases.has(phase) || (signal === undefined && opens === opensMax);
       if (isLast || !(thrown instanceof RaftctlError) || !isTransient(thrown)) throw thrown;
-      context.directory.leader = undefined;
+      if (context.directory.leader === leader) context.directory.leader = undefined;
       context.settings.onRetry?.(thrown);
     }
   }

@@ -215,11 +215,7 @@ export class Client {
   ): Promise<AsyncGenerator<snapshot.SaveSnapshotResponse>> {
     const method = snapshot.SnapshotServiceService.saveSnapshot;
     const source = id ?? (stale ? undefined : (await this.leader()).leader.id);
-    return callAny(
-      this.#context,
-      async (node, _, signal) => node.serverStream(method, { stale, reason }, Infinity, signal),
-      source,
-    );
+    return callAny(this.#context, async (node, _, signal) => node.download(method, { stale, reason }, signal), source);
   }
 
   /** The snapshots that one node stores. */

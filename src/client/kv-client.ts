@@ -3,11 +3,11 @@ import { KvServiceService as Kv } from '../gen/raftctl/v1/kv.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 import type * as register from '../gen/raftctl/v1/register.js';
 import { RegisterServiceService as Register } from '../gen/raftctl/v1/register.js';
-import { callAny, callLeader, unary } from './routing/calls.js';
+import { callLeader, callNearest, unary } from './routing/calls.js';
 import type { Method } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 
-/** `quorum` is linearizable, `leader` relies on the leader's lease, and `local` may be stale. */
+/** `quorum` is linearizable, `leader` relies on the leader's lease, and `local` asks the nearest node and may be stale. */
 export type ReadConsistency = 'quorum' | 'leader' | 'local';
 
 /** Selects the keys to list. */
@@ -98,7 +98,7 @@ export async function proposeOnce<Fields, Response>(
 
 const wireConsistency = { quorum: Consistency.LINEARIZABLE, leader: Consistency.LEASE, local: Consistency.LOCAL };
 
-/** Sends a `local` read to any node, and other reads to the leader. */
+/** Sends a `local` read to the nearest node, and other reads to the leader. */
 export function read<Fields, Response>(
   context: ClientContext,
   method: Method<NoInfer<Fields> & { consistency: Consistency }, Response>,
@@ -106,5 +106,5 @@ export function read<Fields, Response>(
   consistency: ReadConsistency,
 ): Promise<Response> {
   const attempt = unary(method, { consistency: wireConsistency[consistency], ...fields });
-  return consistency === 'local' ? callAny(context, attempt) : callLeader(context, attempt);
+  return consistency === 'local' ? callNearest(context, attempt) : callLeader(context, attempt);
 }

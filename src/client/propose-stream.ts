@@ -46,7 +46,9 @@ export async function* proposeStream(
   const close = () => batch.close();
   context.signal?.addEventListener('abort', close);
   try {
-    while (!batch.finished) yield* await callLeader(context, (node, deadlineMs) => batch.poll(node, deadlineMs), write);
+    while (await batch.hasWork()) {
+      yield* await callLeader(context, (node, deadlineMs) => batch.poll(node, deadlineMs), write);
+    }
     await filled;
   } finally {
     context.signal?.removeEventListener('abort', close);
@@ -88,6 +90,16 @@ class Batch {
     return this.#isClosed || (this.#isExhausted && this.#waiting.size === 0);
   }
 
+  /** Waits for an unanswered proposal, so that idle input does not count as a silent leader. False at the end. */
+  async hasWork(): Promise<boolean> {
+    while (!this.finished && this.#waiting.size === 0) {
+      await new Promise<void>((resolve) => {
+        this.#onActivity = resolve;
+      });
+    }
+    return !this.finished;
+  }
+
   /** Reads the input as the window allows. Proposals from one turn of the event loop are sent together. */
   async fill(items: Iterable<BatchItem> | AsyncIterable<BatchItem>): Promise<void> {
     try {
@@ -116,7 +128,6 @@ class Batch {
         const outcomes = this.#settle(stream);
         if (outcomes.length > 0 || this.finished) return outcomes;
         if (stream.refusal || (await this.#waitForActivity(deadlineMs))) continue;
-        if (this.#waiting.size === 0) return [];
         throw timeoutError(node.address, 'unknown');
       }
     } catch (thrown) {
@@ -144,6 +155,7 @@ class Batch {
     const session = this.sessions.open(() => Command.encode({ kind, payload, session: undefined }).finish());
     this.#waiting.set(this.#taken++, { kind, payload, session });
     this.#waitingBytes += payload.length;
+    if (this.#waiting.size === 1) this.#onActivity();
     if (this.#willSend) return;
     this.#willSend = true;
     setImmediate(() => {

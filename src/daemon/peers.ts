@@ -27,7 +27,8 @@ interface AnnouncerOptions {
   readonly memberIntervalMs?: number;
 }
 
-const announceTimeoutMs = 2000;
+/** Each announcement connects anew, which takes four round trips with TLS. */
+const announceTimeoutMs = 4000;
 
 /** Announces this node and its address to a cluster, so that an operator can add it by its id alone. */
 export class Announcer {

@@ -2,7 +2,14 @@ import { Client, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { normalizeAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
-import { channelOptions, codecOf, type Method, plainText, tlsSecurity } from '../client/routing/connection.js';
+import {
+  channelOptions,
+  codecOf,
+  downloadOptions,
+  type Method,
+  plainText,
+  tlsSecurity,
+} from '../client/routing/connection.js';
 import { MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import { fromEtcdStatus, isFromEtcd, orError } from './errors.js';
 
@@ -39,9 +46,9 @@ export class Channel {
       : plainText;
     this.#client = new Client(address, security.credentials, {
       ...channelOptions,
+      ...downloadOptions,
       // etcd disconnects a client that pings more often than every 5 s.
       'grpc.keepalive_time_ms': 10_000,
-      'grpc.keepalive_timeout_ms': 20_000,
       ...security.options,
     });
   }

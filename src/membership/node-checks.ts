@@ -83,6 +83,9 @@ export function zoneSpof({ facts, now, target }: CheckInput): Verdict {
   return warn(`${holds}: it becomes a single point of failure`);
 }
 
+/** The rate of the line to a new node is unknown, so the estimate also gives the time on a slow one. */
+const SLOW_LINE_BYTES_PER_SECOND = 10_000_000 / 8;
+
 /** Warns if the leader must send large snapshots. */
 export function diskTraffic(input: CheckInput): Verdict {
   const { facts } = input;
@@ -94,7 +97,9 @@ export function diskTraffic(input: CheckInput): Verdict {
   const message = `${sender} must send a snapshot of ${size} to ${listIds(receivers)}, ${byteSize(bytes)} in all`;
   if (bytes < DISK_TRAFFIC_WARN_BYTES) return ok(message);
   const perSecond = facts.snapshotBytesPerSecondMax;
-  return warn(`${message}: ${Math.ceil(bytes / perSecond)} s or more at ${byteSize(perSecond)}/s`);
+  const atLimit = `${Math.ceil(bytes / perSecond)} s at the limit of ${byteSize(perSecond)}/s`;
+  if (perSecond <= SLOW_LINE_BYTES_PER_SECOND) return warn(`${message}: ${atLimit}`);
+  return warn(`${message}: ${atLimit}, but ${Math.ceil(bytes / SLOW_LINE_BYTES_PER_SECOND)} s on a line of 10 Mbit/s`);
 }
 
 /** Whether the nodes that need a snapshot have disk space for it. */

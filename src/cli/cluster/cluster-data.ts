@@ -116,6 +116,8 @@ function roleOf(status: NodeStatus | undefined, set: SetName): string {
   if (set === '-') return 'removed';
   if (status.lost !== undefined) return 'lost';
   const role = roleNames[status.role];
+  // The cluster lists the node, but the node has not received that configuration yet.
+  if (role === 'removed') return 'joining';
   return role === 'leader' ? 'follower' : role;
 }
 

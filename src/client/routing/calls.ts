@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { Connection, Method } from './connection.js';
 import type { ClientContext, UnansweredChange } from './context.js';
 import type { KnownLeader } from './directory.js';
-import { explainAbsence, isUnconnected, unreachableLeader } from './no-leader.js';
+import { awaitLeader } from './lookout.js';
+import { readNearest } from './nearest.js';
+import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
 import { isAnswer, lookForLeader, namedLeader, newestFirst, type Probe, requireOneCluster, survey } from './survey.js';
 
 /** One attempt of a call, on one node. */
@@ -51,6 +52,13 @@ export function callAny<T>(context: ClientContext, attempt: Attempt<T>, node = c
   return call.retry(() => (node === undefined ? call.tryAny() : call.tryNode(node)));
 }
 
+/** Reads from the node of the settings, or else from the nearest node that answers. */
+export function callNearest<T>(context: ClientContext, attempt: Attempt<T>): Promise<T> {
+  const { node } = context.settings;
+  const call = new Call(context, attempt, undefined);
+  return call.retry(() => (node === undefined ? call.tryNearest() : call.tryNode(node)));
+}
+
 /** Whether an idempotent request may succeed if it is sent again, possibly to another node. */
 export function isTransient({ retryable, code }: RaftctlError): boolean {
   return retryable || code === 'E_NOT_LEADER' || code === 'E_OUTCOME_UNKNOWN';
@@ -59,9 +67,12 @@ export function isTransient({ retryable, code }: RaftctlError): boolean {
 /** One call with its retries. It proceeds in rounds: each `try` method finds a node and sends the request. */
 class Call<Result> implements UnansweredChange {
   readonly hint: string | undefined;
+  boundTo: string | undefined;
   readonly #deadlineMs: number;
   /** Whether the error of this round may pass, so that retrying until the deadline is useful. */
   #mayPass = true;
+  /** Whether a later leader than that of this round is known, so that the next round can start at once. */
+  #hasSuccessor = false;
   /** The last node that may have applied the write without responding. */
   #lostAt: string | undefined;
 
@@ -86,12 +97,14 @@ class Call<Result> implements UnansweredChange {
     let leader = cached ?? (await this.#findLeader());
     for (let hop = 0; ; hop++) {
       try {
-        const result = await this.#send(leader.address);
+        const result = await awaitLeader(this.context, leader, this.#send(leader.address));
         directory.leader = leader;
         return result;
       } catch (thrown) {
         this.context.signal?.throwIfAborted();
-        directory.leader = undefined;
+        const latest = directory.leader ?? leader;
+        this.#hasSuccessor = latest.term > leader.term && latest.id !== leader.id;
+        if (!this.#hasSuccessor) directory.leader = undefined;
         if (!(thrown instanceof RaftctlError)) throw thrown;
         // Other nodes have just named this leader, so the fault lies between it and this client.
         if (!cached && hop === 0 && isUnconnected(thrown)) throw unreachableLeader(`node ${leader.id}`, thrown);
@@ -112,18 +125,27 @@ class Call<Result> implements UnansweredChange {
   async tryAny(): Promise<Result> {
     const { directory } = this.context;
     const probes = await survey(this.context, this.#deadlineMs, (seen) => namedLeader(seen, directory) !== undefined);
-    const nodes = [namedLeader(probes, directory), ...newestFirst(probes)];
+    const leader = namedLeader(probes, directory);
+    const nodes = [leader, ...newestFirst(probes)];
     let failure: RaftctlError | undefined;
     for (const address of new Set(nodes.flatMap((node) => node?.address ?? []))) {
       try {
-        return await this.#send(address);
+        const sent = this.#send(address);
+        return await (address === leader?.address ? awaitLeader(this.context, leader, sent) : sent);
       } catch (thrown) {
-        if (!(thrown instanceof RaftctlError)) throw thrown;
-        if (thrown.exitCode !== ExitCode.unreachable && thrown.code !== 'E_OVERLOADED') throw thrown;
+        if (!(thrown instanceof RaftctlError) || !isUnavailable(thrown)) throw thrown;
         failure = thrown;
       }
     }
     throw failure ?? this.#explain(probes);
+  }
+
+  tryNearest(): Promise<Result> {
+    return readNearest(this.context, {
+      deadlineMs: this.#deadlineMs,
+      send: (address) => this.#send(address),
+      explain: (probes) => this.#explain(probes),
+    });
   }
 
   async #runRounds(round: () => Promise<Result>): Promise<Result> {
@@ -132,6 +154,7 @@ class Call<Result> implements UnansweredChange {
     let previous: RaftctlError | undefined;
     for (let count = 1; ; count++) {
       this.#mayPass = true;
+      this.#hasSuccessor = false;
       const roundStartMs = performance.now();
       try {
         return await round();
@@ -145,6 +168,7 @@ class Call<Result> implements UnansweredChange {
         if (!this.#shouldRetry(thrown, count === 1 || nowMs - startMs < shortTimeoutMs)) throw this.#finalError(thrown);
         previous = thrown;
         context.settings.onRetry?.(thrown);
+        if (this.#hasSuccessor && this.#deadlineMs - nowMs > roundMinMs) continue;
 
         if (thrown.code === 'E_OVERLOADED') await backOff(context, count, this.#deadlineMs);
         // Pausing for an eighth of the elapsed time finds a new leader soon, and polls rarely in a long outage.
@@ -173,6 +197,7 @@ class Call<Result> implements UnansweredChange {
     await connection.settle(context.dialDeadline(this.#deadlineMs));
     context.signal?.throwIfAborted();
     if (write) context.unanswered.add(this);
+    if (write?.idempotent === false) this.boundTo = address;
     try {
       return await this.attempt(connection, this.#deadlineMs, context.signal);
     } catch (thrown) {

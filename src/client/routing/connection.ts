@@ -1,15 +1,17 @@
+import type { EventEmitter } from 'node:events';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type {
   ChannelCredentials,
   ChannelOptions,
   ClientDuplexStream,
-  ClientUnaryCall,
+  ClientReadableStream,
   ServiceError,
 } from '@grpc/grpc-js';
 import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
 import { isLocalAddress, parseAddress, serverNameFor } from '../../base/address.js';
 import { identityIn } from '../../base/certificate-identity.js';
+import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { originKeys } from '../../base/permissions.js';
 import type { Directory } from './directory.js';
@@ -28,10 +30,15 @@ const messageBytesMax = 16 * 1024 * 1024;
 /** 24 days. A grpc-js server keeps the timeout in 32 bits, so a longer one may end the call at once. */
 const timeoutMaxMs = 24 * 86_400_000;
 
+/** A ping has this long for its response, or two dial timeouts if that is longer. */
+const pingTimeoutMs = 4000;
+
 /** Reconnects within 0.5 s after a node restarts, and detects a hung node within 6 s. */
 export const channelOptions: ChannelOptions = {
   'grpc.keepalive_time_ms': 2000,
-  'grpc.keepalive_timeout_ms': 4000,
+  'grpc.keepalive_timeout_ms': pingTimeoutMs,
+  // The bytes per round trip. A ping waits for them too, so a larger window would break connections on slow lines.
+  'grpc-node.flow_control_window': 1024 * 1024,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.min_reconnect_backoff_ms': 100,
   // A restarted container has a new IP address. By default, grpc-js keeps the old one for 30 s.
@@ -45,10 +52,20 @@ export const channelOptions: ChannelOptions = {
   'grpc.enable_channelz': 0,
 };
 
+/** For a backup: a window that fills a long line, and time for a ping to get through a slow one. */
+export const downloadOptions: ChannelOptions = {
+  'grpc-node.flow_control_window': 16 * 1024 * 1024,
+  'grpc.keepalive_timeout_ms': 20_000,
+};
+
+interface Cancellable {
+  cancel(): void;
+}
+
 /** The gRPC channel to one node. Converts every failure to a `RaftctlError`. */
 export class Connection {
   #client: Client;
-  readonly #dial: () => Client;
+  readonly #dial: (options?: ChannelOptions) => Client;
   /** The time after which an unconnected channel is replaced. Undefined if the address has no host name. */
   readonly #redialMs: number | undefined;
   /** When the channel was created, or last seen connected. */
@@ -56,11 +73,13 @@ export class Connection {
   readonly #secured: boolean;
   readonly #metadata = new Metadata();
   /** The unary calls in flight. grpc-js lets them continue after the channel is closed. */
-  readonly #calls = new Set<ClientUnaryCall>();
+  readonly #calls = new Set<Cancellable>();
+  /** The open streams, and the calls that wait for the channel to connect. */
+  readonly #waits = new Set<Cancellable>();
 
   constructor(
     readonly address: string,
-    settings: Settings,
+    private readonly settings: Settings,
     directory: Directory,
   ) {
     const { tls, insecure, token, origin } = settings;
@@ -75,9 +94,11 @@ export class Connection {
     }
     const check = token === undefined ? undefined : tokenReceiverCheck(address, directory);
     const security = this.#secured ? tlsSecurity(address, tls, { check }) : plainText;
-    this.#dial = () =>
+    this.#dial = (options) =>
       new Client(address, security.credentials, {
         ...channelOptions,
+        'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * settings.dialTimeoutMs), timeoutMaxMs),
+        ...options,
         ...(settings.shareConnections ? {} : { 'grpc.use_local_subchannel_pool': 1 }),
         ...security.options,
       });
@@ -108,12 +129,17 @@ export class Connection {
    * Waits until the channel has connected or failed. Otherwise a silent machine would use up the whole call timeout.
    * @throws RaftctlError E_CONN_TIMEOUT; nothing was sent
    */
-  async settle(deadlineMs: number): Promise<void> {
+  async settle(deadlineMs: number, client?: Client): Promise<void> {
     for (;;) {
-      const channel = this.#current().getChannel();
+      const channel = (client ?? this.#current()).getChannel();
       const state = channel.getConnectivityState(true);
       if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return;
-      const expired = await new Promise((done) => channel.watchConnectivityState(state, toWallClock(deadlineMs), done));
+      const { promise, resolve } = deferred<boolean>();
+      const wait = { cancel: () => resolve(true) };
+      channel.watchConnectivityState(state, toWallClock(deadlineMs), (error) => resolve(error !== undefined));
+      this.#waits.add(wait);
+      const expired = await promise;
+      this.#waits.delete(wait);
       if (expired) throw timeoutError(this.address, 'no');
     }
   }
@@ -155,12 +181,39 @@ export class Connection {
     if (signal?.aborted) return;
     const options = { deadline: toWallClock(deadlineMs) };
     const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
+    yield* this.#responses(this.#track(call), method.path, signal);
+  }
+
+  /** As `serverStream`, for much data. It has no deadline, and its own connection, so that it delays no other call. */
+  async *download<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Response> {
+    if (signal?.aborted) return;
+    const client = this.#dial(downloadOptions);
+    try {
+      await this.settle(performance.now() + this.settings.timeoutMs, client);
+      if (signal?.aborted) return;
+      const call = client.makeServerStreamRequest(...codecOf(method), request, this.#metadata);
+      yield* this.#responses(call, method.path, signal);
+    } finally {
+      client.close();
+    }
+  }
+
+  #track<Stream extends Cancellable & EventEmitter>(stream: Stream): Stream {
+    this.#waits.add(stream);
+    return stream.once('status', () => this.#waits.delete(stream));
+  }
+
+  async *#responses<Response>(call: ClientReadableStream<Response>, path: string, signal?: AbortSignal) {
     const cancel = () => call.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     try {
       for await (const response of call) yield response as Response;
     } catch (error) {
-      if (!signal?.aborted) throw this.failure(error as ServiceError, method.path);
+      if (!signal?.aborted) throw this.failure(error as ServiceError, path);
     } finally {
       signal?.removeEventListener('abort', cancel);
       call.cancel();
@@ -169,11 +222,16 @@ export class Connection {
 
   /** The caller converts the stream's `error` events with `failure`. */
   duplex<Request, Response>(method: Method<Request, Response>): ClientDuplexStream<Request, Response> {
-    return this.#current().makeBidiStreamRequest(...codecOf(method), this.#metadata, {});
+    return this.#track(this.#current().makeBidiStreamRequest(...codecOf(method), this.#metadata, {}));
   }
 
   failure(error: ServiceError, path: string): RaftctlError {
     return fromStatus(error, { address: this.address, path, secured: this.#secured });
+  }
+
+  /** Fails all calls and streams except downloads, as if the connection had broken. */
+  interrupt(): void {
+    for (const call of [...this.#calls, ...this.#waits]) call.cancel();
   }
 
   close(): void {

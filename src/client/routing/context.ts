@@ -9,6 +9,8 @@ import { Sessions } from './sessions.js';
 export interface UnansweredChange {
   /** How to find out its outcome, or to retry it. */
   readonly hint: string | undefined;
+  /** The address of the node that has the write, if it must not be sent again. */
+  readonly boundTo?: string | undefined;
 }
 
 /** The state that all calls of one client share, with the timeout and the signal of some of them. */
@@ -46,6 +48,11 @@ export class ClientContext {
     const connection = this.#connections.get(address) ?? new Connection(address, this.settings, this.directory);
     this.#connections.set(address, connection);
     return connection;
+  }
+
+  /** Fails the calls to an address, so that they are retried. Does nothing while one of them cannot be retried. */
+  interrupt(address: string): void {
+    if (![...this.unanswered].some(({ boundTo }) => boundTo === address)) this.#connections.get(address)?.interrupt();
   }
 
   /** The deadline of a call that starts now. All deadlines are on the clock of `performance.now()`. */

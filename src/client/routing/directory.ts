@@ -11,12 +11,21 @@ export interface KnownLeader {
   readonly term: number;
 }
 
+/** The node that serves local reads. Times are on the clock of `performance.now()`. */
+export interface NearestNode {
+  readonly address: string;
+  /** When it was last compared with the other nodes. */
+  reviewedMs: number;
+  answeredMs: number;
+}
+
 /** The client dials every known address, so a hostile server must not be able to add any number. */
 const addressesMax = 1024;
 
 /** A cache of the cluster's identity, leader and node addresses. Every status response updates it. */
 export class Directory {
   leader: KnownLeader | undefined;
+  nearest: NearestNode | undefined;
   readonly #endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
   /** The client's cluster: the configured one, or else that of the first endpoint that answered. */

@@ -1,3 +1,4 @@
+import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { describeLoss } from '../../base/peer-facts.js';
@@ -32,6 +33,11 @@ export function explainAbsence(probes: readonly Probe[], everyVoterAsked: boolea
 /** Whether the client failed to connect. */
 export function isUnconnected({ code, changed }: RaftctlError): boolean {
   return changed === 'no' && (code === 'E_CONN_REFUSED' || code === 'E_CONN_TIMEOUT' || code === 'E_DNS');
+}
+
+/** Whether the node cannot serve a read now, so that another node should get it. */
+export function isUnavailable({ exitCode, code }: RaftctlError): boolean {
+  return exitCode === ExitCode.unreachable || code === 'E_OVERLOADED';
 }
 
 /** Adapts the hint for a node that is known to run: the fault lies between the node and this client. */

@@ -6,7 +6,7 @@ export interface ClientOptions {
   readonly endpoints: readonly string[];
   /** Timeout of one call, including its retries. Default: 10 000. */
   readonly timeoutMs?: number;
-  /** Timeout for connecting to one address, or probing it. Default and maximum: 2000. */
+  /** Timeout for connecting to one address, or probing it. Default: 2000. */
   readonly dialTimeoutMs?: number;
   /** If set, all connections use TLS. By default only connections to other machines do. */
   readonly tls?: TlsOptions;
@@ -49,14 +49,14 @@ export interface TlsOptions {
 
 /** The default of `ClientOptions.timeoutMs`. */
 export const defaultTimeoutMs = 10_000;
-/** The default and maximum of `ClientOptions.dialTimeoutMs`. */
-export const defaultDialTimeoutMs = 2000;
+/** The default of `ClientOptions.dialTimeoutMs`. */
+const defaultDialTimeoutMs = 2000;
 
 export type Settings = ReturnType<typeof toSettings>;
 
 /** Fills in the defaults. */
 export function toSettings(options: ClientOptions) {
-  const dialTimeoutMs = Math.min(options.dialTimeoutMs ?? defaultDialTimeoutMs, defaultDialTimeoutMs);
+  const dialTimeoutMs = options.dialTimeoutMs ?? defaultDialTimeoutMs;
   const { timeoutMs = defaultTimeoutMs, discover = true, shareConnections = true, random = Math.random } = options;
   return { ...options, timeoutMs, dialTimeoutMs, discover, shareConnections, random };
 }

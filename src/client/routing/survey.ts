@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Connection } from './connection.js';
@@ -17,49 +19,71 @@ export interface Answer {
   readonly isForeign: boolean;
 }
 
+/** The pause between two questions to a node while the client waits for an election. */
+export const electionPollMs = 100;
+
+type IsEnough = (probes: readonly Probe[]) => boolean;
+
 /**
- * Probes all known addresses in parallel, including those that the answers reveal. Takes at most one dial timeout.
- * @param isEnough called after each probe; true cancels the remaining probes
+ * Probes all known addresses in parallel, including those that the answers reveal. Each address gets one dial timeout,
+ * and the survey at most two. The probes are in the order of their first results.
+ * @param isEnough called after each probe; true cancels the remaining probes. While the survey waits for silent nodes,
+ * it asks the others again, because they may elect a leader meanwhile.
  */
 export async function survey(
   context: ClientContext,
   deadlineMs: number,
-  isEnough?: (probes: readonly Probe[]) => boolean,
+  isEnough?: IsEnough,
 ): Promise<readonly Probe[]> {
-  const limitMs = context.dialDeadline(deadlineMs);
+  const limitMs = Math.min(deadlineMs, context.dialDeadline() + context.settings.dialTimeoutMs);
   const cancel = new AbortController();
+  const { signal } = cancel;
+  setMaxListeners(0, signal);
   const asked = new Set<string>();
-  const probes: Probe[] = [];
+  const probes = new Map<string, Probe>();
   await new Promise<void>((done, fail) => {
-    const askNew = () => {
-      for (const address of context.directory.addresses()) {
-        if (asked.has(address)) continue;
-        asked.add(address);
-        void probe(context, address, limitMs, cancel.signal).then((result) => {
-          probes.push(result);
-          askNew();
-          if (probes.length === asked.size || isEnough?.(probes)) done();
-        }, fail);
+    const ask = async (address: string) => {
+      asked.add(address);
+      while (!signal.aborted) {
+        const result = await probe(context, address, context.dialDeadline(limitMs), signal);
+        if (isAnswer(result) || !probes.has(address)) probes.set(address, result);
+        askNew();
+        if (probes.size === asked.size || isEnough?.([...probes.values()])) return done();
+        if (isEnough === undefined || !isAnswer(result)) return;
+        await sleep(electionPollMs, undefined, { ref: false });
       }
     };
+    const askNew = () => {
+      for (const address of context.directory.addresses()) if (!asked.has(address)) ask(address).catch(fail);
+    };
     askNew();
-  });
-  cancel.abort();
-  return [...probes];
+  }).finally(() => cancel.abort());
+  return [...probes.values()];
 }
 
-const sharedSurveys = new WeakMap<ClientContext, Promise<readonly Probe[]>>();
+const sharedSurveys = new WeakMap<ClientContext, Map<string, Promise<readonly Probe[]>>>();
 
 /**
- * Surveys until a node names the leader. Calls with enough time left share one survey, so that thousands of
- * retrying calls do not slow the election down.
+ * Surveys for at most one dial timeout. Calls with the same `goal` and enough time left share one survey, so that
+ * thousands of retrying calls do not slow an election down.
  */
-export function lookForLeader(context: ClientContext, deadlineMs: number): Promise<readonly Probe[]> {
-  const look = () => survey(context, deadlineMs, (seen) => namedLeader(seen, context.directory) !== undefined);
-  if (deadlineMs < context.dialDeadline()) return look();
-  const shared = sharedSurveys.get(context.root) ?? look().finally(() => sharedSurveys.delete(context.root));
-  sharedSurveys.set(context.root, shared);
+export function sharedSurvey(
+  context: ClientContext,
+  deadlineMs: number,
+  goal: string,
+  isEnough: IsEnough,
+): Promise<readonly Probe[]> {
+  const limitMs = context.dialDeadline();
+  if (deadlineMs < limitMs) return survey(context, deadlineMs, isEnough);
+  const running = sharedSurveys.get(context.root) ?? new Map<string, Promise<readonly Probe[]>>();
+  const shared = running.get(goal) ?? survey(context, limitMs, isEnough).finally(() => running.delete(goal));
+  sharedSurveys.set(context.root, running.set(goal, shared));
   return shared;
+}
+
+/** Surveys until a node names the leader. */
+export function lookForLeader(context: ClientContext, deadlineMs: number): Promise<readonly Probe[]> {
+  return sharedSurvey(context, deadlineMs, 'leader', (seen) => namedLeader(seen, context.directory) !== undefined);
 }
 
 /** Asks one address for its status, and updates the directory. */

@@ -16,6 +16,8 @@ const channelOptions = {
   'grpc.enable_retries': 0,
   'grpc.keepalive_time_ms': 1000,
   'grpc.keepalive_timeout_ms': 2000,
+  // The bytes of results per round trip. The default of 64 KiB would slow down a node far from its leader.
+  'grpc-node.flow_control_window': 1024 * 1024,
 };
 
 /** One stream of proposals from this node to the leader. It never retries. */

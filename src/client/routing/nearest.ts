@@ -1,0 +1,109 @@
+import { RaftctlError } from '../../base/errors.js';
+import { Role } from '../../gen/raftctl/v1/cluster.js';
+import type { ClientContext } from './context.js';
+import type { NearestNode } from './directory.js';
+import { silenceMs } from './lookout.js';
+import { isUnavailable } from './no-leader.js';
+import { type Answer, answersOf, newestFirst, type Probe, sharedSurvey, survey } from './survey.js';
+
+/** While reads go on, the choice of the node is reviewed in the background at this interval. */
+const reviewMs = 5000;
+/** An older choice is not used, because the node may have left the cluster long ago. */
+const expiryMs = 30_000;
+/** Another node is nearer only if it saves half of the round trip and this much. A move can show older data. */
+const gainMinMs = 5;
+
+/** A read that any node can serve. */
+interface LocalRead<Result> {
+  readonly deadlineMs: number;
+  readonly send: (address: string) => Promise<Result>;
+  /** The error if no node answers. */
+  readonly explain: (probes: readonly Probe[]) => RaftctlError;
+}
+
+/**
+ * Reads from the nearest node: the first member that answered a survey. If that node fails or is silent, the next
+ * nearest one gets the read too. The node that serves the read first is remembered.
+ */
+export async function readNearest<Result>(context: ClientContext, read: LocalRead<Result>): Promise<Result> {
+  const { directory } = context;
+  let known = remembered(context);
+  if (known === undefined) {
+    const found = await find(context, read);
+    directory.nearest ??= found;
+    known = directory.nearest;
+  }
+  const node = known;
+  const first = read.send(node.address).then((result) => {
+    node.answeredMs = performance.now();
+    return { result, by: node };
+  });
+  if (await succeeds(first, node)) return (await first).result;
+
+  const second = find(context, read, node.address).then(async (by) => ({ result: await read.send(by.address), by }));
+  const winner = await Promise.any([first, second]).catch(() => undefined);
+  if (directory.nearest === node) directory.nearest = winner?.by;
+  return (winner ?? (await first)).result;
+}
+
+/** Resolves to false if the node is unavailable or silent. Rejects if another node would refuse the read too. */
+function succeeds(read: Promise<unknown>, node: NearestNode): Promise<boolean> {
+  let timer: NodeJS.Timeout;
+  return new Promise<boolean>((resolve, reject) => {
+    const check = () => {
+      const leftMs = node.answeredMs + silenceMs - performance.now();
+      if (leftMs > 0) timer = setTimeout(check, leftMs);
+      else resolve(false);
+    };
+    timer = setTimeout(check, silenceMs);
+    read.then(
+      () => resolve(true),
+      (thrown) => (thrown instanceof RaftctlError && isNodeFault(thrown) ? resolve(false) : reject(thrown)),
+    );
+  }).finally(() => clearTimeout(timer));
+}
+
+/** The remembered node may have been stopped or wiped since. */
+function isNodeFault(error: RaftctlError): boolean {
+  return isUnavailable(error) || error.code === 'E_STOPPED' || error.code === 'E_NOT_BOOTSTRAPPED';
+}
+
+function remembered({ directory, root }: ClientContext): NearestNode | undefined {
+  const node = directory.nearest;
+  if (node === undefined) return undefined;
+  const ageMs = performance.now() - node.reviewedMs;
+  if (ageMs > expiryMs) directory.nearest = undefined;
+  else if (ageMs > reviewMs) void review(root, node);
+  return directory.nearest;
+}
+
+async function find(context: ClientContext, read: LocalRead<unknown>, avoided?: string): Promise<NearestNode> {
+  const isOther = ({ address }: Answer) => address !== avoided;
+  const firstIn = (probes: readonly Probe[]) => answersOf(probes).filter(isOther).find(isInService);
+  const isEnough = (probes: readonly Probe[]) => firstIn(probes) !== undefined;
+  const probes = await sharedSurvey(context, read.deadlineMs, `nearest except ${avoided}`, isEnough);
+  const found = firstIn(probes) ?? newestFirst(probes).find(isOther);
+  if (found === undefined) throw read.explain(probes);
+  return chosen(found);
+}
+
+/** Moves to a much nearer node. Also leaves a node that is out of service, or has no leader while others have one. */
+async function review(context: ClientContext, node: NearestNode): Promise<void> {
+  node.reviewedMs = performance.now();
+  const members = answersOf(await survey(context, context.dialDeadline())).filter(isInService);
+  const led = members.filter(({ status }) => status.leader !== 0);
+  const candidates = (led.length > 0 ? led : members).sort((a, b) => a.rttMs - b.rttMs);
+  const [best] = candidates;
+  if (best === undefined || context.directory.nearest !== node) return;
+  const rttMs = candidates.find(({ address }) => address === node.address)?.rttMs ?? Infinity;
+  if (best.rttMs < rttMs / 2 - gainMinMs) context.directory.nearest = chosen(best);
+}
+
+/** A joining node has no data yet. A removed or fenced one gets no more, and a drained one is about to stop. */
+function isInService({ status }: Answer): boolean {
+  return status.clusterId !== '' && status.role !== Role.NONE && status.lost === undefined && !status.drained;
+}
+
+function chosen({ address }: Answer): NearestNode {
+  return { address, reviewedMs: performance.now(), answeredMs: performance.now() };
+}

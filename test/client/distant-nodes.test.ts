@@ -1,0 +1,160 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { describe, type TestContext, test, vi } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
+import { RaftctlError } from '../../src/base/errors.js';
+import { Client } from '../../src/client/client.js';
+import { ClientContext } from '../../src/client/routing/context.js';
+import { toSettings } from '../../src/client/routing/options.js';
+import { Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
+import { TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
+import { ChangeMembersResponse, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
+import { CommandKind, ProposeStreamResponse } from '../../src/gen/raftctl/v1/proposal.js';
+import { type FakeNode, startTrio, withoutLeader } from './fake-node.js';
+
+const written = { index: 7, term: 2, version: 1 };
+const never = () => new Promise<never>(() => {});
+
+/** Node 1 leads, and node 2 is the endpoint. No timeout can end a wait before the test fails. */
+async function start({ onTestFinished, expect }: TestContext) {
+  const nodes = await startTrio();
+  const options = { endpoints: [nodes[1].address], timeoutMs: 3_600_000, dialTimeoutMs: 600_000 };
+  const context = new ClientContext(toSettings(options));
+  const client = new Client(context);
+  for (const node of nodes) node.on('get', () => GetResponse.fromPartial({ pair: { value: node.status.name } }));
+  onTestFinished(() => {
+    client.close();
+    for (const node of nodes) node.stop();
+  });
+  const reader = async () => (await client.kv.get('key', 'local')).pair?.value;
+  return { nodes, client, directory: context.directory, reader, expect };
+}
+
+/** Nodes 2 and 3 name node 3 as their leader. Node 1 does not notice, and never answers. */
+function electThird(nodes: readonly FakeNode[], term = 2): Promise<never> {
+  for (const { status } of nodes.slice(1))
+    Object.assign(status, { leader: 3, hardState: { ...status.hardState, term } });
+  return never();
+}
+
+/** Resolves at the second question from now on, so the client has seen the answer to the first. */
+function askedTwice(node: FakeNode): Promise<void> {
+  const asked = deferred<void>();
+  let count = 0;
+  node.on('getStatus', () => {
+    if (++count === 2) asked.resolve();
+    return { status: node.status };
+  });
+  return asked.promise;
+}
+
+describe.concurrent('distant nodes', () => {
+  test('a write leaves a silent leader for a later one, and keeps its session', async (story) => {
+    const { nodes, client, expect } = await start(story);
+    nodes[0].on('put', () => electThird(nodes));
+    nodes[2].on('put', () => written);
+    expect(await client.kv.put('key', '1')).toMatchObject(written);
+    expect(nodes[2].requests('put')).toEqual(nodes[0].requests('put'));
+  });
+
+  test('so does a stream of proposals', async (story) => {
+    const { nodes, client, expect } = await start(story);
+    const requests: unknown[] = [];
+    const applied = ProposeStreamResponse.fromPartial({ applied: [{ firstIndex: 7, results: [Buffer.of()] }] });
+    nodes[0].onProposals = (call) => call.on('data', (request) => requests.push(request) && electThird(nodes));
+    nodes[2].onProposals = (call) => call.on('data', (request) => requests.push(request) && call.write(applied));
+    const outcomes = client.proposeStream([{ kind: CommandKind.RAW, payload: Buffer.of(1) }]);
+    expect((await outcomes.next()).value).toMatchObject({ ok: { index: 7 } });
+    expect(requests).toEqual([requests[0], requests[0]]);
+    await outcomes.return(undefined);
+  });
+
+  test('the watch of a change moves to the later leader', async (story) => {
+    const { nodes, client, expect } = await start(story);
+    nodes[0].onStream('watchChange', async function* () {
+      yield { event: ChangeMembersResponse.create() };
+      await electThird(nodes);
+    });
+    nodes[2].onStream('watchChange', async function* () {
+      yield { event: ChangeMembersResponse.fromPartial({ phase: ChangePhase.DONE }) };
+    });
+    const phases = [];
+    for await (const { phase } of client.changes.watch()) phases.push(phase);
+    expect(phases).toEqual([ChangePhase.UNSPECIFIED, ChangePhase.DONE]);
+  });
+
+  test('a write stops connecting to a leader that was replaced', async (story) => {
+    const { nodes, client, expect } = await start(story);
+    const silent = createServer((socket) => {
+      socket.on('error', () => {}).unref();
+      void electThird(nodes);
+    });
+    story.onTestFinished(() => void silent.close());
+    await once(silent.listen(0, '127.0.0.1'), 'listening');
+    Object.assign(nodes[1].status.members[0] ?? {}, { address: `127.0.0.1:${(silent.address() as AddressInfo).port}` });
+    nodes[2].on('put', () => written);
+    expect(await client.kv.put('key', '1')).toMatchObject(written);
+  });
+
+  test('the search for a leader sees an election while it waits for a silent node', async (story) => {
+    const { nodes, client, expect } = await start(story);
+    withoutLeader(nodes);
+    nodes[0].on('getStatus', never);
+    nodes[2].on('put', () => written);
+    void askedTwice(nodes[2]).then(() => electThird(nodes));
+    expect(await client.kv.put('key', '1')).toMatchObject(written);
+  });
+
+  test('a slow leader gets no extra call, and is not left for a leader of an earlier term', async (story) => {
+    const { nodes, client, directory, expect } = await start(story);
+    await client.view();
+    directory.leader = { id: 1, address: nodes[0].address, term: 5 };
+    void electThird(nodes, 4);
+    const asked = askedTwice(nodes[1]);
+    nodes[0].on('put', () => asked.then(() => written));
+    await Promise.all(['a', 'b', 'c'].map((key) => client.kv.put(key, '1')));
+    expect(nodes[0].calls.map(({ method }) => method)).toEqual(['getStatus', 'put', 'put', 'put']);
+  });
+
+  test('a call that cannot be repeated waits for the answer of the old leader', async (story) => {
+    const { nodes, client, expect } = await start(story);
+    nodes[0].on('transferLeader', async () => {
+      void electThird(nodes);
+      await askedTwice(nodes[1]);
+      return TransferLeaderResponse.create();
+    });
+    await expect(client.transferLeader(3)).resolves.toBeDefined();
+  });
+
+  test('local reads go to the first node that answers, without further surveys', async (story) => {
+    const { nodes, reader, expect } = await start(story);
+    expect([...(await Promise.all([reader(), reader()])), await reader()]).toEqual(['n2', 'n2', 'n2']);
+    expect(nodes[1].requests('getStatus')).toHaveLength(1);
+  });
+
+  test('local reads skip a node that is still joining', async (story) => {
+    const { nodes, reader, expect } = await start(story);
+    nodes[1].status.role = Role.NONE;
+    expect(await reader()).toMatch(/n[13]/);
+  });
+
+  test.for([
+    ['silent', never],
+    ['overloaded', () => new RaftctlError('E_OVERLOADED', 'too many calls', { retryable: true })],
+  ] as const)('local reads leave a node that is %s', async ([, answer], story) => {
+    const { nodes, reader, expect } = await start(story);
+    nodes[0].stop();
+    nodes[1].on('get', answer);
+    expect([await reader(), await reader()]).toEqual(['n3', 'n3']);
+    expect(nodes[1].requests('get')).toHaveLength(1);
+  });
+
+  test('local reads leave a node that is cut off from the leader', async (story) => {
+    const { nodes, reader, directory, expect } = await start(story);
+    expect(await reader()).toBe('n2');
+    withoutLeader([nodes[1]]);
+    if (directory.nearest) directory.nearest.reviewedMs -= 6000;
+    await vi.waitFor(async () => expect(await reader()).toMatch(/n[13]/), 20_000);
+  });
+});
