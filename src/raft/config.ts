@@ -1,6 +1,5 @@
 import { type Logger, silentLogger } from '../base/logger.js';
-import type { Random } from '../base/random.js';
-import { systemRandom } from '../base/system-random.js';
+import { type Random, seededRandom } from '../base/random.js';
 import { INVALID_ID, isCount, NO_LIMIT } from './counts.js';
 import { RaftError } from './errors.js';
 import type { Tracer } from './trace.js';
@@ -87,7 +86,10 @@ export interface Config {
    * found the group with `bootstrap` or a snapshot.
    */
   readonly guardConfChanges: boolean;
-  /** For election timeouts and read tokens. Pass `seededRandom` to make a test repeatable. */
+  /**
+   * For election timeouts and read tokens. The default is seeded with the id, so it repeats after a restart. Contexts
+   * of `readIndex` must then differ from those before the restart, as in etcd/raft. With `Math.random` they may repeat.
+   */
   readonly random: Random;
   readonly logger: Logger;
   /** Receives the node's events, for trace validation. */
@@ -97,8 +99,13 @@ export interface Config {
 /** An id, and the settings that differ from `defaultConfig`. */
 export type RawNodeOptions = Pick<Config, 'id'> & { readonly [Name in keyof Config]?: Config[Name] | undefined };
 
+/** Uses all bits of the id, because nodes with equal seeds would split every vote. */
+function defaultRandom(id: number): Random {
+  return seededRandom(id ^ Math.imul(id / 2 ** 32, 0x9e3779b1));
+}
+
 /** Defaults that suit most groups: safe reads, pre-vote, check-quorum and both guards. */
-export function defaultConfig(id: number, random: Random = systemRandom, logger: Logger = silentLogger): Config {
+export function defaultConfig(id: number, random: Random = defaultRandom(id), logger: Logger = silentLogger): Config {
   return {
     id,
     electionTick: 20,

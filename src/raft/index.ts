@@ -19,7 +19,7 @@
  * Start reading at `raw-node.ts`, the public interface. `raft.ts` holds the state. `step.ts` handles terms and ticks,
  * then calls `election.ts`, `follower.ts` or `leader.ts`. `ready.ts` collects the output. `raft-log.ts` is the log.
  *
- * The core does no I/O and has no clock. It visits peers in ascending id, so the same inputs and `Config.random` give
+ * The core does no I/O and has no clock or global randomness. It visits peers in ascending id, so the same inputs give
  * the same outputs. Names are those of raft-rs, in camelCase. The message flow is that of etcd/raft: a node's own vote
  * and acknowledgement count only once they are durable.
  * @module

@@ -189,7 +189,10 @@ export class RawNode {
     return applyConfChange(this.#raft, intoV2(change));
   }
 
-  /** Requests a read index. The result is a `ReadState` with this context. A leader change drops the request. */
+  /**
+   * Requests a read index. The result is a `ReadState` with this context. A leader change drops the request. See
+   * `Config.random` for contexts that repeat after a restart.
+   */
   readIndex(context: Uint8Array): void {
     readIndex(this.#raft, this.#raft.config.guardEntries ? copyArgument('context', context) : context);
   }

@@ -94,18 +94,23 @@ export class ReadOnly implements AckedIndexer {
   }
 }
 
+/** A response from before a restart must match no read. It is enough if one of the two arguments has changed. */
+function firstToken(random: number, context: Uint8Array): number {
+  const hash = context.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, context.length);
+  return Math.floor(random * 2 ** 44) + hash * 2 ** 16 + 1;
+}
+
 /** Reads that a follower has forwarded. Each is sent with a unique token, because contexts may repeat. */
 export class ForwardedReads {
-  #nextToken: number;
+  #nextToken: number | undefined;
   readonly #contexts = new Map<number, Uint8Array>();
 
-  /** @param random in [0, 1): tokens start at random, so that a response from before a restart matches no read */
-  constructor(random: number) {
-    this.#nextToken = Math.floor(random * 2 ** 44) + 1;
-  }
+  /** @param random in [0, 1) */
+  constructor(private readonly random: number) {}
 
   /** The token to send for a read with this context. */
   add(context: Uint8Array): Uint8Array {
+    this.#nextToken ??= firstToken(this.random, context);
     const token = this.#nextToken++;
     this.#contexts.set(token, context);
     if (this.#contexts.size > FORWARDED_READS_MAX) this.#contexts.delete(this.#contexts.keys().next().value as number);

@@ -84,6 +84,13 @@ describe('reads that a follower has forwarded', () => {
     expect(after.take(before)).toBeUndefined();
   });
 
+  test('with the same seed, new contexts keep a response from before the restart from matching', () => {
+    const before = new ForwardedReads(0.25).add(bytes('read 1'));
+    const after = new ForwardedReads(0.25);
+    after.add(bytes('read 2'));
+    expect(after.take(before)).toBeUndefined();
+  });
+
   test('dropped reads and the oldest of very many are forgotten', () => {
     const reads = new ForwardedReads(0);
     const tokens = Array.from({ length: 16_385 }, () => reads.add(bytes('x')));

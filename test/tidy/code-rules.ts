@@ -159,7 +159,7 @@ function isSuite(node: ts.Node): boolean {
 export function indexFiles(tree: SourceTree, areas: readonly Area[]): string[] {
   const violations: string[] = [];
   for (const { path } of areas) {
-    if (!path.startsWith('src/') || path.endsWith('.ts') || !isHandWritten(`${path}/`)) continue;
+    if (!path.startsWith('src/') || !isHandWritten(`${path}/`)) continue;
     const text = tree.get(`${path}/index.ts`);
     if (text === undefined) violations.push(`${path} has no index.ts`);
     else if (!text.trimStart().startsWith('/**'))

@@ -26,8 +26,6 @@ const timeAndChance = ['Date', 'performance', 'Math.random', 'crypto', ...timers
 
 export const areas: readonly Area[] = [
   { path: 'src/base', areas: {}, packages: [], forbiddenGlobals: [...timeAndChance, ...outside] },
-  // The default of `Config.random`.
-  { path: 'src/base/system-random.ts', areas: {}, packages: [], forbiddenGlobals: [...timers, ...outside] },
   {
     path: 'src/gen',
     areas: {},
@@ -36,7 +34,7 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/raft',
-    areas: { 'src/base': any, 'src/base/system-random.ts': any, 'src/gen': any },
+    areas: { 'src/base': any, 'src/gen': any },
     packages: ['@bufbuild/protobuf'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Buffer', 'Promise'],
     synchronous: true,
