@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { formatDuration } from '../../src/cli/terminal/units.js';
-import { roleNames } from '../../src/client/wire-names.js';
+import { roleName } from '../../src/client/wire-names.js';
 
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   static override summary = 'take a node out of service';
@@ -21,7 +21,7 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
   async execute() {
     const { id } = this.args;
     const client = await this.connect();
-    const wasLeader = roleNames[(await client.nodeStatus(id)).role] === 'leader';
+    const wasLeader = roleName(await client.nodeStatus(id)) === 'leader';
     const { unchanged, leader, elapsedMs: ms } = await client.drain(id);
     const state = unchanged ? 'is already drained' : `is drained after ${formatDuration(ms)}`;
     const successor = leader === 0 ? ', no leader yet' : `, node ${leader} leads`;

@@ -3,6 +3,7 @@ import type {
   ChangeResult,
   CheckStatus,
   EventType,
+  NodeStatus,
   PeerProgress,
   PromoteWhen,
   Role,
@@ -15,7 +16,7 @@ import type { ChangePhase as PhaseName } from './library/member-types.js';
 // Names for the enums of the protocol. The keys are plain numbers, because importing the enums would load gRPC. The
 // types keep the lists complete.
 
-export const roleNames: Record<Role, names.Role> = {
+const roleNames: Record<Role, names.Role> = {
   0: 'unknown',
   1: 'follower',
   2: 'pre-candidate',
@@ -24,6 +25,13 @@ export const roleNames: Record<Role, names.Role> = {
   5: 'learner',
   6: 'removed',
 };
+
+/** The protocol has one role for all nodes outside the configuration. A removed node has its own tombstone. */
+export function roleName({ id, role, removed, supersededBy }: NodeStatus): names.Role {
+  const name = roleNames[role] ?? 'unknown';
+  const wasMember = supersededBy !== undefined || removed.some(({ member }) => member?.id === id);
+  return name === 'removed' && !wasMember ? 'joining' : name;
+}
 
 export const progressNames: Record<PeerProgress['state'], 'unknown' | 'probe' | 'replicate' | 'snapshot'> = {
   0: 'unknown',

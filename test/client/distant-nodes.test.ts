@@ -6,7 +6,8 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { Client } from '../../src/client/client.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
-import { Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { roleName } from '../../src/client/wire-names.js';
+import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
 import { ChangeMembersResponse, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
@@ -48,6 +49,12 @@ function askedTwice(node: FakeNode): Promise<void> {
   });
   return asked.promise;
 }
+
+test('a node that waits for its first snapshot is joining, not removed', ({ expect }) => {
+  const roleAfterRemovalOf = (id: number) =>
+    roleName(NodeStatus.fromPartial({ id: 4, role: Role.NONE, removed: [{ member: { id } }] }));
+  expect([roleAfterRemovalOf(2), roleAfterRemovalOf(4)]).toEqual(['joining', 'removed']);
+});
 
 describe.concurrent('distant nodes', () => {
   test('a write leaves a silent leader for a later one, and keeps its session', async (story) => {

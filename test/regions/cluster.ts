@@ -84,13 +84,18 @@ export class RegionCluster {
     return this.channel(id).unary(method, Buffer.from(form.message(key, value)), timeoutMs);
   }
 
-  async status(id: number): Promise<{ leads: boolean; term: number; memberId: string }> {
+  async status(id: number): Promise<{ leads: boolean; term: number; memberId: string; leaderId: string }> {
     if (this.system === 'etcd') {
       const { header, leader, raftTerm } = await this.channel(id).unary(MaintenanceService.status, {}, timeoutMs);
-      return { leads: header?.memberId === leader, term: raftTerm, memberId: header?.memberId ?? '' };
+      return { leads: header?.memberId === leader, term: raftTerm, memberId: header?.memberId ?? '', leaderId: leader };
     }
     const { status } = await this.channel(id).unary(ClusterServiceService.getStatus, {}, timeoutMs);
-    return { leads: status?.role === Role.LEADER, term: status?.hardState?.term ?? 0, memberId: String(id) };
+    return {
+      leads: status?.role === Role.LEADER,
+      term: status?.hardState?.term ?? 0,
+      memberId: String(id),
+      leaderId: String(status?.leader),
+    };
   }
 
   /** Makes this node the leader, and waits until it accepts a write. */

@@ -6,10 +6,11 @@ import type { System } from '../../bench/clusters/measured-cluster.js';
 import { markdownTable, short } from '../../bench/figures/markdown-table.js';
 import { median } from '../../bench/figures/median.js';
 import { oneOf, readOptions, runCommand, text, UsageError, wholeNumber } from '../command-line/options.js';
+import { clientScenarios } from './client-scenarios.js';
 import { network, networkScript, RegionCluster, type Scenario } from './cluster.js';
 import { writeScenarios } from './write-scenarios.js';
 
-const scenarios = Object.entries({ ...writeScenarios });
+const scenarios = Object.entries({ ...writeScenarios, ...clientScenarios });
 const bothSystems = ['raftctl', 'etcd'] as const;
 
 const USAGE = `npm run regions -- [SCENARIO] [--runs 5] [--only raftctl|etcd]

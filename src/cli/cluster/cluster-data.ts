@@ -1,5 +1,5 @@
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
-import { phaseNames, progressNames, roleNames, spaceNames } from '../../client/wire-names.js';
+import { phaseNames, progressNames, roleName, spaceNames } from '../../client/wire-names.js';
 import { isActive, type SetName, setOf, toConfigData, toQuorumData } from './configuration.js';
 
 /** The cluster as `status --json` prints it. Most other output is made from it. Unknown values are null. */
@@ -115,9 +115,7 @@ function roleOf(status: NodeStatus | undefined, set: SetName): string {
   if (status.supersededBy !== undefined) return 'fenced';
   if (set === '-') return 'removed';
   if (status.lost !== undefined) return 'lost';
-  const role = roleNames[status.role];
-  // The cluster lists the node, but the node has not received that configuration yet.
-  if (role === 'removed') return 'joining';
+  const role = roleName(status);
   return role === 'leader' ? 'follower' : role;
 }
 

@@ -177,6 +177,7 @@ export const proposalIdFlag = requestIdFlag({
 });
 
 export const consistencyFlag = Flags.option({ options: ['quorum', 'leader', 'local'] as const })({
-  description: 'confirm the read with a quorum, trust the leader’s lease, or accept stale data',
+  description:
+    'confirm the read with a quorum, trust the leader’s lease, or read the nearest node’s possibly stale data',
   default: 'quorum',
 });

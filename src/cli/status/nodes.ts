@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
 import type { Client, ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
-import { roleNames } from '../../client/wire-names.js';
+import { roleName } from '../../client/wire-names.js';
 import { type NodeData, toLoadData, toLogData, toStatusData } from '../cluster/cluster-data.js';
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
@@ -28,7 +28,7 @@ function toNodeDetailData(status: NodeStatus, log: GetLogInfoResponse | undefine
     stateMachine: status.stateMachine,
     uptimeMs: status.uptimeMs,
     hardState: { term, vote: vote || null, commit },
-    softState: { lead: status.leader || null, role: roleNames[status.role] },
+    softState: { lead: status.leader || null, role: roleName(status) },
     config: status.confState === undefined ? null : toConfigData(status.configIndex, status.confState, status.change),
     log: {
       ...toLogData(status.log),

@@ -2,8 +2,16 @@ import type { RaftctlError } from '../../base/errors.js';
 import type { CallOptions } from './data-types.js';
 import type { AppliedConfiguration } from './member-types.js';
 
-/** The part that a node plays. `removed` also describes a node that is not a member yet. */
-export type Role = 'leader' | 'follower' | 'pre-candidate' | 'candidate' | 'learner' | 'removed' | 'unknown';
+/** The part that a node plays. A `joining` node has not yet received a configuration that lists it. */
+export type Role =
+  | 'leader'
+  | 'follower'
+  | 'pre-candidate'
+  | 'candidate'
+  | 'learner'
+  | 'joining'
+  | 'removed'
+  | 'unknown';
 
 /** A node's report about itself. */
 export interface NodeStatus {

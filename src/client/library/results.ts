@@ -4,7 +4,7 @@ import type * as cluster from '../../gen/raftctl/v1/cluster.js';
 import type { HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import * as member from '../../gen/raftctl/v1/member.js';
 import type { ClusterView } from '../cluster-view.js';
-import { checkNames, eventTypeNames, phaseNames, resultNames, roleNames } from '../wire-names.js';
+import { checkNames, eventTypeNames, phaseNames, resultNames, roleName } from '../wire-names.js';
 import type { ClusterEvent, ClusterStatus, NodeStatus } from './cluster-types.js';
 import type { ChangePlan, ChangeProgress, ChangeRecord, Configuration, Member } from './member-types.js';
 
@@ -20,7 +20,7 @@ export function toNodeStatus(status: cluster.NodeStatus): NodeStatus {
   const { id, log, drained = false, electionsPaused = false, version, uptimeMs } = status;
   return {
     id,
-    role: roleNames[status.role] ?? 'unknown',
+    role: roleName(status),
     term: status.hardState?.term ?? 0,
     leader: status.leader || undefined,
     lastIndex: log?.last ?? 0,
