@@ -48,6 +48,8 @@ export interface Daemon {
   stop(): Promise<void>;
   /** Rejects when the node cannot go on. */
   readonly failed: Promise<never>;
+  /** See `RaftNode.untilOutOfService`. */
+  untilOutOfService(): Promise<Error>;
   /** Reads certificates and tokens again. Never rejects. */
   reloadCredentials(): Promise<void>;
 }
@@ -160,6 +162,11 @@ class RunningDaemon implements Daemon {
 
   reloadCredentials(): Promise<void> {
     return this.credentials.reload();
+  }
+
+  untilOutOfService(): Promise<Error> {
+    assert(this.#node !== undefined, 'the node has started');
+    return this.#node.untilOutOfService();
   }
 
   get relay(): Relay {

@@ -31,6 +31,17 @@ export async function loadStateMachine(source: string | UnknownMachine): Promise
   return new CustomMachine(machine);
 }
 
+/**
+ * Returns the stored name of a machine if it can be loaded by it. Any other name must not be taken for a path.
+ * @throws RaftctlError E_USAGE
+ */
+export function builtInName(name: string): string {
+  if (builtInMachines.has(name)) return name;
+  throw new RaftctlError('E_USAGE', `the code of the state machine ${name} is needed to apply the log`, {
+    hint: 'add --state-machine PATH, a module with it as the default export',
+  });
+}
+
 async function importDefault(path: string): Promise<unknown> {
   let loaded: { readonly default?: unknown };
   try {

@@ -20,7 +20,10 @@ export interface NodeEvents {
   leader: [leader: Leader];
   /** The node no longer knows a leader. */
   leaderless: [];
-  /** The disk failed or `apply` threw, and the node has stopped. Without a listener, Node.js ends the process. */
+  /**
+   * The node has stopped: the disk failed, `apply` threw, or it is out of service (E_STOPPED, docs/recovery.md).
+   * Without a listener, Node.js ends the process.
+   */
   error: [error: Error];
 }
 
@@ -65,6 +68,9 @@ export interface Messages {
   decodeAnswer(bytes: Uint8Array): unknown;
 }
 
+const callOptions = ['timeoutMs', 'signal'];
+const queryOptions = [...callOptions, 'consistency'];
+
 const consistencies = new Map([
   ['linearizable', Consistency.LINEARIZABLE],
   ['lease', Consistency.LEASE],
@@ -92,10 +98,11 @@ export class RunningNode extends EventEmitter<NodeEvents> implements EmbeddedNod
       setImmediate(() => (leader ? this.emit('leader', this.#describe(leader)) : this.emit('leaderless')));
     if (daemon.relay.leader !== undefined) announce(daemon.relay.leader);
     daemon.relay.onLeader(announce);
-    daemon.failed.catch(async (reason: unknown) => {
+    const fail = async (reason: unknown) => {
       await daemon.stop();
       setImmediate(() => this.emit('error', reason instanceof Error ? reason : new Error(messageOf(reason))));
-    });
+    };
+    Promise.race([daemon.untilOutOfService(), daemon.failed]).then(fail, fail);
   }
 
   get leader(): Leader | undefined {
@@ -104,19 +111,19 @@ export class RunningNode extends EventEmitter<NodeEvents> implements EmbeddedNod
   }
 
   async propose(command: unknown, options?: CallOptions): Promise<unknown> {
-    const { result } = await this.#daemon.relay.propose(
-      encoded('command', command, this.#messages.encodeCommand),
-      options,
-    );
+    checkNames(options, callOptions);
+    const bytes = encoded('command', command, this.#messages.encodeCommand);
+    const { result } = await this.#daemon.relay.propose(bytes, options).catch(throwWithRemedy);
     // The node's state may share these bytes, so the program gets a copy.
     return this.#messages.decodeResult(Buffer.from(result));
   }
 
   async query(query: unknown, options: QueryOptions = {}): Promise<unknown> {
+    checkNames(options, queryOptions);
     const consistency = consistencies.get(options.consistency ?? 'linearizable');
     if (consistency === undefined) throw usageError('consistency: must be linearizable, lease or local');
     const bytes = encoded('query', query, this.#messages.encodeQuery);
-    const { result } = await this.#daemon.relay.query(bytes, consistency, options);
+    const { result } = await this.#daemon.relay.query(bytes, consistency, options).catch(throwWithRemedy);
     return this.#messages.decodeAnswer(result);
   }
 
@@ -127,6 +134,18 @@ export class RunningNode extends EventEmitter<NodeEvents> implements EmbeddedNod
   #describe(leader: LeaderHint): Leader {
     return { ...leader, isSelf: leader.id === this.id };
   }
+}
+
+/** A misspelt limit must not be ignored. */
+function checkNames(options: object | undefined, known: readonly string[]): void {
+  const unknown = options && Object.keys(options).find((name) => !known.includes(name));
+  if (unknown !== undefined) throw usageError(`there is no option ${unknown}`, `use ${known.join(', ')}`);
+}
+
+/** The node's own hint knows only the command line. */
+function throwWithRemedy(thrown: unknown): never {
+  if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_NOT_BOOTSTRAPPED') throw thrown;
+  throw thrown.with({ hint: 'start the first node with bootstrap: true; add the others: raftctl member add --help' });
 }
 
 function encoded(noun: string, value: unknown, encode: (value: unknown) => Uint8Array): Uint8Array {

@@ -3,7 +3,6 @@ import { dirname, resolve } from 'node:path';
 import {
   type ConfState,
   type Entry,
-  emptyConfState,
   type HardState,
   MemStorage,
   NO_LIMIT,
@@ -60,7 +59,7 @@ export class FileStorage extends MemStorage {
       const storage = new FileStorage(path, lock);
       const file = await readIfExists(path);
       if (file === undefined) {
-        storage.setConfState({ ...emptyConfState(), ...founders });
+        storage.setConfState(MemStorage.firstConfState(founders));
         flushAfter(resolve(directory, '..'), 'r');
         storage.#rewrite();
       } else {

@@ -1,3 +1,5 @@
+import { deferred } from '../base/deferred.js';
+import type { RaftctlError } from '../base/errors.js';
 import { failureFields } from '../base/errors.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
@@ -42,6 +44,7 @@ export class NodeParts {
   readonly changes: MembershipChanges;
   readonly statusListeners = new Set<() => void>();
   readonly fatalListeners = new Set<(reason: unknown) => void>();
+  readonly outOfService = deferred<RaftctlError>();
   private readonly driver: Driver;
   private readonly applier: Applier;
   private readonly recording: HistoryRecording;
@@ -230,6 +233,8 @@ export class NodeParts {
     this.driver.stop();
     this.proposing.stop();
     this.context.conditions.failAll(this.context.stoppedError());
+    const { lost, supersededBy } = this.context;
+    if (lost !== undefined || supersededBy !== undefined) this.outOfService.resolve(this.context.stoppedError());
   }
 
   private onFailure(reason: unknown): void {

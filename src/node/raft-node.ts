@@ -54,6 +54,11 @@ export class RaftNode implements NodeApi {
     this.parts.fatalListeners.add(listener);
   }
 
+  /** Resolves with the reason if the node is fenced off or has lost entries. It then only reports its status. */
+  untilOutOfService(): Promise<Error> {
+    return this.parts.outOfService.promise;
+  }
+
   /** Passes on the member list that a seed node (`--join`) has reported. */
   hearMembers(members: PeerMembers): void {
     this.parts.peers.hearAtSeed(members);

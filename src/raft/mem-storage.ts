@@ -36,10 +36,12 @@ export class MemStorage implements Storage {
   /** Index of the dummy. */
   #offset = 0;
   /**
-   * False until a node has applied entries from it. Until then it may be a copy, just loaded from the application's
-   * own files. A snapshot that is handed back would go to those files, and replace the later entries there.
+   * False until a running node has applied entries from it, or written a snapshot to it. Until then it may be a copy,
+   * just loaded from the application's own files. A snapshot that is handed back would go to those files, and replace
+   * the later entries there.
    */
   protected isOriginal = false;
+  #hasNodeStarted = false;
   #snapshotUnavailableOnce = false;
   #logUnavailable = false;
   #fetchContext: GetEntriesContext | undefined;
@@ -50,8 +52,17 @@ export class MemStorage implements Storage {
    */
   static withConfState(confState: Partial<ConfState>): MemStorage {
     const storage = new MemStorage();
-    storage.initializeWithConfState({ ...emptyConfState(), ...confState });
+    storage.initializeWithConfState(MemStorage.firstConfState(confState));
     return storage;
+  }
+
+  /** Completes the lists of the founders. A misspelt one would give a group that never elects a leader. */
+  protected static firstConfState(founders: Partial<ConfState>): ConfState {
+    const empty = emptyConfState();
+    const unknown = founders.voters ? undefined : Object.keys(founders).find((name) => !(name in empty));
+    if (unknown === undefined) return { ...empty, ...founders };
+    const given = Array.isArray(founders) ? 'an array' : `{ ${unknown} }`;
+    throw new RaftError('config-invalid', `give the first members as { voters: [1, 2, 3] }, not as ${given}`);
   }
 
   /** Sets the initial configuration. Throws if there already is one. */
@@ -63,6 +74,7 @@ export class MemStorage implements Storage {
   }
 
   initialState(): RaftState {
+    this.#hasNodeStarted = true;
     const index = snapshotIndex(this.#snapshot);
     const snapshot = index > 0 && (this.isOriginal || index === this.lastIndex()) ? this.#snapshot : undefined;
     return { hardState: { ...this.#hardState }, confState: this.#confState, snapshot };
@@ -170,6 +182,7 @@ export class MemStorage implements Storage {
     const isStored = index === snapshotIndex(this.#snapshot) && snapshotTerm(snapshot) === snapshotTerm(this.#snapshot);
     if (isStored && index >= this.#offset && index < this.lastIndex()) return;
     if (index < snapshotIndex(this.#snapshot) || index < this.#offset) throw new SnapshotOutOfDateError();
+    if (this.#hasNodeStarted) this.isOriginal = true;
     this.resetLog(index, snapshotTerm(snapshot), snapshot);
     this.#confState = snapshot.metadata?.confState ?? emptyConfState();
     const { term, vote, commit } = this.#hardState;
@@ -177,11 +190,13 @@ export class MemStorage implements Storage {
   }
 
   /**
-   * Stores a snapshot of the applied state at `index`, for peers that lag.
-   * @throws SnapshotOutOfDateError unless it is the newest; FatalRaftError if `index` is after the last entry
+   * Stores a snapshot of the applied state at `index`, for peers that lag. If nothing was applied since the stored
+   * snapshot, that one is kept and returned.
+   * @throws SnapshotOutOfDateError if a newer one is stored; FatalRaftError if `index` is after the last entry
    */
   createSnapshot(index: number, confState: ConfState, data: Uint8Array): Snapshot {
-    if (index <= snapshotIndex(this.#snapshot)) throw new SnapshotOutOfDateError();
+    if (index === snapshotIndex(this.#snapshot)) return this.#snapshot;
+    if (index < snapshotIndex(this.#snapshot)) throw new SnapshotOutOfDateError();
     this.#checkInLog('snapshot', index);
     // A crash may have kept the application from storing a change. The log is about to lose it too.
     const applied = this.#entries.slice(1, index + 1 - this.#offset);

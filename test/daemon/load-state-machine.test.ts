@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loadStateMachine } from '../../src/daemon/load-state-machine.js';
+import { builtInName, loadStateMachine } from '../../src/daemon/load-state-machine.js';
 
 let folder: string;
 beforeAll(async () => {
@@ -65,4 +65,9 @@ describe('a state machine', () => {
       message: expect.stringContaining('./no-such-machine.js'),
     });
   });
+});
+
+it('the stored name of a custom machine is not taken for a path', () => {
+  expect(builtInName('kv')).toBe('kv');
+  expect(() => builtInName('jobs')).toThrow('the code of the state machine jobs is needed');
 });

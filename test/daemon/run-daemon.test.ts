@@ -22,6 +22,7 @@ test('a node that cannot go on has failed, whether or not all of it can still be
       throw new Error('not used');
     },
     failed: Promise.reject(failure),
+    untilOutOfService: () => new Promise(() => {}),
     reloadCredentials: async () => {},
     stop: async () => {
       codeWhileClosing = process.exitCode;

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';
 import { expect, test } from 'vitest';
+import { createClient } from '../../src/client/library/index.js';
 import { ForwardStream } from '../../src/daemon/relay/forward-stream.js';
 import type { NodeOptions } from '../../src/embed/index.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
+import { afterThisTest } from '../clean-up.js';
 import { TestAuthority, testClusterId } from '../daemon/test-certificates.js';
 import { raftctl } from '../end-to-end/raftctl.js';
 import { temporaryFolder } from '../storage/store-fixture.js';
@@ -45,6 +47,15 @@ test('with TLS, the commands of followers are applied once while the leader stop
   for (const node of await Promise.all([founder, ...joiners].map(startJournal))) {
     expect(await node.query(undefined, patient)).toEqual(lines);
   }
+});
+
+test('a node that has started before the first election can be added at once', async () => {
+  const first = await startJournal(nodeOptions({ bootstrap: true, config: { tickMs: 50 } }));
+  const second = await startJournal(nodeOptions({ id: 2, join: [first.address], config: { tickMs: 50 } }));
+  const client = createClient({ endpoints: [first.address] });
+  afterThisTest(() => client.close());
+  await client.changeMembers({ voters: [1], learners: [2] });
+  expect(await second.propose('a', patient)).toMatchObject({ revision: 1 });
 });
 
 test("a node that is not a member cannot forward commands, even with a member's instance id", async () => {

@@ -1,6 +1,8 @@
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
+import { silentLogger } from '../../src/base/logger.js';
 import { startNode } from '../../src/embed/index.js';
+import { openStore } from '../../src/storage/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { listen } from '../end-to-end/ports.js';
 import { nodeOptions, startJournal } from './nodes.js';
@@ -49,6 +51,24 @@ test('an invalid command is refused, but an exception in apply stops the node an
   const failed = once(node, 'error');
   await expect(node.propose('boom')).rejects.toMatchObject({ code: 'E_OUTCOME_UNKNOWN' });
   expect(await failed).toMatchObject([{ message: 'cannot apply' }]);
+});
+
+test('a call names a wrong option, and the option that founds a cluster', async () => {
+  const node = await startJournal(nodeOptions());
+  await expect(node.propose('a', { timeout: 5 } as object)).rejects.toThrow('there is no option timeout');
+  await expect(node.query(undefined, { signal: new AbortController() } as object)).rejects.toThrow('an AbortSignal');
+  const hint = expect.stringContaining('bootstrap: true');
+  await expect(node.propose('a', { timeoutMs: 5 })).rejects.toMatchObject({ hint });
+});
+
+test('a node that is fenced off tells the program', async () => {
+  const options = nodeOptions({ bootstrap: true });
+  await (await startJournal(options)).stop();
+  const store = await openStore({ dataDir: options.dataDir, nodeId: 1, stateMachine: 'journal', logger: silentLogger });
+  await store.noteFindings?.({ supersededBy: 7 });
+  await store.close();
+  const [error] = await once(await startJournal(options), 'error');
+  expect(error).toMatchObject({ code: 'E_STOPPED', message: expect.stringContaining('fenced off') });
 });
 
 test('the default state machine is the key-value store', async () => {

@@ -10,6 +10,7 @@ import {
 } from '../../src/raft/errors.js';
 import { MemStorage } from '../../src/raft/mem-storage.js';
 import { emptyConfState, snapshotIndex } from '../../src/raft/messages.js';
+import { RawNode } from '../../src/raft/raw-node.js';
 import { bytes, entry } from './network.js';
 
 const sync = { kind: 'empty', canAsync: false } as const;
@@ -25,6 +26,19 @@ function storage(): MemStorage {
 }
 
 describe('MemStorage', () => {
+  test('a node that restarts before it has applied an entry gets the snapshot of its leader again', () => {
+    const store = new MemStorage();
+    expect(new RawNode({ id: 1 }, store).hasReady()).toBe(false);
+    const snapshot = { data: bytes('state'), metadata: { confState, index: 3, term: 3 } };
+    store.write({ snapshot, entries: [entry(4, 4)], hs: { term: 4, vote: 0, commit: 3 } });
+    expect(new RawNode({ id: 1 }, store).ready().snapshot).toEqual(snapshot);
+  });
+
+  test('founders without a list of voters are refused', () => {
+    expect(() => MemStorage.withConfState([1, 2] as object)).toThrow('not as an array');
+    expect(() => MemStorage.withConfState({ nodes: [1] } as object)).toThrow('not as { nodes }');
+  });
+
   test('the term before the first entry stays known when the rest is compacted', () => {
     const store = storage();
     expect([store.firstIndex(), store.lastIndex()]).toEqual([3, 5]);
@@ -66,7 +80,7 @@ describe('MemStorage', () => {
     const snapshot = store.createSnapshot(4, confState, bytes('state'));
     expect(snapshot.metadata).toEqual({ index: 4, term: 4, confState });
     expect(store.snapshot(4, 2)).toBe(snapshot);
-    expect(() => store.createSnapshot(4, confState, bytes('again'))).toThrow(SnapshotOutOfDateError);
+    expect(store.createSnapshot(4, confState, bytes('again'))).toBe(snapshot);
 
     const other = new MemStorage();
     other.applySnapshot(snapshot);
@@ -89,7 +103,7 @@ describe('MemStorage', () => {
     const store = storage();
     expect(() => store.createSnapshot(6, confState, bytes('s'))).toThrow('snapshot 6 is after the last entry, 5');
     store.createSnapshot(4, confState, bytes('s'));
-    expect(() => store.createSnapshot(4, confState, bytes('s'))).toThrow(SnapshotOutOfDateError);
+    expect(() => store.createSnapshot(3, confState, bytes('s'))).toThrow(SnapshotOutOfDateError);
   });
 
   test('an unavailable snapshot tells the caller to retry', () => {

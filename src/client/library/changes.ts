@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { type ChangeMembersRequest, type ChangeMembersResponse, PromoteWhen } from '../../gen/raftctl/v1/member.js';
+import type { Client as WireClient } from '../client.js';
 import * as check from './arguments.js';
 import type { CallOptions } from './data-types.js';
 import type {
@@ -16,6 +18,9 @@ import { toConfiguration, toProgress, toRecord } from './results.js';
 import type { Open, Runner } from './runner.js';
 
 const waitTimeoutMs = 300_000;
+/** A joining node announces itself every 2 s, and a new leader has heard of none. These retries span 3 s. */
+const addressRetries = 12;
+const addressRetryMs = 250;
 
 /** Inspects and controls membership changes. Without an id, a method takes the running change. */
 export class Changes {
@@ -70,7 +75,25 @@ export async function runChange(runner: Runner, change: MemberChange, options: C
   const restsIn: ChangePhase[] = [];
   if (change.explicitLeave) restsIn.push('joint');
   if (change.promoteWhen === 'manual') restsIn.push('ready');
-  return follow(runner, options, restsIn, (wire, signal) => wire.changeMembers(request, signal));
+  return follow(runner, options, restsIn, (wire, signal) => openChange(wire, request, signal));
+}
+
+/** Plans or starts a change. Waits for nodes that have just started to tell the leader their addresses. */
+export async function* openChange(
+  wire: WireClient,
+  request: ChangeMembersRequest,
+  signal: AbortSignal,
+): AsyncGenerator<ChangeMembersResponse> {
+  for (let retries = 0; ; retries++) {
+    try {
+      return yield* wire.changeMembers(request, signal);
+    } catch (thrown) {
+      if (!(thrown instanceof RaftctlError) || !thrown.message.endsWith('no known address')) throw thrown;
+      if (retries === addressRetries)
+        throw thrown.with({ hint: 'start new nodes with join, or give peers: [{ id, address }]' });
+      await sleep(addressRetryMs, undefined, { signal });
+    }
+  }
 }
 
 async function follow(

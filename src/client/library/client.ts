@@ -8,7 +8,7 @@ import type { KnownLeader } from '../routing/directory.js';
 import { type ClientOptions, type TlsOptions, toSettings } from '../routing/options.js';
 import { eventTypeNames } from '../wire-names.js';
 import * as check from './arguments.js';
-import { Changes, memberFields, runChange, toRequest } from './changes.js';
+import { Changes, memberFields, openChange, runChange, toRequest } from './changes.js';
 import type {
   ClusterEvent,
   ClusterStatus,
@@ -148,8 +148,8 @@ export class Client {
 
   /** Plans and checks a membership change, but does not start it. */
   planChange(change: MemberChange, options: CallOptions = {}): Promise<ChangePlan> {
-    return this.#runner.call(options, {}, async (wire) => {
-      const { value } = await wire.changeMembers(toRequest(change, true)).next();
+    return this.#runner.call(options, {}, async (wire, signal) => {
+      const { value } = await openChange(wire, toRequest(change, true), signal).next();
       return toPlan(value?.plan);
     });
   }

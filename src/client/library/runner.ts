@@ -15,11 +15,15 @@ export class Runner {
   constructor(private readonly context: ClientContext) {}
 
   /** @param fields the options that this call has besides those of `CallOptions` */
-  async call<T>(options: CallOptions, fields: check.Fields, run: (wire: WireClient) => Promise<T>): Promise<T> {
+  async call<T>(
+    options: CallOptions,
+    fields: check.Fields,
+    run: (wire: WireClient, signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
     const { stop, release } = this.#begin(options, fields);
     try {
       const wire = new WireClient(this.context.limitedBy(stop.signal, options.timeoutMs));
-      return await untilAborted(stop.signal, () => run(wire));
+      return await untilAborted(stop.signal, () => run(wire, stop.signal));
     } finally {
       release();
     }

@@ -26,7 +26,7 @@ import {
   writeRecoveryNote,
   writeSettings,
 } from '../../storage/offline/index.js';
-import { loadStateMachine } from '../load-state-machine.js';
+import { builtInName, loadStateMachine } from '../load-state-machine.js';
 import { collectFrom } from './collect.js';
 import { backupPath } from './reset.js';
 import { firstHeader } from './restored-snapshot.js';
@@ -172,7 +172,7 @@ async function writeBaseSnapshot(
   plan: RecoveryPlan,
   directory: OfflineDirectory,
   path: string,
-  { planId, onStep, stateMachine = directory.identity.stateMachine }: RecoveryOptions,
+  { planId, onStep, stateMachine = builtInName(directory.identity.stateMachine) }: RecoveryOptions,
 ): Promise<void> {
   const { identity } = directory;
   onStep?.('apply');

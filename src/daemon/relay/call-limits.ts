@@ -18,7 +18,7 @@ const callsBySignal = new WeakMap<AbortSignal, Set<() => void>>();
 /**
  * Calls `onEnd` at the timeout or the abort. Returns a function that cancels this.
  * @param lastError why the last attempt failed; this says more than a timeout
- * @throws RaftctlError E_USAGE for an invalid timeout, E_ABORTED if the signal is aborted already
+ * @throws RaftctlError E_USAGE for an invalid timeout or signal, E_ABORTED if the signal is aborted already
  */
 export function limitCall(
   { timeoutMs = defaultTimeoutMs, signal }: CallOptions,
@@ -26,6 +26,7 @@ export function limitCall(
   onEnd: (error: RaftctlError) => void,
 ): () => void {
   if (!(timeoutMs > 0)) throw usageError(`timeoutMs ${timeoutMs}: must be more than 0`);
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw usageError('signal: must be an AbortSignal');
   const aborted = () => new RaftctlError('E_ABORTED', 'the call was aborted', { cause: signal?.reason });
   if (signal?.aborted) throw aborted();
   const late = () => new RaftctlError('E_CONN_TIMEOUT', `no answer within ${timeoutMs} ms`, { retryable: true });
