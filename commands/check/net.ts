@@ -6,7 +6,7 @@ import { checkNetError, netLinksText, sampleViews, toCheckNetData } from '../../
 export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   static override summary = 'check whether the network is good enough for the cluster';
   static override description =
-    'Samples the round-trip times from here to each node and between all nodes. Exits with 5 if a connection is missing or breaks, or if ten round trips take longer than an election timeout. Needs no leader, and changes nothing.';
+    'Samples the round-trip times from here to each node and between all nodes. Exits with 5 if a connection is missing or breaks, or if two round trips between voters take longer than an election timeout. Warns if ten do. Needs no leader, and changes nothing.';
   static override examples = [
     'raftctl check net',
     'raftctl check net --duration 1m',
@@ -22,7 +22,7 @@ export default class CheckNet extends ClusterCommand<typeof CheckNet> {
     const data = toCheckNetData(await sampleViews(() => this.view(), this.flags.duration));
     const error = checkNetError(data);
     this.answer(error);
-    const ok = 'every node reaches every other one, well within an election timeout';
+    const ok = 'every node reaches every other one';
     const checks = await checkText(data.results, error ?? ok, this.style, this.tableOptions);
     return { data, text: `${await netLinksText(data, this.tableOptions)}\n\n${checks}` };
   }

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { findDuplicate } from '../../src/cli/command/flag-values.js';
-import { memberAddressFlag, nameFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
+import { nameFlag, wholeClusterFlags, zonedAddressFlag } from '../../src/cli/command/flags.js';
 
 export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBootstrap> {
   static override summary = 'form a cluster from new nodes';
@@ -11,12 +11,17 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
   static override examples = [
     'raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --peer 2=127.0.0.1:7402 --peer 3=127.0.0.1:7403',
     'raftctl cluster bootstrap --peer 1=10.0.0.1:7400 --name prod --cacert certs/ca.pem --cert certs/ops.pem --key certs/ops-key.pem',
+    'raftctl cluster bootstrap --peer 1=10.0.0.1:7400@paris --peer 2=10.0.0.2:7400@london --peer 3=10.0.0.3:7400@ohio',
     "raftctl cluster bootstrap --peer 1=127.0.0.1:7401 --json | jq -r '.data.clusterId'",
   ];
   static override baseFlags = wholeClusterFlags;
   static override flags = {
-    peer: memberAddressFlag({ aliases: ['node'], description: 'a voter and its address', required: true }),
-    learner: memberAddressFlag({ description: 'a learner and its address' }),
+    peer: zonedAddressFlag({
+      aliases: ['node'],
+      description: 'a voter and its address; @ZONE may follow',
+      required: true,
+    }),
+    learner: zonedAddressFlag({ description: 'a learner and its address; @ZONE may follow' }),
     name: nameFlag({ description: 'name of the cluster', default: '' }),
     'cluster-id': Flags.string({
       description: '32 hex digits [default: from the certificates, or random]',

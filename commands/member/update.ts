@@ -8,7 +8,8 @@ import { confirm } from '../../src/cli/terminal/confirm.js';
 
 export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
   static override summary = 'change the address, name, zone or priority of a member';
-  static override description = 'Other fields stay the same. To change voters and learners, use raftctl member change.';
+  static override description =
+    'Other fields stay the same. To change voters and learners, use raftctl member change. A priority never moves a running leader; raftctl leader prefer does.';
   static override examples = [
     'raftctl member update 3 --address 10.0.0.8:7400',
     'raftctl member update 3 --zone eu-west-1c --name n3',
@@ -19,7 +20,7 @@ export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
     address: addressFlag({ description: 'new address; on etcd, the peer URL' }),
     name: nameFlag({ description: 'new name' }),
     zone: Flags.string({ description: 'new failure zone', helpValue: 'ZONE' }),
-    priority: numberFlag({ min: -(2 ** 31), max: 2 ** 31 - 1, description: 'a higher priority is elected sooner' }),
+    priority: numberFlag({ min: -(2 ** 31), max: 2 ** 31 - 1, description: 'the higher one wins ties and hand-overs' }),
     'if-config-index': planFlags['if-config-index'],
     yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
     reason: reasonFlag,

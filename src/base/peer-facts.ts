@@ -82,3 +82,11 @@ export function describeLoss(node: string, { first, last, byOthers }: LostEntrie
 export function replaceCommand(id: number): string {
   return `raftctl member replace ${id} --with HOST:PORT`;
 }
+
+/** The first advice if a majority is silent. Recovering one side of a partition would make a second cluster. */
+export const cutHint = 'the network may be cut: check first whether the other side has a leader';
+
+/** Whether a node may be running although a connection to it failed with this code. A cut can also hide its name. */
+export function mayBeCutOff(code: string | undefined): boolean {
+  return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
+}

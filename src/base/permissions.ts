@@ -39,7 +39,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     UpdateMember: 'admin',
     Announce: 'node',
   },
-  'raftctl.v1.LeaderService': { TransferLeader: 'operator', StepDown: 'operator' },
+  'raftctl.v1.LeaderService': { TransferLeader: 'operator', StepDown: 'operator', PreferZone: 'operator' },
   'raftctl.v1.NodeService': {
     Drain: 'operator',
     Undrain: 'operator',

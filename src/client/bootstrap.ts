@@ -16,6 +16,8 @@ export interface BootstrapNode {
   readonly address: string;
   /** Default: the name that the node was started with. */
   readonly name?: string;
+  /** The failure domain, such as a region. */
+  readonly zone?: string;
 }
 
 /** The cluster to create. */
@@ -55,10 +57,11 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   const dialDeadline = () => context.dialDeadline(deadlineMs);
   const { voters, learners = [] } = plan;
   const planned = [...voters, ...learners];
-  const nodes = planned.map(({ id, address, name }) => ({
+  const nodes = planned.map(({ id, address, name, zone }) => ({
     id,
     address: normalizeAddress(address),
     name: name ?? `n${id}`,
+    ...(zone && { zone }),
   }));
   const probed = await onEach(nodes, 'no', async (node) => {
     const status = await statusOnceStarted(context, node.address, deadlineMs);

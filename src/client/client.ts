@@ -133,10 +133,16 @@ export class Client {
     return callLeader(this.#context, attempt, { idempotent: true, hint: 'raftctl member list' });
   }
 
-  /** Transfers the leadership, by default to the most up-to-date voter. */
+  /** Transfers the leadership, by default to the best voter. */
   transferLeader(target?: number, maxLag?: number): Promise<leader.TransferLeaderResponse> {
     const attempt = unary(leader.LeaderServiceService.transferLeader, { target: target ?? 0, maxLag });
     return callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl leader show' });
+  }
+
+  /** Sets the zone to which the leadership returns. An empty zone ends the preference. */
+  preferZone(request: leader.PreferZoneRequest): Promise<leader.PreferZoneResponse> {
+    const attempt = unary(leader.LeaderServiceService.preferZone, request);
+    return callLeader(this.#context, attempt, { idempotent: true, hint: 'raftctl status' });
   }
 
   /** Makes the leader a follower, by a transfer if possible. It then does not campaign for `cooldownMs`. */

@@ -240,7 +240,7 @@ class RunningDaemon implements Daemon {
         incarnation: store.identity.incarnation,
         diskFreeBytes: store.status().diskFreeBytes,
         wallClockMs: Date.now(),
-        abilities: selfAbilities({ certificate: this.credentials.certificate }),
+        abilities: selfAbilities({ certificate: this.credentials.certificate, config: this.options.config }),
       }),
       seeds: join,
       onMembers: (told) => this.#node?.hearMembers(told),

@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import { majority } from '../base/majority.js';
+import { cutHint, mayBeCutOff } from '../base/peer-facts.js';
 import { shownId, standInFor } from '../base/wide-ids.js';
 import type { ClusterView, NodeView } from '../client/index.js';
 import type { StatusResponse } from '../gen/etcdserverpb/etcd.js';
@@ -155,5 +156,7 @@ function explainAbsence(voters: readonly NodeView[], leader: NodeView | undefine
   const details = { retryable: true, hint: 'raftctl doctor' };
   if (up >= needed) return leader ? undefined : new RaftctlError('E_NO_LEADER', 'there is no leader', details);
   const count = `${up} of ${voters.length} voters ${up === 1 ? 'is' : 'are'} reachable`;
+  const mayBeCut = voters.some(({ isRunning, error }) => !isRunning && mayBeCutOff(error?.code));
+  if (mayBeCut) details.hint = `${cutHint}; if not, run raftctl doctor`;
   return new RaftctlError('E_NO_QUORUM', `no quorum — ${count}, ${needed} are needed`, details);
 }

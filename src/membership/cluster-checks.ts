@@ -1,8 +1,10 @@
 /** Checks of the quorums, the leader, and whether the cluster is ready for a change. */
+
 import { majority } from '../base/majority.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
+import { idsIn } from './placement/distances.js';
+import { preferredVoters, successor } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
-import { successor } from './steps.js';
 import { except, memberIds } from './target.js';
 import { quorumSets, STOPPED, voterSets } from './tolerance.js';
 import { amount, braces, counted, describeCuts, listIds, nodeName } from './words.js';
@@ -145,6 +147,11 @@ export function leaderRemoved(input: CheckInput): Verdict {
   const stays = target.voters.includes(leader);
   const does = `the leader, ${nodeName(facts, leader)}, ${stays ? 'stays a voter' : 'leaves the voters'}`;
   const transferee = successor(input);
+  const hadPreferred = idsIn(facts, facts.preferredZone).some((id) => input.now.voters.includes(id));
+  const pass = (message: string) =>
+    hadPreferred && preferredVoters(input).length === 0
+      ? warn(`${message}; no voter remains in the preferred zone ${facts.preferredZone}`)
+      : ok(message);
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
     if (!awaited.includes(transferee) && !facts.live.has(transferee))
@@ -153,10 +160,10 @@ export function leaderRemoved(input: CheckInput): Verdict {
       const message = `${does}; ${name}, the successor, declines leadership`;
       return stays ? warn(message) : fail(message);
     }
-    return ok(
+    return pass(
       `${does}; it hands over to ${name} ${changes.joint ? 'before the joint configuration is left' : 'first'}`,
     );
   }
-  if (stays) return ok(does);
+  if (stays) return pass(does);
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
 }

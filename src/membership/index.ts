@@ -18,9 +18,12 @@
  *
  * This folder has no I/O, clock or state. `src/node/changes` executes the plan, asking `next-step.ts` what to do.
  * Start reading at `plan-change.ts`. `single-steps` plans for clusters that change one member at a time, such as etcd.
+ * `placement` chooses the next leader, and estimates the latency of writes.
  */
 export type { CheckId } from './checks.js';
 export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';
+export { idsIn, reachesMajority } from './placement/distances.js';
+export { rankSuccessors, type Succession } from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
 export { sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';

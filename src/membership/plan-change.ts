@@ -1,6 +1,7 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { ChangeMembersRequest, ChangePlan, Member } from '../gen/raftctl/v1/member.js';
 import { checkAcceptedRisks, refusalOf, runChecks } from './checks.js';
+import { plannedLatency } from './placement/successors.js';
 import type { PlanningFacts } from './planning-facts.js';
 import { checkPromotion } from './promotion.js';
 import { stepsOf } from './steps.js';
@@ -65,6 +66,7 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
     members: namedMembers(facts, target),
     instead: unchanged ? '' : betterTarget(facts, request, now, target),
     hash: '',
+    latency: unchanged ? undefined : plannedLatency(input),
   };
   return { ...changes, plan, target, unchanged, refusal: refusalOf(input, decisive) };
 }

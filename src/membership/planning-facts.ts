@@ -1,5 +1,6 @@
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import type { Member, NodeAbilities, Tombstone } from '../gen/raftctl/v1/member.js';
+import type { Topology } from './placement/distances.js';
 
 /** The leader's view of another node. */
 interface PeerFacts {
@@ -35,6 +36,11 @@ export interface PlanningFacts {
   /** 0: no leader. */
   readonly leader: number;
   readonly leaderForMs: number;
+  /** The zone to which the leadership returns; empty: none. */
+  readonly preferredZone: string;
+  /** An operator chose this leader, so it stays outside the preferred zone. */
+  readonly isPinned: boolean;
+  readonly distances: Topology['distances'];
   readonly electionTimeoutMs: number;
   /** The nodes that respond, including the leader. */
   readonly live: ReadonlySet<number>;

@@ -2,7 +2,7 @@ import { majority } from '../base/majority.js';
 import { type ConfChangeSingle, ConfChangeType } from '../gen/raft/v1/raft.js';
 import { ChangePhase, type PlanStep } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, maxLagOf } from './check-input.js';
-import { lagOf } from './planning-facts.js';
+import { successor } from './placement/successors.js';
 import { promotionText, watchedVoters } from './promotion.js';
 import { except, memberIds, type TargetSets } from './target.js';
 import { amount, braces, counted, listIds, nodeName } from './words.js';
@@ -91,21 +91,4 @@ function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets):
 /** `2 of {1,2,3}` */
 function quorum(voters: readonly number[]): string {
   return `${majority(voters.length)} of ${braces(voters)}`;
-}
-
-/**
- * The leader after the change: the requested one or, if the leader leaves the voters, the eligible voter with the least
- * lag and then the lowest id. Undefined if the leader stays, or if no voter can take over.
- */
-export function successor({ facts, request, now, target, changes, awaited }: CheckInput): number | undefined {
-  const { leader, live, said } = facts;
-  if (leader === 0) return undefined;
-  if (request.leaderAfter !== undefined) return request.leaderAfter === leader ? undefined : request.leaderAfter;
-  if (target.voters.includes(leader)) return undefined;
-  const lag = (id: number) => lagOf(facts, id) ?? Number.MAX_SAFE_INTEGER;
-  // New voters can take over in a joint configuration, but not before a simple change.
-  const able = (id: number) =>
-    changes.joint ? live.has(id) || awaited.includes(id) : live.has(id) && now.voters.includes(id);
-  const willing = (id: number) => said.get(id)?.declinesLeadership !== true;
-  return target.voters.filter((id) => able(id) && willing(id)).sort((a, b) => lag(a) - lag(b) || a - b)[0];
 }

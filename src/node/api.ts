@@ -14,6 +14,7 @@ import type {
   ListEventsResponse,
   WatchEventsRequest,
 } from '../gen/raftctl/v1/history.js';
+import type { PreferZoneResponse } from '../gen/raftctl/v1/leader.js';
 import type { TermRun } from '../gen/raftctl/v1/log.js';
 import type {
   AbortChangeRequest,
@@ -153,6 +154,8 @@ export interface NodeApi {
   leaveJoint(changeId: string, options?: CallOptions): Promise<Configuration>;
 
   transferLeader(target: number, maxLag: number | undefined, options?: CallOptions): Promise<TransferResult>;
+  /** Sets the zone to which the leadership returns. An empty zone ends the preference. */
+  preferZone(zone: string, options?: CallOptions): Promise<PreferZoneResponse>;
   /** @param cooldownMs how long this node does not campaign afterwards */
   stepDown(cooldownMs: number, options?: CallOptions): Promise<TransferResult>;
 

@@ -1,7 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
 import { describeLoss, replaceCommand } from '../base/peer-facts.js';
 import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
+import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
 import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
+import type { PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
 import type { SnapshotTransfer } from './health/peer-progress.js';
@@ -9,7 +11,7 @@ import { QuorumWatch } from './health/quorum.js';
 import { RunningCalls, Workload } from './health/workload.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
-import type { NodeOptions } from './options.js';
+import type { NodeOptions, Timing } from './options.js';
 import type { AppliedMark, LinkStatus } from './ports.js';
 import { ReplicatedState } from './state/replicated-state.js';
 import { SESSIONS_MAX } from './state/sessions.js';
@@ -27,6 +29,7 @@ export class NodeContext {
   members: readonly Member[] = [];
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
+  preference: LeaderPreference = { zone: '', pins: [] };
   /** Undefined unless this node is the leader. */
   leaderSinceMs: number | undefined;
   stopping = false;
@@ -64,6 +67,26 @@ export class NodeContext {
 
   get isLeader(): boolean {
     return this.core.raft.role === 'leader';
+  }
+
+  /** Whether an operator chose this node as the leader of the current term, despite a preferred zone. */
+  get isPinned(): boolean {
+    return this.preference.pins.some(({ node, term }) => node === this.options.id && term === this.core.raft.term);
+  }
+
+  /** The connected peers, with their round trips. */
+  get distances(): PeerDistance[] {
+    return this.options.transport
+      .links()
+      .flatMap(({ id, connected, baseRttMs }) => (connected ? { id, baseRttMs } : []));
+  }
+
+  /** The timing of each peer that has reported it. It differs from this node's during a rolling change. */
+  get peerTimings(): Timing[] {
+    return this.options.transport.links().flatMap(({ abilities }) => {
+      const { tickMs, electionTicks } = abilities ?? {};
+      return tickMs && electionTicks ? { tickMs, electionTicks } : [];
+    });
   }
 
   get isBootstrapped(): boolean {

@@ -9,11 +9,13 @@ import { Proposing } from './calls/proposing.js';
 import { Reading } from './calls/reading.js';
 import { StateHashing } from './calls/state-hashing.js';
 import { MembershipChanges } from './changes/changes.js';
+import { forbidsTransfer } from './changes/refusals.js';
 import { NodeContext } from './context.js';
 import { PeerProgresses } from './health/peer-progress.js';
 import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
+import { PreferredZone } from './leadership/preferred-zone.js';
 import { Applier } from './loop/applier.js';
 import { Driver, type DriverHooks } from './loop/driver.js';
 import { haltIfLost, onLossRevealed, recordLoss } from './members/data-loss.js';
@@ -35,6 +37,7 @@ export class NodeParts {
   readonly reading: Reading;
   readonly stateHashes: StateHashing;
   readonly candidacy: Candidacy;
+  readonly preferredZone: PreferredZone;
   readonly history: HistoryFeed;
   readonly snapshots: Snapshots;
   readonly roster: Roster;
@@ -83,6 +86,9 @@ export class NodeParts {
       this.loadRecords(options.store.view());
     });
     this.changes = new MembershipChanges(context, this.proposing, this.roster.announcements);
+    this.preferredZone = new PreferredZone(context, this.proposing, () =>
+      forbidsTransfer(this.changes.records.running),
+    );
   }
 
   async start(): Promise<void> {
@@ -185,9 +191,18 @@ export class NodeParts {
     // Record first: a leader with a full disk starts a transfer next, which blocks proposals.
     this.recording.onTick();
     this.candidacy.onTick();
+    this.preferredZone.onTick();
     this.reading.onTick();
     this.updates.onTick();
-    if (this.context.isLeader) this.progresses.observe(this.context.core.raft);
+    if (!this.context.isLeader) return;
+    this.progresses.observe(this.context.core.raft);
+    this.pingImpatientPeers();
+  }
+
+  /** During a rolling change of the timing, the usual heartbeats may be too rare for peers with a shorter timeout. */
+  private pingImpatientPeers(): void {
+    const { peerTimings, electionTimeoutMs, core } = this.context;
+    if (peerTimings.some(({ tickMs, electionTicks }) => tickMs * electionTicks < electionTimeoutMs)) core.ping();
   }
 
   private onSoftState(state: SoftState): void {

@@ -86,6 +86,9 @@ export interface NodeConfig {
   readonly catchUpStallMs: number;
 }
 
+/** The settings that make up the election timeout. */
+export type Timing = Pick<NodeConfig, 'electionTicks' | 'tickMs'>;
+
 /** A larger proposal would not fit into a peer message, and would block all later entries. */
 export const PROPOSAL_BYTES_LIMIT = (4 * 1024 - 128) * 1024;
 
@@ -141,7 +144,14 @@ export const noMetrics: Metrics = {
   snapshotInstalled: nothing,
 };
 
-/** The format, features and certificate names that a node advertises. */
-export function selfAbilities({ certificate }: Pick<NodeOptions, 'certificate'>): NodeAbilities {
-  return { dataFormat: DATA_FORMAT, features: [...features], certificateNames: [...(certificate?.names ?? [])] };
+/** The format, features, certificate names and timing that a node advertises. */
+export function selfAbilities({ certificate, config }: Pick<NodeOptions, 'certificate' | 'config'>): NodeAbilities {
+  const { tickMs, electionTicks } = config;
+  return {
+    dataFormat: DATA_FORMAT,
+    features: [...features],
+    certificateNames: [...(certificate?.names ?? [])],
+    tickMs,
+    electionTicks,
+  };
 }

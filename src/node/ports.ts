@@ -1,7 +1,7 @@
 import type { ConfState, Entry, HardState, Message, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, LostEntries, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';
-import type { EntryId } from '../gen/raftctl/v1/transport.js';
+import type { EntryId, PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { Storage } from '../raft/storage.js';
 
 // The ports of the node: time, state machine, disk, network and metrics. `src/daemon` supplies the real ones, and the
@@ -233,6 +233,10 @@ export interface LinkStatus {
   /** Milliseconds since the last frame from the peer. */
   readonly lastSeenMs: number | undefined;
   readonly rttMs: number | undefined;
+  /** The shortest recent round trip: the distance without the load. */
+  readonly baseRttMs?: number | undefined;
+  /** The nodes to which the peer is connected. */
+  readonly distances?: readonly PeerDistance[] | undefined;
   /** Why the peer is not connected; empty otherwise. */
   readonly error: string;
   /** True until the first connection attempt since this node's start has ended. */
@@ -314,6 +318,8 @@ export interface PeerIdentity {
   lost?(remembered: EntryId | undefined): LostEntries | undefined;
   /** Whether the node was restarted with a new address that the member list does not have yet. */
   readonly hasMoved?: boolean;
+  /** The connected peers. */
+  readonly distances?: PeerDistance[];
 }
 
 /** The network between nodes. Sending never blocks and may lose messages: Raft retries. */

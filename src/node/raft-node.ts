@@ -4,7 +4,7 @@ import type { PeerMembers } from '../gen/raftctl/v1/member.js';
 import type { CallOptions, NodeApi } from './api.js';
 import { requireNoActiveChange } from './changes/refusals.js';
 import type { NodeContext } from './context.js';
-import { handOver, transferLeadership } from './leadership/transfer.js';
+import { handOver } from './leadership/transfer.js';
 import { prepareBootstrap } from './members/joining.js';
 import { NodeParts } from './node-parts.js';
 import type { NodeOptions } from './options.js';
@@ -104,12 +104,13 @@ export class RaftNode implements NodeApi {
 
   transferLeader: NodeApi['transferLeader'] = async (target, maxLag, call) => {
     requireNoActiveChange(this.parts.changes.records.running, this.parts.changes.absent());
-    return transferLeadership(this.context, target, maxLag, call);
+    return this.parts.preferredZone.transfer(target, maxLag, call);
   };
   stepDown: NodeApi['stepDown'] = async (cooldownMs, call) => {
     requireNoActiveChange(this.parts.changes.records.running, this.parts.changes.absent());
     return this.parts.candidacy.stepDown(cooldownMs, call);
   };
+  preferZone: NodeApi['preferZone'] = (zone, call) => this.parts.preferredZone.set(zone, call);
   drain: NodeApi['drain'] = (call) => this.parts.candidacy.drain(call);
   undrain: NodeApi['undrain'] = () => this.parts.candidacy.undrain();
   setElections: NodeApi['setElections'] = (paused, call) => this.parts.candidacy.setElections(paused, call);

@@ -129,7 +129,8 @@ export class LiveStream {
     this.sentConfigIndex = configIndex;
     const elsewhere = this.context.movedPeers().filter(({ id }) => id !== this.hello.from);
     const nonce = this.pulse.ping(clock());
-    const value = { nonce, echo: false, declinesLeadership, space, committed, hasMoved, elsewhere, members };
+    const distances = identity.distances && { peers: identity.distances };
+    const value = { nonce, echo: false, declinesLeadership, space, committed, hasMoved, elsewhere, members, distances };
     this.stream.write({ $case: 'ping', value });
   }
 }

@@ -164,6 +164,8 @@ export class PeerLink {
       instance: live?.hello.instance,
       version: live?.hello.version,
       rttMs: live?.pulse.rttMs,
+      baseRttMs: live?.pulse.baseRttMs,
+      distances: live?.lastPing?.distances?.peers,
       clockOffsetMs: live?.pulse.clockOffsetMs,
       declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),
       space: live?.lastPing?.space,

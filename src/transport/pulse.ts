@@ -4,6 +4,8 @@ const newestWeight = 1 / 8;
 const clockSampleRttMaxMs = 500;
 /** Whole intervals without a frame after which a stream is silent. */
 const silentIntervalsMax = 2;
+/** The base round trip is the shortest of this many. Fewer could all be slowed by the start of a process. */
+const baseSamples = { min: 4, max: 10 };
 
 /**
  * Tracks the liveness and round-trip time of one stream. Silence is counted in intervals, not in milliseconds: after a
@@ -14,10 +16,16 @@ export class Pulse {
   private pingedAt: number | undefined;
   private heardInInterval = true;
   private silentIntervals = 0;
+  private recentMs: number[] = [];
   /** The smoothed round-trip time; undefined before the first echo. */
   rttMs: number | undefined;
   /** How far the peer's wall clock is ahead, ± half a round trip. */
   clockOffsetMs: number | undefined;
+
+  /** The shortest recent round trip, in whole milliseconds: the distance without the load. */
+  get baseRttMs(): number | undefined {
+    return this.recentMs.length < baseSamples.min ? undefined : Math.round(Math.min(...this.recentMs));
+  }
 
   /** Records that a frame has arrived. */
   heard(): void {
@@ -45,6 +53,7 @@ export class Pulse {
     this.pingedAt = undefined;
     if (measured <= clockSampleRttMaxMs)
       this.clockOffsetMs = Math.round(wallClocks.other - (wallClocks.own - measured / 2));
+    this.recentMs = [...this.recentMs, measured].slice(-baseSamples.max);
     const before = this.rttMs ?? measured;
     this.rttMs = before + (measured - before) * newestWeight;
   }

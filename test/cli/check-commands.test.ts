@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import CheckDisk from '../../commands/check/disk.js';
 import CheckNet from '../../commands/check/net.js';
+import { assess } from '../../src/cli/findings/assess.js';
 import { checkDiskError, type DiskFacts, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
 import { checkNetError, netLinksText, toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView } from '../../src/client/index.js';
@@ -71,10 +72,11 @@ function linked(view: ClusterView, rttMs = 0.4): ClusterView {
   for (const { id, status } of view.nodes) {
     if (status === undefined) continue;
     status.electionTimeoutMs = 1000;
+    status.tickMs = 100;
     status.links = ids
       .filter((other) => other !== id)
       .map((other) => ({
-        ...{ id: other, address: '', connected: isUp(other), rttMs },
+        ...{ id: other, address: '', connected: isUp(other), rttMs, baseRttMs: rttMs },
         error: isUp(other) ? '' : 'connection refused',
       }));
   }
@@ -117,9 +119,22 @@ describe('check net', () => {
     expect(data.results.filter(({ pass }) => !pass)).toMatchObject([{ name: 'links-lost', value: 3 }]);
   });
 
-  test('requires ten round trips per election timeout, and suggests a longer tick', () => {
-    const error = checkNetError(toCheckNetData([linked(steady(), 250)]));
-    expect(error?.hint).toBe('start all nodes with a --tick 3 times as long');
+  test('warns of long round trips as status and doctor do, with the tick to set and its price', () => {
+    const view = linked(steady(), 250);
+    const data = toCheckNetData([view]);
+    const advice =
+      'restart the nodes one at a time with --tick 300ms; a failover then takes 3.0s to 6.0s instead of 1.0s to 2.0s';
+    const { findings, health } = assess(view);
+    expect([checkNetError(data), health]).toEqual([undefined, 'healthy']);
+    expect(findings).toMatchObject([{ severity: 'warning', next: [advice] }]);
+    expect(data.results.at(-1)).toMatchObject({ warning: findings[0]?.what, advice });
+  });
+
+  test('fails if an election does not fit into its timeout, but not for a distant learner', () => {
+    expect(checkNetError(toCheckNetData([linked(steady(), 600)]))?.hint).toContain('--tick 700ms');
+    const view = linked(steady());
+    view.leader!.links.find(({ id }) => id === 4)!.baseRttMs = 600;
+    expect(checkNetError(toCheckNetData([view]))).toBeUndefined();
   });
 });
 

@@ -117,6 +117,7 @@ export class FakeNode implements NodeApi {
   watchEvents: NodeApi['watchEvents'] = async function* () {};
 
   transferLeader: (target: number, maxLag: number | undefined) => Promise<TransferResult> = async () => unexpected();
+  preferZone: NodeApi['preferZone'] = async () => unexpected();
   async stepDown(): Promise<TransferResult> {
     return { from: 1, to: 2, term: 8, elapsedMs: 12, unchanged: false };
   }

@@ -91,6 +91,7 @@ const withTls = steps(
 const situations: readonly (readonly [RegExp, Situation])[] = [
   [/--cacert/, withTls],
   // Load and elections could make a shared cluster unhealthy for other examples.
+  [/leader prefer/, steps(three, 'raftctl member update 3 --zone paris')],
   [/raftctl (bench|leader (transfer|step-down))/, steps(three)],
   [/^raftctl (watch|snapshot trigger|node (drain|election))/, steps(three)],
   [/raftctl cluster bootstrap/, (shell) => shell.startNodes([1, 2, 3])],

@@ -22,6 +22,9 @@ export function healthy(sets: Partial<ConfState>, differs: Partial<PlanningFacts
     announced: [],
     leader,
     leaderForMs: 60_000,
+    preferredZone: '',
+    isPinned: false,
+    distances: new Map(),
     electionTimeoutMs: 1000,
     live: new Set(ids),
     progress: new Map(

@@ -26,6 +26,8 @@ import { ClusterClock, tickMs } from './cluster-clock.js';
 /** A network in one process: messages arrive in a later turn of the event loop, unless their link is cut. */
 class MemoryNetwork {
   readonly ends = new Map<number, MemoryTransport>();
+  /** The round trip that links report. Messages are not delayed. */
+  rttMs: ((from: number, to: number) => number) | undefined;
   private readonly cuts = new Set<string>();
   private readonly silenced = new Set<string>();
   private readonly lost = new Set<string>();
@@ -56,6 +58,11 @@ class MemoryNetwork {
     this.cuts.clear();
     this.silenced.clear();
     this.lost.clear();
+  }
+
+  distancesOf(from: number): LinkStatus['distances'] {
+    const peers = [...this.ends.keys()].filter((id) => id !== from && this.linked(from, id));
+    return peers.map((id) => ({ id, baseRttMs: this.rttMs?.(from, id) }));
   }
 
   linked(from: number, to: number): boolean {
@@ -124,6 +131,8 @@ class MemoryTransport implements Transport {
           connected: obstacle === undefined,
           lastSeenMs: undefined,
           rttMs: undefined,
+          baseRttMs: this.network.rttMs?.(this.id, id),
+          distances: other && this.network.distancesOf(id),
           error: obstacle ?? '',
           instance: other?.instance,
           abilities: this.heard.get(id),
@@ -177,6 +186,8 @@ export class MemoryCluster {
   readonly network = new MemoryNetwork();
   /** Free bytes of each node's disk; unlimited by default. */
   readonly freeBytes = new Map<number, number>();
+  /** Settings for the next start of single nodes. */
+  readonly configs = new Map<number, Partial<NodeConfig>>();
   private readonly dir = mkdtempSync(join(tmpdir(), 'raftctl-node-'));
   readonly clock = new ClusterClock();
   private readonly startedAtMs = Date.now();
@@ -237,7 +248,7 @@ export class MemoryCluster {
       name: `n${id}`,
       address,
       version: '0.0.0',
-      config: { ...defaultNodeConfig, tickMs, ...this.config },
+      config: { ...defaultNodeConfig, tickMs, ...this.config, ...this.configs.get(id) },
       store,
       transport: new MemoryTransport(id, this.network, clock),
       stateMachine: new KvMachine(),

@@ -8,7 +8,7 @@ export interface ClockData {
   readonly name: string;
   /** Negative if the clock is behind; null if it could not be read. */
   readonly aheadMs: number | null;
-  /** The possible error from reading it over the network. Null if the leader measured it when the two connected. */
+  /** The possible error from reading it over the network. Null if the node does not answer this client. */
   readonly uncertainMs: number | null;
 }
 
@@ -28,9 +28,13 @@ export function compareClocks(view: ClusterView, earlier = view): { reference: n
 
   const clocks = [...members, { id: null, name: 'this machine' }].map(({ id: node, name }) => {
     const reading = node === null ? { clockAheadMs: 0, rttMs: 0 } : readings.find(({ id }) => id === node);
+    const link = view.leader?.links.find(({ id }) => id === node);
     if (reading === undefined || reference === undefined) {
-      const link = view.leader?.links.find(({ id }) => id === node);
       return { node, name, aheadMs: link?.clockOffsetMs ?? null, uncertainMs: null };
+    }
+    // The leader's pings are often more exact: a reading from here may include connecting and TLS.
+    if (link?.clockOffsetMs !== undefined && link.rttMs !== undefined && link.rttMs < reading.rttMs + reference.rttMs) {
+      return { node, name, aheadMs: link.clockOffsetMs, uncertainMs: Math.ceil(link.rttMs / 2) };
     }
     // A reading is off by at most half of its round trip.
     const uncertainMs = reading === reference ? 0 : Math.ceil((reading.rttMs + reference.rttMs) / 2);

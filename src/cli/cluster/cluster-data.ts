@@ -30,6 +30,8 @@ export function toStatusData(view: ClusterView, now: Date) {
     change: (leader?.runningChange ?? change?.id) || null,
     changeState: change === undefined ? null : toChangeState(change, now),
     transferee: leader?.transferee || null,
+    /** The zone to which the leadership returns. */
+    preferredZone: settings?.preferredZone ?? null,
     stateMachine: settings?.stateMachine || null,
     electionTimeoutMs: settings?.electionTimeoutMs ?? null,
     heartbeatIntervalMs: settings?.heartbeatIntervalMs ?? null,

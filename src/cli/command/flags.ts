@@ -22,6 +22,7 @@ import {
   parseSize,
   parseWholeNumber,
   parseWithin,
+  parseZonedAddress,
   sizeUnits,
 } from './flag-values.js';
 
@@ -93,6 +94,14 @@ export const memberAddressFlag = Flags.custom<MemberAddress, NodeOptions>({
   multiple: true,
   multipleNonGreedy: true,
   parse: async (text, _context, { idOf }) => parseMemberAddress(text, idOf),
+});
+
+/** `ID=HOST:PORT[@ZONE]`; may be repeated. */
+export const zonedAddressFlag = Flags.custom<ReturnType<typeof parseZonedAddress>, NodeOptions>({
+  helpValue: 'ID=HOST:PORT',
+  multiple: true,
+  multipleNonGreedy: true,
+  parse: async (text, _context, { idOf }) => parseZonedAddress(text, idOf),
 });
 
 /** Comma-separated ids of risks; may be repeated. */

@@ -47,6 +47,7 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'kv list': 'KvService/List',
   'kv put': 'KvService/Put',
   'leader show': 'ClusterService/GetStatus',
+  'leader prefer': 'LeaderService/PreferZone',
   'leader step-down': 'LeaderService/StepDown',
   'leader transfer': 'LeaderService/TransferLeader',
   'log list': 'LogService/ListEntries',

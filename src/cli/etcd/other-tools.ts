@@ -19,6 +19,7 @@ const otherTools: Readonly<Record<string, string>> = {
   'kv get': 'etcdctl get KEY',
   'kv list': 'etcdctl get --prefix PREFIX',
   'kv put': 'etcdctl put KEY VALUE',
+  'leader prefer': 'raftctl leader transfer',
   'leader step-down': 'raftctl leader transfer',
   log: 'etcd-dump-logs DATA-DIR',
   'member change abort': noRecord,

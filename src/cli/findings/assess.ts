@@ -4,6 +4,7 @@
  *
  * To add a warning, add one function to one of the sets of rules imported below. Nothing else has to change.
  */
+
 import type { ClusterView } from '../../client/index.js';
 import { toStatusData } from '../cluster/cluster-data.js';
 import { withNames } from '../command/node-names.js';
@@ -14,9 +15,12 @@ import type { Facts, Finding, Rules } from './finding.js';
 import { identityRules } from './identity-rules.js';
 import { networkRules } from './network-rules.js';
 import { nodeRules } from './node-rules.js';
+import { regionRules } from './region-rules.js';
 
 /** Causes come before effects: an earlier finding often explains later ones. */
-const rules = [clusterRules, identityRules, networkRules, nodeRules].flatMap((set: Rules) => Object.values(set));
+const rules = [clusterRules, identityRules, networkRules, nodeRules, regionRules].flatMap((set: Rules) =>
+  Object.values(set),
+);
 const { noMargin, tolerance, versionSkew } = clusterRules;
 const { expiringCertificate } = nodeRules;
 /** etcd has other faults and other remedies. */

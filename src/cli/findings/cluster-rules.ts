@@ -1,4 +1,4 @@
-import { sameReleaseHint } from '../../base/peer-facts.js';
+import { cutHint, mayBeCutOff, sameReleaseHint } from '../../base/peer-facts.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { judgeSituation } from '../../membership/what-if.js';
@@ -147,15 +147,14 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
     return `${live} of ${voters.length} voters${set} ${live === 1 ? 'is' : 'are'} reachable, ${needed} ${needed === 1 ? 'is' : 'are'} needed`;
   });
   const startable = missing.filter(({ error }) => error !== null).map(({ name }) => name);
-  // Recovering one side of a partition would make a second cluster.
-  const mayBeCut = missing.some(({ error }) => error?.code === 'E_CONN_TIMEOUT');
+  const mayBeCut = missing.some(({ error }) => mayBeCutOff(error?.code));
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
     what: counts.join('; '),
     evidence: [...joint, ...missing.map(nodeLine)],
     next: [
-      ...(mayBeCut ? ['the network may be cut: check first whether the other side has a leader'] : []),
+      ...(mayBeCut ? [cutHint] : []),
       ...(startable.length === 0 ? [] : [`start ${startable.join(' or ')}`]),
       'gone for good? raftctl recover --help',
     ],

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { replaceCommand } from '../../base/peer-facts.js';
+import { cutHint, replaceCommand } from '../../base/peer-facts.js';
 import { isoTime, nameOf } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Assessment } from '../findings/assess.js';
@@ -125,7 +125,11 @@ export function healthError({ verdict, checks }: HealthData, absence: RaftctlErr
   if (verdict === 'healthy') return undefined;
   if (absence !== undefined) return absence;
   const facts = checks.filter(({ status }) => status !== 'ok').map(({ id, message }) => `${id}: ${message}`);
-  if (verdict === 'unavailable') return new RaftctlError('E_NO_QUORUM', 'writes have stopped', { facts });
+  if (verdict === 'unavailable')
+    return new RaftctlError('E_NO_QUORUM', 'writes have stopped', {
+      facts,
+      hint: `${cutHint}; if not, run raftctl doctor`,
+    });
   const lost = checks.find(({ code }) => code === 'W_LOST_ENTRIES')?.nodes[0];
   const hint = lost === undefined ? 'raftctl status' : replaceCommand(lost);
   return new RaftctlError('E_UNHEALTHY', 'the cluster is not healthy', { facts, hint });

@@ -25,6 +25,7 @@ For scripts:       raftctl help scripting`;
 /** Groups whose commands are the steps of one procedure. Their help gives the steps instead of a list. */
 const procedures: Readonly<Record<string, string>> = {
   recover: `Only if the lost nodes will never come back: this can lose acknowledged writes.
+Nodes that are only cut off keep working: check from their side first.
 Otherwise start enough of them for a majority. Here nodes 1 and 2 have survived.
 
 1. Stop every surviving node. On each, with its own directory and file:

@@ -19,7 +19,9 @@ export interface CheckResult {
   readonly limit: number | null;
   readonly bound: 'most' | 'least' | null;
   readonly pass: boolean;
-  /** What to do, if it does not pass. */
+  /** A problem that need not fail the check. */
+  readonly warning?: string;
+  /** What to do, if it warns or does not pass. */
   readonly advice: string | null;
 }
 
@@ -65,12 +67,14 @@ export async function checkText(
 ) {
   const rows = results.map((result) => {
     const isJudged = result.limit !== null || result.unit === null;
-    return [result.name, valueText(result), limitText(result), isJudged ? (result.pass ? 'ok' : 'FAIL') : '-'];
+    const word = result.pass ? (result.warning ? 'warn' : 'ok') : 'FAIL';
+    return [result.name, valueText(result), limitText(result), isJudged ? word : '-'];
   });
   const lines = [
     verdict instanceof Error
       ? `${style.red('FAIL:')} ${escapeControl(verdict.message)}`
       : `${style.bold('ok:')} ${verdict}`,
+    ...results.flatMap(({ warning }) => (warning ? `${style.yellow('warn:')} ${escapeControl(warning)}` : [])),
     ...adviceOf(results).map((advice) => `  do: ${escapeControl(advice)}`),
   ];
   const table = await renderTable(['CHECK', 'MEASURED', 'LIMIT', 'RESULT'], rows, options);

@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { RaftctlError } from '../../base/errors.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { membersIn } from '../cluster/configuration.js';
+import { judgeTimeout } from '../findings/region-rules.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { counted, formatLatency, orUnknown } from '../terminal/units.js';
@@ -34,11 +35,11 @@ export function toCheckNetData(views: readonly ClusterView[]) {
   const statuses = members.flatMap(({ status }) => status ?? []);
   const electionTimeoutMs = Math.min(...statuses.map((status) => status.electionTimeoutMs));
   const heartbeatIntervalMs = Math.max(...statuses.map((status) => status.heartbeatIntervalMs));
-  const results = [...judgeLinks(fromHere, between, electionTimeoutMs)];
+  const results = [...judgeLinks(fromHere, between), ...views.slice(-1).flatMap(judgeRoundTrip)];
   return { electionTimeoutMs, heartbeatIntervalMs, looks: views.length, links: [...fromHere, ...between], results };
 }
 
-function* judgeLinks(fromHere: Link[], between: Link[], electionTimeoutMs: number): Iterable<CheckResult> {
+function* judgeLinks(fromHere: Link[], between: Link[]): Iterable<CheckResult> {
   const countUp = (links: Link[]) => links.filter(({ connected }) => connected).length;
   const slowest = (links: Link[]) => links.flatMap(({ rttMs }) => rttMs ?? []).sort((a, b) => b - a)[0];
   const start = 'start the missing nodes, or make them reachable from here: raftctl doctor';
@@ -52,11 +53,15 @@ function* judgeLinks(fromHere: Link[], between: Link[], electionTimeoutMs: numbe
   yield judge('links-up', countUp(between), 'count', { least: between.length, advice: connect });
   const inspect = 'connections break and come back: check the network between those nodes, and their load';
   yield judge('links-lost', countUp(between.filter(({ lost }) => lost > 0)), 'count', { most: 0, advice: inspect });
+}
 
-  // Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout.
-  const [rttMs, most] = [slowest(between), electionTimeoutMs / 10];
-  const advice = rttMs === undefined ? null : `start all nodes with a --tick ${Math.ceil(rttMs / most)} times as long`;
-  yield judge('rtt-between-nodes', rttMs, 'ms', { most, advice });
+/** The finding of `status` and `doctor` as a row. It fails only if that finding is critical. */
+function judgeRoundTrip(view: ClusterView): CheckResult[] {
+  const judged = judgeTimeout(view);
+  if (judged === undefined) return [];
+  const { rttMs, limitMs, finding } = judged;
+  const result = judge('rtt-between-nodes', rttMs, 'ms', { most: limitMs, advice: finding?.next?.[0] ?? null });
+  return [{ ...result, pass: finding?.severity !== 'acts-now', ...(finding && { warning: finding.what }) }];
 }
 
 /** Sums up both directions of a link. @param from undefined for this machine */

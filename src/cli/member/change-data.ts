@@ -37,6 +37,17 @@ export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, dryR
       tolerates: tolerates < 0 ? null : tolerates,
       minimalCuts: minimalCuts.map(({ ids }) => ids),
     })),
+    /** The network time of a write. A null zone is a client beside the leader; a null time is unknown. */
+    latency: plan.latency
+      ? {
+          ...plan.latency,
+          writes: plan.latency.writes.map(({ zone, beforeMs = null, afterMs = null }) => ({
+            zone: zone || null,
+            beforeMs,
+            afterMs,
+          })),
+        }
+      : null,
     /** A better target, as flags. */
     instead: plan.instead || null,
     configIndexBefore: plan.configIndex,
@@ -55,6 +66,7 @@ export function recordedChange(record: ChangeRecord): ChangeData {
     ...outlineOf(record),
     checks: [],
     safety: [],
+    latency: null,
     instead: null,
     configIndexBefore: record.fromIndex,
     configIndexAfter: record.configIndex || record.fromIndex,

@@ -242,7 +242,7 @@ function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyM
   return [...updates, ['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];
 }
 
-/** `member change` sets only the address of a new member. */
+/** The suggested `member change` sets only the address of a new member. */
 function newcomers(differences: readonly MemberDifference[]): string[] {
   return differences.flatMap(({ id, kind, wanted }) => {
     if (kind !== 'add' || wanted === null || typeof id === 'string') return [];

@@ -1,10 +1,12 @@
 import { describeCuts } from '../../membership/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { counted, formatIds } from '../terminal/units.js';
+import { counted, formatIds, orUnknown } from '../terminal/units.js';
 import type { ChangeData, SetsData } from './change-data.js';
 import { setsText } from './change-progress.js';
 
+/** A plan without zones shows the latency of writes from this value on. */
+const distantMs = 10;
 const memberColumns = ['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'];
 const safetyColumns = ['SAFETY', 'QUORUM', 'LIVE', 'TOLERATES', 'STOPS WRITES IF LOST'];
 
@@ -17,12 +19,27 @@ export async function planText(data: ChangeData, options: TableOptions & { reado
     `PLAN   ${escapeControl(data.id)}   against config @${data.configIndexBefore}`,
     await renderTable(memberColumns, memberRows(data), table),
     ['  STEPS', ...steps].join('\n'),
+    ...(await latencyTables(data, table)),
     ...(data.checks.length === 0
       ? ['  This change has begun already: the command would follow it.']
       : [await safetyTable(data.safety.map(safetyRow), table, width), checksText(data, style, width)]),
   ];
   if (data.instead !== null) blocks.push(`  instead:  raftctl member change ${data.instead}`);
   return blocks.join('\n\n');
+}
+
+/** The time that a write spends in the network. Omitted for a cluster in one place. */
+async function latencyTables({ latency, members }: ChangeData, options: TableOptions): Promise<string[]> {
+  if (latency === null) return [];
+  const { writes, leaderBefore, leaderAfter } = latency;
+  const isDistant = writes.some(({ beforeMs, afterMs }) => Math.max(beforeMs ?? 0, afterMs ?? 0) >= distantMs);
+  if (!isDistant && writes.filter(({ zone }) => zone !== null).length < 2) return [];
+  const leaders = [leaderBefore, leaderAfter].map((id) => members.find((member) => member.id === id)?.name || `n${id}`);
+  const rows = writes.map(({ zone, beforeMs, afterMs }) => [
+    zone === null ? 'beside the leader' : `from zone ${zone}`,
+    ...[beforeMs, afterMs].map((time) => orUnknown(time, (ms) => `${ms || '<1'}ms`)),
+  ]);
+  return [await renderTable(['WRITE LATENCY', 'NOW', 'AFTER'], [['leader', ...leaders], ...rows], options)];
 }
 
 function fitted(line: string, indent: number, width: number): string {

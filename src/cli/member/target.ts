@@ -4,7 +4,7 @@ import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../cl
 import { phaseNames, resultNames } from '../../client/wire-names.js';
 import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
-import { idFlag, idSetFlag, joinerFlag, memberAddressFlag } from '../command/flags.js';
+import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { type SetsData, toSets } from './change-data.js';
 import type { ChangeTarget, spareFlag } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';
@@ -13,7 +13,7 @@ import { resolveJoiner } from './joiner.js';
 export const setFlags = {
   voters: idSetFlag({ description: 'complete list of voters' }),
   learners: idSetFlag({ description: 'complete list of learners' }),
-  peer: memberAddressFlag({ description: 'address of a new node' }),
+  peer: zonedAddressFlag({ description: 'address of a new node; @ZONE may follow' }),
   'explicit-leave': Flags.boolean({
     description: 'stay in the joint configuration until raftctl member change leave',
     helpGroup: 'CHANGE',
@@ -34,7 +34,7 @@ export function targetOf(flags: Interfaces.InferredFlags<typeof setFlags>): Chan
   return {
     voters: voters && { ids: [...voters] },
     learners: learners && { ids: [...learners] },
-    peers: peers.map(({ id, address }) => ({ id, name: '', address, addedIndex: 0 })),
+    peers: peers.map((peer) => ({ ...peer, name: '', addedIndex: 0 })),
     explicitLeave,
   };
 }

@@ -47,6 +47,7 @@ function header({ view, data, health }: Assessment, { style, width, wide }: Scre
   const timing = `election ${data.electionTimeoutMs ?? 0}ms   heartbeat ${data.heartbeatIntervalMs ?? 0}ms`;
   return [
     oneLine.includes('\n') ? `${top}\nLEADER   ${leads}` : oneLine,
+    data.preferredZone !== null && wrap(`ZONE     ${data.preferredZone} is preferred for the leader`),
     !view.etcd && wrap(`CONFIG   ${configText(data.config)}${change === null ? '' : `   change ${change} is running`}`),
     fitSentence(`QUORUM   ${quorumText(data.quorum)}`, width, indent),
     !view.etcd && wrap(`LOG      ${logText(data.log)}`),
@@ -70,7 +71,7 @@ function quorumText({ sets, available, tolerates, toleratesNominal, minimalCuts 
   return `${needs} -> tolerates ${counted(tolerates, 'more failure')}${nominal}${cuts}`;
 }
 
-function nodeTable({ nodes, config, log }: ClusterStatusData, options: ScreenOptions): Promise<string> {
+function nodeTable({ nodes, config, log, preferredZone }: ClusterStatusData, options: ScreenOptions): Promise<string> {
   const leads = ({ reachable, role }: NodeData) => reachable && role === 'leader';
   // Only the leader tracks replication. Without it, the table shows how far each node has come.
   const isTracked = nodes.some(leads);
@@ -78,6 +79,7 @@ function nodeTable({ nodes, config, log }: ClusterStatusData, options: ScreenOpt
     ID: ({ id }) => id,
     NAME: ({ name }) => name,
     ROLE: ({ role }) => role,
+    ...(preferredZone !== null && { ZONE: ({ zone }) => zone ?? '-' }),
     ...(config.joint && { SET: ({ set }) => set }),
     ...(isTracked && { STATE: ({ progress }) => progress?.state ?? '-' }),
     ADDRESS: ({ address }) => address,

@@ -171,7 +171,7 @@ export class Client {
     return toMember((await this.#runner.call(options, {}, (wire) => wire.updateMember(request))).member);
   }
 
-  /** Transfers the leadership, by default to the most up-to-date voter (Thesis §3.10). */
+  /** Transfers the leadership, by default to the best voter by zone, priority and round trips (Thesis §3.10). */
   async transferLeader(target?: number, options: CallOptions = {}): Promise<LeaderChange> {
     if (target !== undefined) check.id(target, 'target');
     const { from, to, term, elapsedMs } = await this.#runner.call(options, {}, (wire) => wire.transferLeader(target));

@@ -16,7 +16,7 @@ export interface Member {
   readonly address: string;
   /** The failure domain. Checks assume that the nodes of one zone fail together. */
   readonly zone: string | undefined;
-  /** Voters with a higher priority win elections. */
+  /** Breaks ties in elections, and ranks successors. */
   readonly priority: number;
 }
 

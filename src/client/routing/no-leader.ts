@@ -1,7 +1,7 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
-import { describeLoss } from '../../base/peer-facts.js';
+import { cutHint, describeLoss, mayBeCutOff } from '../../base/peer-facts.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
@@ -99,7 +99,12 @@ function noLeader(
     );
     const names = stopped.map((id) => memberOf(id, known).name);
     const start = up + stopped.length < needed ? 'raftctl doctor' : `start ${names.join(' or ')}`;
-    return new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint: hint ?? start });
+    const mayBeCut = missing.some((id) => mayBeCutOff(errorAt(memberOf(id, known).address, probes)?.code));
+    return new RaftctlError('E_NO_QUORUM', message, {
+      facts,
+      retryable: true,
+      hint: hint ?? (mayBeCut ? `${cutHint}; if not, ${start}` : start),
+    });
   }
   const details = { facts, retryable: true, hint: hint ?? 'raftctl wait leader --timeout 30s' };
   return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);

@@ -7,7 +7,7 @@ import type { GetDiagnosticsResponse, NodeServiceService } from '../../gen/raftc
 import type { SnapshotServiceService } from '../../gen/raftctl/v1/snapshot.js';
 import { type DescribedEntry, type NodeApi, type TransferResult, turnOf } from '../../node/api.js';
 import type { AuditedRequest, AuditTrail } from '../callers/audit-trail.js';
-import { badField } from '../request-checks.js';
+import { badField, checkName } from '../request-checks.js';
 import type { Call } from '../server/call.js';
 import { type Handlers, read, stream, unary } from '../server/handler.js';
 
@@ -53,7 +53,7 @@ export function nodeService(
   };
 }
 
-/** Leadership transfer. */
+/** Leadership transfer, and the preferred zone. */
 export function leaderService(node: NodeApi, trail: AuditTrail): Handlers<LeaderServiceService> {
   const audited = async (call: Call, verb: string, to: number, transfer: () => Promise<TransferResult>) => {
     const describe = (id: number) => `leader ${node.id} -> ${id || 'another voter'}`;
@@ -72,6 +72,12 @@ export function leaderService(node: NodeApi, trail: AuditTrail): Handlers<Leader
     stepDown: unary('changes', ({ cooldownMs = 0 }, call) =>
       audited(call, 'leader step-down', 0, () => node.stepDown(cooldownMs, call)),
     ),
+    preferZone: unary('changes', ({ zone, reason }, call) => {
+      checkName('zone', zone);
+      const target = `zone ${node.status().preferredZone ?? 'none'} -> ${zone || 'none'}`;
+      trail.record(call, { verb: 'leader prefer', target, reason });
+      return node.preferZone(zone, call);
+    }),
   };
 }
 

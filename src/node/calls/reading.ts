@@ -5,7 +5,7 @@ import type { RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
 import { type CallOptions, type QueryResult, turnOf } from '../api.js';
 import type { NodeContext } from '../context.js';
-import type { NodeConfig } from '../options.js';
+import { defaultNodeConfig, type Timing } from '../options.js';
 import { readU64, u64Bytes } from '../state/keyspace.js';
 
 /** Ticks that a voter may count early: one right after the leader's message, and two after a late tick. */
@@ -16,7 +16,7 @@ const patienceElections = 2;
 const leaseShare = 0.9;
 
 /** How long after the start of a ReadIndex round its voters will not elect another leader. May be 0. */
-export function leaseMs({ electionTicks, tickMs }: Pick<NodeConfig, 'electionTicks' | 'tickMs'>): number {
+export function leaseMs({ electionTicks, tickMs }: Timing): number {
   return Math.max(0, electionTicks - earlyTicksMax) * tickMs * leaseShare;
 }
 
@@ -28,7 +28,9 @@ export function leaseMs({ electionTicks, tickMs }: Pick<NodeConfig, 'electionTic
  */
 export class Reading {
   private readonly pending = new PendingReads();
-  private leaseUntilMs = Number.NEGATIVE_INFINITY;
+  private leaseFromMs = Number.NEGATIVE_INFINITY;
+  /** Computed by the first lease read after each round. */
+  private leaseLengthMs: number | undefined;
   private noLeaseInTerm = 0;
 
   constructor(private readonly context: NodeContext) {}
@@ -70,22 +72,22 @@ export class Reading {
   }
 
   onReadStates(states: readonly ReadState[]): void {
-    const { config } = this.context.options;
     for (const { requestContext, index } of states) {
       const startedMs = this.pending.confirm(requestContext, index);
       if (startedMs === undefined || !this.context.isLeader) continue;
-      this.leaseUntilMs = startedMs + leaseMs(config);
+      this.leaseFromMs = startedMs;
+      this.leaseLengthMs = undefined;
     }
   }
 
   /** Disables leases for the rest of the term: the target of a leadership transfer campaigns regardless of them. */
   giveUpLease(): void {
     this.noLeaseInTerm = this.context.core.raft.term;
-    this.leaseUntilMs = Number.NEGATIVE_INFINITY;
+    this.leaseFromMs = Number.NEGATIVE_INFINITY;
   }
 
   onLeaderChanged(): void {
-    this.leaseUntilMs = Number.NEGATIVE_INFINITY;
+    this.leaseFromMs = Number.NEGATIVE_INFINITY;
   }
 
   private async waitUntilFresh(consistency: Consistency, call: CallOptions): Promise<void> {
@@ -113,6 +115,18 @@ export class Reading {
     round.sharedWait ??= context.conditions.until(() => isFresh() || context.ticks >= lastTick);
     await round.sharedWait;
     await waitUntil(isFresh);
+  }
+
+  /**
+   * The timeouts of the voters protect a lease, so the shortest one counts. The default counts too: a voter may be
+   * restarted with it during the lease.
+   */
+  private get leaseUntilMs(): number {
+    const { context } = this;
+    this.leaseLengthMs ??= Math.min(
+      ...[defaultNodeConfig, context.options.config, ...context.peerTimings].map(leaseMs),
+    );
+    return this.leaseFromMs + this.leaseLengthMs;
   }
 
   private hasLease(): boolean {

@@ -98,7 +98,7 @@ class ChangeRun {
     if (step.kind === 'end') this.end(step.result, step.errorCode, step.text);
     else if (step.kind === 'wait') this.wait(record, step);
     else if (step.kind === 'propose') this.proposeConfiguration(record, step);
-    else if (this.enterPhase(record, step)) void this.handOver(step.candidates);
+    else if (this.enterPhase(record, step)) void this.handOver(record, step.candidates);
   }
 
   /**
@@ -182,11 +182,12 @@ class ChangeRun {
     return this.catchUp;
   }
 
-  private async handOver(candidates: readonly number[]): Promise<void> {
+  private async handOver(record: ChangeRecord, candidates: readonly number[]): Promise<void> {
+    const goal = record.abortRequested ? record.from : record.to;
     const { context } = this;
     this.isHandingOver = true;
     try {
-      await transferLeadership(context, bestSuccessor(context, candidates));
+      await transferLeadership(context, bestSuccessor(context, candidates, goal?.voters));
     } catch (thrown) {
       this.handOvers.failed++;
       context.options.logger.warn('the leadership was not handed over', { change: this.id, reason: messageOf(thrown) });

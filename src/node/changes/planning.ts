@@ -21,6 +21,7 @@ import {
 import type { Configuration } from '../api.js';
 import type { NodeContext } from '../context.js';
 import { knownMatch } from '../health/peer-progress.js';
+import { successionOf } from '../leadership/transfer.js';
 import type { Announcements } from '../members/roster.js';
 import { selfAbilities } from '../options.js';
 import { isRunning } from '../state/change-records.js';
@@ -41,6 +42,9 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     members: context.members,
     announced: announcements.list(context.members),
     leader: id,
+    preferredZone: context.preference.zone,
+    isPinned: context.isPinned,
+    distances: successionOf(context).distances,
     leaderForMs: context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs,
     electionTimeoutMs: context.electionTimeoutMs,
     live: context.quorum.reachableIds(),
@@ -126,7 +130,9 @@ export function planOf({ id, fromIndex, from, to, steps, members }: ChangeRecord
 /** SHA-256, in hex, of what a plan would do. Ignores data directories, which the cluster records at any time. */
 export function planHash({ configIndex, from, to, members, steps }: ChangePlan): string {
   const named = members.map((member) => ({ ...member, instance: undefined }));
-  const essence = ChangePlan.fromPartial({ configIndex, from, to, members: named, steps });
+  // The best successor changes with lag and round trips, and is chosen again at the hand-over.
+  const stable = steps.map((step) => (step.phase === ChangePhase.HANDING_OVER ? { ...step, text: '' } : step));
+  const essence = ChangePlan.fromPartial({ configIndex, from, to, members: named, steps: stable });
   return createHash('sha256').update(ChangePlan.encode(essence).finish()).digest('hex');
 }
 

@@ -46,9 +46,14 @@ export function requireNoChange(
   throw new RaftctlError('E_CHANGE_RUNNING', message, { hint: `raftctl member change watch ${id}${undo}` });
 }
 
-/** Refuses a leadership transfer during a change, unless the change is only waiting for promotion. */
+/** A change forbids leadership transfers, unless it is only waiting for promotion. */
+export function forbidsTransfer(running: ChangeRecord | undefined): boolean {
+  return running !== undefined && !waitsForPromotion(running);
+}
+
+/** Refuses a leadership transfer if a change forbids it. */
 export function requireNoActiveChange(running: ChangeRecord | undefined, absent: readonly string[]): void {
-  if (running !== undefined && !waitsForPromotion(running)) requireNoChange(running, absent, 'E_JOINT');
+  if (forbidsTransfer(running)) requireNoChange(running, absent, 'E_JOINT');
 }
 
 /** The error for an abort that comes too late. */

@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
-import type { Feature } from '../../base/peer-facts.js';
+import { cutHint, type Feature } from '../../base/peer-facts.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark, LinkStatus } from '../ports.js';
@@ -68,7 +68,10 @@ export class QuorumWatch {
     });
     const message = `no leader — ${this.#shortfall(this.#links) ?? 'the voters are holding an election'}`;
     const code = this.isReachable ? 'E_NO_LEADER' : 'E_NO_QUORUM';
-    return new RaftctlError(code, message, { facts, retryable: true, hint: 'start the voters that are missing' });
+    const hint = this.isReachable
+      ? 'raftctl wait leader --timeout 30s'
+      : `${cutHint}; if not, start the missing voters`;
+    return new RaftctlError(code, message, { facts, retryable: true, hint });
   }
 
   get #links(): readonly LinkStatus[] {

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { rankSuccessors, type Succession } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { LinkStatus } from '../ports.js';
@@ -68,24 +69,46 @@ export async function handOver(context: NodeContext, call: CallOptions = {}): Pr
   return resultOf(context, startedMs);
 }
 
-/** The best of `among`, by default of the incoming voters. @throws RaftctlError E_REFUSED if none can lead */
-export function bestSuccessor(context: NodeContext, among?: readonly number[]): number {
-  const [best] = successors(context, among);
+/**
+ * The best of `among` to lead `voters`. Both default to the incoming voters.
+ * @throws RaftctlError E_REFUSED if none can lead
+ */
+export function bestSuccessor(context: NodeContext, among?: readonly number[], voters?: readonly number[]): number {
+  const [best] = successors(context, among, voters);
   if (best === undefined) throw noSuccessorError(context, []);
   return best;
 }
 
-/** Connected, willing voters, ordered by highest match, then highest priority, then lowest id. */
-function successors(context: NodeContext, among: readonly number[] = context.applied.confState.voters): number[] {
-  const priority = (id: number) => context.memberById(id)?.priority ?? 0;
+/** Connected, willing voters, best first. */
+function successors(context: NodeContext, among?: readonly number[], voters?: readonly number[]): number[] {
+  const facts = successionOf(context, voters);
   const isWilling = (link?: LinkStatus) => link?.connected && !link.declinesLeadership;
-  return among
-    .filter((id) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id)))
-    .sort((a, b) => context.matchOf(b) - context.matchOf(a) || priority(b) - priority(a) || a - b);
+  const isAble = (id: number) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id));
+  return rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
+}
+
+/** This leader's input for the choice of a successor. */
+export function successionOf(
+  context: NodeContext,
+  voters: readonly number[] = context.applied.confState.voters,
+): Succession {
+  const { id: self, transport, config } = context.options;
+  const distances = new Map(
+    transport.links().flatMap((link) => (link.distances ? [[link.id, link.distances] as const] : [])),
+  );
+  return {
+    members: context.members,
+    voters,
+    live: context.quorum.reachableIds(),
+    distances: distances.set(self, context.distances),
+    preferredZone: context.preference.zone,
+    lag: (id) => context.core.raft.raftLog.lastIndex() - context.matchOf(id),
+    maxLag: config.maxLagEntries,
+  };
 }
 
 /** Throws unless `target` is a connected, willing voter that has caught up, and no other transfer is running. */
-function checkTarget(context: NodeContext, target: number, maxLag: number): void {
+export function checkTarget(context: NodeContext, target: number, maxLag: number): void {
   const { voters, learners } = context.applied.confState;
   if (learners.includes(target)) {
     const hint = `raftctl member promote ${target}`;

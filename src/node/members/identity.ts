@@ -46,6 +46,9 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
       return index === 0 ? undefined : { index, term: raftLog.term(index) ?? 0 };
     },
     lost: (remembered) => context.lost ?? lossShownBy(context, remembered),
+    get distances() {
+      return context.distances;
+    },
     get hasMoved() {
       return updates.hasMoved;
     },

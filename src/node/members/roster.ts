@@ -5,6 +5,7 @@ import type { SaidFacts } from '../../membership/index.js';
 import type { NodeApi } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { MonotonicClock, StateView } from '../ports.js';
+import { readPreference } from '../state/leader-preference.js';
 import { readMembers, readTombstones } from '../state/member-records.js';
 
 /** This node's list of members, removed voters, and nodes that ask to join. */
@@ -20,6 +21,7 @@ export class Roster {
     const { context } = this;
     context.members = readMembers(view);
     context.removed = readTombstones(view);
+    context.preference = readPreference(view);
     context.core.knobs.setPriority(context.memberById(context.options.id)?.priority ?? 0);
     context.options.transport.setPeers(context.members);
   }

@@ -6,6 +6,7 @@ import type { AppliedMark, StateTxn } from '../ports.js';
 import { applyChangeStep, beginChange } from './change-records.js';
 import { recordEvent } from './history-records.js';
 import type { Control, ControlOutcome } from './keyspace.js';
+import { pinLeader, pinLeaderOfChange, setPreferredZone } from './leader-preference.js';
 import { applyInstance, applySetMember } from './member-records.js';
 import { pastIndexError } from './state-hash.js';
 
@@ -27,8 +28,18 @@ function dispatch(txn: StateTxn, at: AppliedMark, { command }: ControlCommand): 
     case 'advanceChange':
     case 'requestAbort':
     case 'requestPromotion':
-    case 'endChange':
       return applyChangeStep(txn, at, command);
+    case 'endChange': {
+      const refusal = applyChangeStep(txn, at, command);
+      if (refusal === undefined) pinLeaderOfChange(txn, at.term);
+      return refusal;
+    }
+    case 'setPreferredZone':
+      setPreferredZone(txn, command.value.zone);
+      return undefined;
+    case 'pinLeader':
+      pinLeader(txn, at.term, command.value);
+      return undefined;
     case 'recordEvent':
       if (command.value.event !== undefined) recordEvent(txn, at.index, command.value.event);
       return undefined;

@@ -15,6 +15,7 @@ export const KeyspacePrefix = {
   tombstones: 0x05,
   history: 0x06,
   revision: 0x07,
+  leaderPreference: 0x08,
 } as const;
 
 /** The records under `prefix`, with the prefix removed from their keys. */

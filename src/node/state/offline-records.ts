@@ -1,4 +1,5 @@
 import { unverifiedName } from '../../base/permissions.js';
+import { LeaderPreference } from '../../gen/raftctl/v1/control.js';
 import { AuditRecord, EventType, type HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import { ChangeRecord, ChangeResult, Member } from '../../gen/raftctl/v1/member.js';
 import { describeTransition } from '../../membership/index.js';
@@ -79,6 +80,8 @@ function decodeKnown(prefix: number | undefined, record: StateRecord) {
       return decodeHistoryRecord(record);
     case KeyspacePrefix.revision:
       return { type: 'revision', revision: readU64(record.value, 0) } as const;
+    case KeyspacePrefix.leaderPreference:
+      return { type: 'leader-preference', ...LeaderPreference.decode(record.value) } as const;
     default:
       return undefined;
   }

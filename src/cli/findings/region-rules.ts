@@ -1,0 +1,104 @@
+import type { ClusterView } from '../../client/index.js';
+import { nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { shellWord } from '../terminal/shell.js';
+import { formatDuration } from '../terminal/units.js';
+import type { Facts, Finding, Rules } from './finding.js';
+
+/** Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout. */
+const roundTripsWanted = 10;
+/** An election takes two round trips: the pre-vote and the vote. */
+const roundTripsNeeded = 2;
+/** A suggested tick is a multiple of this. */
+const tickStepMs = 50;
+
+/** Findings about distance: election timeouts, and the zone of the leader. */
+export const regionRules: Rules = {
+  *shortTimeout({ view }) {
+    const finding = judgeTimeout(view)?.finding;
+    if (finding !== undefined) yield finding;
+  },
+
+  *mixedTimeouts({ view }) {
+    const voters = votersIn(view).filter(({ tickMs }) => tickMs !== undefined);
+    const timeouts = [...new Set(voters.map((voter) => voter.electionTimeoutMs))].sort((a, b) => a - b);
+    if (timeouts.length < 2) return;
+    yield {
+      id: 'mixed-timeouts',
+      code: 'W_MIXED_TIMEOUTS',
+      severity: 'warning',
+      what: `the voters have different election timeouts: ${timeouts.map(formatDuration).join(', ')}`,
+      evidence: voters.map(
+        ({ name, tickMs = 1, electionTimeoutMs }) =>
+          `${name} --tick ${tickMs}ms --election-ticks ${electionTimeoutMs / tickMs}`,
+      ),
+      next: ['restart the nodes one at a time, with the same values'],
+    };
+  },
+
+  *leaderZone(facts) {
+    const { preferredZone } = facts.data;
+    const leader = facts.members.find(({ id }) => id === facts.view.leader?.id);
+    if (preferredZone === null || leader === undefined || leader.zone === preferredZone) return;
+    const cause = whyOutside(facts, preferredZone);
+    const what = `${leader.name} leads outside the preferred zone ${preferredZone}: ${cause.what}`;
+    yield { id: 'leader-zone', code: 'W_LEADER_ZONE', ...cause, what, nodes: [leader.id] };
+  },
+};
+
+function whyOutside({ view, members, data }: Facts, zone: string): Pick<Finding, 'severity' | 'what' | 'next'> {
+  const voters = members.filter((node) => node.zone === zone && data.config.voters.includes(node.id));
+  const now = [`raftctl leader prefer ${shellWord(zone)}`];
+  if (voters.length === 0)
+    return { severity: 'warning', what: 'it has no voter', next: ['raftctl leader prefer --none'] };
+  if (view.leader?.pinned) return { severity: 'warning', what: 'an operator chose this leader', next: now };
+  const links = view.leader?.links.filter((link) => voters.some(({ id }) => id === link.id)) ?? [];
+  if (!links.some((link) => link.connected && !link.declinesLeadership)) {
+    return { severity: 'note', what: 'no voter there can lead now' };
+  }
+  if (data.changeState && data.changeState.phase !== 'ready') return { severity: 'note', what: 'a change is running' };
+  return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };
+}
+
+/**
+ * Compares the round trips between voters with their election timeouts, for `status`, `doctor` and `check net`.
+ * Returns the worst link, or undefined if none is measured yet. Learners do not count: they take no part in elections.
+ */
+export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: number; finding?: Finding } | undefined {
+  const links = votersIn(view).flatMap((from) =>
+    from.links.flatMap(({ id: to, baseRttMs: rttMs }) =>
+      rttMs !== undefined && votes(to, view) ? { from, to, rttMs } : [],
+    ),
+  );
+  const [worst] = links.sort((a, b) => b.rttMs / b.from.electionTimeoutMs - a.rttMs / a.from.electionTimeoutMs);
+  if (worst === undefined) return undefined;
+  const { from, to, rttMs } = worst;
+  const { electionTimeoutMs, tickMs = electionTimeoutMs } = from;
+  const limitMs = electionTimeoutMs / roundTripsWanted;
+  if (rttMs <= limitMs) return { rttMs, limitMs };
+
+  const ticks = electionTimeoutMs / tickMs;
+  // The extra tenth keeps jitter from bringing the warning back.
+  const wantedMs = 1.1 * roundTripsWanted * Math.max(...links.map((link) => link.rttMs));
+  const newTickMs = Math.ceil(wantedMs / ticks / tickStepMs) * tickStepMs;
+  const failover = (ms: number) => `${formatDuration(ms)} to ${formatDuration(2 * ms)}`;
+  const price = `a failover then takes ${failover(newTickMs * ticks)} instead of ${failover(electionTimeoutMs)}`;
+  const trip = `the round trip of ${formatDuration(rttMs)} between ${from.name} and ${nameOf(to, view)}`;
+  const finding: Finding = {
+    id: 'short-timeout',
+    code: 'W_SHORT_TIMEOUT',
+    severity: rttMs * roundTripsNeeded > electionTimeoutMs ? 'acts-now' : 'warning',
+    what: `the election timeout of ${formatDuration(electionTimeoutMs)} is short for ${trip}`,
+    evidence: ['a few lost packets can cause an election'],
+    next: [`restart the nodes one at a time with --tick ${newTickMs}ms; ${price}`],
+    nodes: [from.id, to],
+  };
+  return { rttMs, limitMs, finding };
+}
+
+function votersIn(view: ClusterView) {
+  return statusesOf(view).filter(({ id }) => votes(id, view));
+}
+
+function votes(id: number, { confState }: ClusterView): boolean {
+  return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
+}

@@ -1,0 +1,58 @@
+import { majority } from '../../base/majority.js';
+import type { Member, PlanLatency } from '../../gen/raftctl/v1/member.js';
+import type { PeerDistance } from '../../gen/raftctl/v1/transport.js';
+
+/** The zones of the nodes, and the round trips between them. */
+export interface Topology {
+  readonly members: readonly Member[];
+  readonly live: ReadonlySet<number>;
+  /** The connected peers of each node that has reported them. */
+  readonly distances: ReadonlyMap<number, readonly PeerDistance[]>;
+}
+
+/** A leader and its voters. */
+interface Led {
+  readonly leader: number;
+  readonly voters: readonly number[];
+}
+
+/** False if a node reports that it is not connected to a majority of `voters`. */
+export function reachesMajority({ distances }: Topology, { leader, voters }: Led): boolean {
+  const peers = distances.get(leader)?.map(({ id }) => id) ?? voters;
+  return voters.filter((id) => id === leader || peers.includes(id)).length >= majority(voters.length);
+}
+
+/** The round trip from a leader to its nearest majority. Infinite if too few round trips are known. */
+export function commitMs(topology: Topology, { leader, voters }: Led): number {
+  const trips = voters.filter((id) => topology.live.has(id)).map((id) => roundTripMs(topology, leader, id));
+  return trips.sort((a, b) => a - b)[majority(voters.length) - 1] ?? Infinity;
+}
+
+/** The network time of a write beside the leader and from each zone: a round trip to the leader, and the commit. */
+export function writeLatency(topology: Topology, before: Led, after: Led): PlanLatency {
+  const zones = [...new Set(topology.members.flatMap(({ zone }) => zone || []))].sort();
+  const writeMs = (zone: string, led: Led) => {
+    const clients = zone === '' ? [led.leader] : idsIn(topology, zone);
+    const ms = Math.min(...clients.map((id) => roundTripMs(topology, id, led.leader))) + commitMs(topology, led);
+    return ms < 2 ** 32 ? ms : undefined;
+  };
+  const writes = ['', ...zones].map((zone) => ({
+    zone,
+    beforeMs: writeMs(zone, before),
+    afterMs: writeMs(zone, after),
+  }));
+  return { leaderBefore: before.leader, leaderAfter: after.leader, writes };
+}
+
+/** The members in a zone; none if the zone is empty. */
+export function idsIn({ members }: Pick<Topology, 'members'>, zone: string | undefined): number[] {
+  return zone ? members.filter((member) => member.zone === zone).map(({ id }) => id) : [];
+}
+
+/** A node without a measurement is taken to be as far away as the others in its zone. Infinite if unknown. */
+function roundTripMs(topology: Topology, from: number, to: number): number {
+  const reported = (a: number, b: number) => topology.distances.get(a)?.find(({ id }) => id === b)?.baseRttMs;
+  const measured = (a: number, b: number) => (a === b ? 0 : (reported(a, b) ?? reported(b, a)));
+  const near = (node: number) => [node, ...idsIn(topology, topology.members.find(({ id }) => id === node)?.zone)];
+  return measured(from, to) ?? Math.min(...near(from).flatMap((a) => near(to).flatMap((b) => measured(a, b) ?? [])));
+}

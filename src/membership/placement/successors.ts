@@ -1,0 +1,97 @@
+import type { PlanLatency } from '../../gen/raftctl/v1/member.js';
+import type { CheckInput } from '../check-input.js';
+import { lagOf } from '../planning-facts.js';
+import { commitMs, idsIn, reachesMajority, type Topology, writeLatency } from './distances.js';
+
+/** The input for the choice of a leader. */
+export interface Succession extends Topology {
+  /** The voters that the successor will lead. */
+  readonly voters: readonly number[];
+  /** Empty: none. */
+  readonly preferredZone: string;
+  /** The number of entries that a node lacks. */
+  lag(id: number): number;
+  readonly maxLag: number;
+}
+
+/** Smaller differences between round trips are noise. */
+const noiseMs = 5;
+
+/**
+ * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, in the preferred zone,
+ * highest priority, nearest majority, least lag, lowest id.
+ */
+export function rankSuccessors(facts: Succession, candidates: readonly number[]): number[] {
+  const { voters, members } = facts;
+  const preferred = idsIn(facts, facts.preferredZone);
+  const commits = candidates.map((leader) => commitMs(facts, { leader, voters }));
+  return candidates
+    .map((id, at) => ({
+      id,
+      unfit: Number(facts.lag(id) > facts.maxLag || !reachesMajority(facts, { leader: id, voters })),
+      outside: Number(!preferred.includes(id)),
+      priority: members.find((member) => member.id === id)?.priority ?? 0,
+      faster: commits.filter((ms) => ms + noiseMs < commits[at]!).length,
+      lag: facts.lag(id),
+    }))
+    .sort(
+      (a, b) =>
+        a.unfit - b.unfit ||
+        a.outside - b.outside ||
+        b.priority - a.priority ||
+        a.faster - b.faster ||
+        a.lag - b.lag ||
+        a.id - b.id,
+    )
+    .map(({ id }) => id);
+}
+
+/**
+ * The voter that takes over during a change: the requested one or, if the leader leaves the voters, the best one.
+ * Undefined if the leader stays, or if no voter can take over.
+ */
+export function successor(input: CheckInput): number | undefined {
+  const { facts, request, now, target, changes } = input;
+  const { leader } = facts;
+  if (leader === 0) return undefined;
+  if (request.leaderAfter !== undefined) return request.leaderAfter === leader ? undefined : request.leaderAfter;
+  if (target.voters.includes(leader)) return undefined;
+  // New voters can take over in a joint configuration, but not before a simple change.
+  return rankTarget(input).find((id) => changes.joint || now.voters.includes(id));
+}
+
+/** The voters of the target that are in the preferred zone. */
+export function preferredVoters(input: CheckInput): number[] {
+  return idsIn(expected(input), input.facts.preferredZone).filter((id) => input.target.voters.includes(id));
+}
+
+/** The latency of writes now, and after the change and any return to the preferred zone. */
+export function plannedLatency(input: CheckInput): PlanLatency {
+  const { facts, request, now, target } = input;
+  const next = successor(input) ?? facts.leader;
+  const preferred = preferredVoters(input);
+  const isPinned = request.leaderAfter !== undefined || (facts.isPinned && next === facts.leader);
+  const returned = isPinned || preferred.includes(next) ? next : rankTarget(input).find((id) => preferred.includes(id));
+  const after = { leader: returned ?? next, voters: target.voters };
+  return writeLatency(expected(input), { leader: facts.leader, voters: now.voters }, after);
+}
+
+function rankTarget(input: CheckInput): number[] {
+  const after = expected(input);
+  const isAble = (id: number) => after.live.has(id) && !input.facts.said.get(id)?.declinesLeadership;
+  return rankSuccessors(after, after.voters.filter(isAble));
+}
+
+/** The cluster once the new voters have connected and caught up. */
+function expected({ facts, target, awaited }: CheckInput): Succession {
+  const kept = facts.members.filter(({ id }) => !target.members.some((member) => member.id === id));
+  const joined = awaited.map((id) => ({ id }));
+  return {
+    ...facts,
+    members: [...kept, ...target.members],
+    voters: target.voters,
+    live: new Set([...facts.live, ...awaited]),
+    distances: new Map([...facts.distances].map(([id, peers]) => [id, [...peers, ...joined]])),
+    lag: (id) => Math.min(lagOf(facts, id) ?? Infinity, awaited.includes(id) ? facts.maxLag : Number.MAX_SAFE_INTEGER),
+  };
+}

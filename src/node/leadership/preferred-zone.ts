@@ -1,0 +1,128 @@
+import { messageOf, RaftctlError } from '../../base/errors.js';
+import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
+import { idsIn, reachesMajority } from '../../membership/index.js';
+import type { CallOptions, TransferResult } from '../api.js';
+import type { Proposing } from '../calls/proposing.js';
+import type { NodeContext } from '../context.js';
+import { bestSuccessor, checkTarget, successionOf, transferLeadership } from './transfer.js';
+
+/** Election timeouts for which a voter must be healthy before the leadership returns to it. */
+const healthyElections = 10;
+/** Each attempt doubles that time, up to this many times, so that an unstable zone interrupts few writes. */
+const doublingsMax = 5;
+/** Election timeouts after the last attempt at which the time is short again. */
+const forgetElections = 600;
+
+/** Returns the leadership to the preferred zone. It uses ordinary transfers, so a lost zone never delays an election. */
+export class PreferredZone {
+  /** The tick since which each voter of the zone has been healthy. Empty unless this node should hand over. */
+  private healthySince = new Map<number, number>();
+  /** The commit index at each tick of the last election timeout, oldest first. */
+  private commits: number[] = [];
+  private attempts = 0;
+  private attemptTick = 0;
+
+  constructor(
+    private readonly context: NodeContext,
+    private readonly proposing: Proposing,
+    /** Whether a membership change forbids a transfer. */
+    private readonly isChanging: () => boolean,
+  ) {}
+
+  /**
+   * Stores the zone, and hands over at once if a voter there is healthy.
+   * @throws RaftctlError E_NOT_FOUND if no member is in the zone; as `Proposing.propose`
+   */
+  async set(zone: string, call: CallOptions = {}): Promise<PreferZoneResponse> {
+    const { context } = this;
+    await context.untilLeaderReady({ signal: call.signal, onAbort: () => context.notLeaderError() });
+    if (zone !== '' && idsIn(context, zone).length === 0) throw unknownZone(context, zone);
+    const previous = context.preference.zone;
+    await this.proposing.proposeControl({ $case: 'setPreferredZone', value: { zone } }, call);
+    this.attempts = 0;
+    const index = context.applied.index - context.options.config.maxLagEntries;
+    const healthy = this.shouldReturn() ? this.healthyVoters(index) : [];
+    if (healthy.length > 0) await this.handOver(healthy, call);
+    const leader = context.core.raft.leaderId;
+    return { previous, leader, leaderZone: context.memberById(leader)?.zone ?? '' };
+  }
+
+  /** An operator's transfer. A named target outside the zone is pinned for its term. Throws as `transferLeadership`. */
+  async transfer(target: number, maxLag: number | undefined, call?: CallOptions): Promise<TransferResult> {
+    const { context } = this;
+    if (target !== 0 && this.isOutside(target)) {
+      context.requireLeader();
+      const stays = target === context.options.id;
+      if (!stays) checkTarget(context, target, maxLag ?? context.options.config.maxLagEntries);
+      const value = { node: target, term: context.core.raft.term + (stays ? 0 : 1) };
+      await this.proposing.proposeControl({ $case: 'pinLeader', value }, call);
+      // The lag is checked already, and the pin itself must not count.
+      return transferLeadership(context, target, Infinity, call);
+    }
+    return transferLeadership(context, target, maxLag, call);
+  }
+
+  onTick(): void {
+    if (!this.shouldReturn()) {
+      this.healthySince.clear();
+      return;
+    }
+    const { ticks, core, options } = this.context;
+    const { electionTicks } = options.config;
+    // Lag is judged in time: under load, a distant voter always lacks the entries of one round trip.
+    this.commits = [...this.commits, core.raft.raftLog.committed].slice(-electionTicks);
+    const healthy = this.healthyVoters(this.commits[0]!);
+    this.healthySince = new Map(healthy.map((id) => [id, this.healthySince.get(id) ?? ticks]));
+
+    if (ticks - this.attemptTick > forgetElections * electionTicks) this.attempts = 0;
+    const waitTicks = healthyElections * electionTicks * 2 ** Math.min(this.attempts, doublingsMax);
+    const proven = healthy.filter((id) => ticks - this.healthySince.get(id)! >= waitTicks);
+    if (proven.length === 0) return;
+    this.attempts++;
+    this.attemptTick = ticks;
+    void this.handOver(proven);
+  }
+
+  private isOutside(id: number): boolean {
+    const { zone } = this.context.preference;
+    return zone !== '' && this.context.memberById(id)?.zone !== zone;
+  }
+
+  private shouldReturn(): boolean {
+    const { context } = this;
+    if (!context.isLeader || !this.isOutside(context.options.id) || context.isPinned) return false;
+    return context.hasAppliedOwnTerm && context.core.raft.leadTransferee === 0 && !this.isChanging();
+  }
+
+  /** The voters of the zone that answer, want to lead, reach a majority, and have the log up to `index`. */
+  private healthyVoters(index: number): number[] {
+    const { context } = this;
+    const facts = successionOf(context);
+    const { voters } = facts;
+    return idsIn(facts, facts.preferredZone).filter((id) => {
+      const { connected, declinesLeadership, lastSeenMs = 0 } = context.linkTo(id) ?? {};
+      if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
+        return false;
+      return context.matchOf(id) >= index && reachesMajority(facts, { leader: id, voters });
+    });
+  }
+
+  private async handOver(among: readonly number[], call?: CallOptions): Promise<void> {
+    const { context } = this;
+    const { logger } = context.options;
+    const reason = `zone ${context.preference.zone} is preferred`;
+    try {
+      const { to } = await transferLeadership(context, bestSuccessor(context, among), Infinity, call);
+      logger.info('handed over', { reason, to });
+    } catch (thrown) {
+      logger.warn('could not hand over the leadership', { reason, error: messageOf(thrown) });
+    }
+  }
+}
+
+function unknownZone({ members }: NodeContext, zone: string): RaftctlError {
+  const zones = [...new Set(members.flatMap((member) => member.zone || []))].sort();
+  const known = zones.length === 0 ? 'no member has a zone' : `there are ${zones.join(', ')}`;
+  const hint = 'set the zone of a member: raftctl member update ID --zone ZONE';
+  return new RaftctlError('E_NOT_FOUND', `no member is in zone "${zone}"; ${known}`, { hint });
+}

@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
+import { withRecoveryHint } from '../../src/cli/command/errors.js';
+import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
+import { assess } from '../../src/cli/findings/assess.js';
+import type { ClusterView } from '../../src/client/index.js';
+import { explainAbsence } from '../../src/client/routing/no-leader.js';
+import { leaderless, steady } from './views.js';
+
+const found = (view: ClusterView) => assess(view).findings.map(({ what }) => what);
+
+test('an address may end with a zone', () => {
+  expect(parseZonedAddress('1=[::1]:7400@eu-west')).toEqual({ id: 1, address: '[::1]:7400', zone: 'eu-west' });
+  expect(parseZonedAddress('1=n1:7400')).toEqual({ id: 1, address: 'n1:7400' });
+  expect(() => parseZonedAddress('1=n1:7400@')).toThrow('has no zone');
+});
+
+test.each([
+  [{ preferredZone: 'b' }, 'b: it hands over once a voter there has stayed healthy'],
+  [{ preferredZone: 'b', pinned: true }, 'b: an operator chose this leader'],
+  [{ preferredZone: 'c' }, 'c: it has no voter'],
+])('status says why the leader is elsewhere: %j', (status, reason) => {
+  const view = steady();
+  Object.assign(view.leader!, status);
+  expect(found(view)).toEqual([`n1 leads outside the preferred zone ${reason}`]);
+});
+
+test('status reports an unfinished change of the tick', () => {
+  const view = steady();
+  Object.assign(view.nodes[0]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
+  Object.assign(view.nodes[1]!.status!, { tickMs: 100, electionTimeoutMs: 1000 });
+  expect(found(view)).toEqual(['the voters have different election timeouts: 1.0s, 3.0s']);
+});
+
+test('a distant client judges the clocks by the pings of the leader', () => {
+  const view = steady();
+  for (const link of view.leader!.links) link.clockOffsetMs = link.id === 2 ? 700 : 0;
+  const nodes = view.nodes.map((node) => ({ ...node, rttMs: 1500, clockAheadMs: node.id === 3 ? 700 : 0 }));
+  expect(found({ ...view, nodes })).toEqual(['the clock of n2 is 700ms ahead of the leader’s']);
+});
+
+test.each([
+  ['E_CONN_TIMEOUT', /^the network may be cut: .* start n2 or n3$/],
+  ['E_DNS', /^the network may be cut: .* start n2 or n3$/],
+  ['E_CONN_REFUSED', /^start n2 or n3; quorum lost/],
+] as const)('the hint for a majority that fails with %s', (code, hint) => {
+  const { nodes } = leaderless();
+  const members = nodes.map(({ member }) => member!);
+  const probes = nodes.map(({ address, status }) =>
+    status
+      ? { address, status: { ...status, members }, rttMs: 1, clockAheadMs: 0, isForeign: false }
+      : { address, error: new RaftctlError(code, 'failed') },
+  );
+  expect(withRecoveryHint(explainAbsence(probes, true)).hint).toMatch(hint);
+});
