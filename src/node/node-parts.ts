@@ -86,8 +86,10 @@ export class NodeParts {
       this.loadRecords(options.store.view());
     });
     this.changes = new MembershipChanges(context, this.proposing, this.roster.announcements);
-    this.preferredZone = new PreferredZone(context, this.proposing, () =>
-      forbidsTransfer(this.changes.records.running),
+    this.preferredZone = new PreferredZone(
+      context,
+      (command, call) => this.proposing.proposeControl(command, call),
+      () => forbidsTransfer(this.changes.records.running),
     );
   }
 

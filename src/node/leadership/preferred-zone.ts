@@ -2,8 +2,8 @@ import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
 import { idsIn, reachesMajority } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
-import type { Proposing } from '../calls/proposing.js';
 import type { NodeContext } from '../context.js';
+import type { Control } from '../state/keyspace.js';
 import { bestSuccessor, checkTarget, successionOf, transferLeadership } from './transfer.js';
 
 /** Election timeouts for which a voter must be healthy before the leadership returns to it. */
@@ -24,7 +24,7 @@ export class PreferredZone {
 
   constructor(
     private readonly context: NodeContext,
-    private readonly proposing: Proposing,
+    private readonly propose: (command: Control, call?: CallOptions) => Promise<unknown>,
     /** Whether a membership change forbids a transfer. */
     private readonly isChanging: () => boolean,
   ) {}
@@ -38,7 +38,7 @@ export class PreferredZone {
     await context.untilLeaderReady({ signal: call.signal, onAbort: () => context.notLeaderError() });
     if (zone !== '' && idsIn(context, zone).length === 0) throw unknownZone(context, zone);
     const previous = context.preference.zone;
-    await this.proposing.proposeControl({ $case: 'setPreferredZone', value: { zone } }, call);
+    await this.propose({ $case: 'setPreferredZone', value: { zone } }, call);
     this.attempts = 0;
     const index = context.applied.index - context.options.config.maxLagEntries;
     const healthy = this.shouldReturn() ? this.healthyVoters(index) : [];
@@ -55,7 +55,7 @@ export class PreferredZone {
       const stays = target === context.options.id;
       if (!stays) checkTarget(context, target, maxLag ?? context.options.config.maxLagEntries);
       const value = { node: target, term: context.core.raft.term + (stays ? 0 : 1) };
-      await this.proposing.proposeControl({ $case: 'pinLeader', value }, call);
+      await this.propose({ $case: 'pinLeader', value }, call);
       // The lag is checked already, and the pin itself must not count.
       return transferLeadership(context, target, Infinity, call);
     }
