@@ -6,11 +6,17 @@ import { status } from '@grpc/grpc-js';
 import { parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { PeerTls } from './context.js';
+import { FlowWindow } from './flow-window.js';
 import { type CallStatus, incarnationKey } from './status-error.js';
-import { FLOW_CONTROL_WINDOW_BYTES } from './transport-config.js';
+import { windowLimits } from './transport-config.js';
 
 /** How long `hangUp` waits for a TLS handshake to finish. */
 const handshakeGraceMs = 1000;
+/**
+ * The time for each address of a host name, except the last. Node abandons an attempt when it starts the next, so its
+ * default of 250 ms never reaches a more distant peer.
+ */
+const addressAttemptMs = 1000;
 const grpcHeaders = { ':method': 'POST', 'content-type': 'application/grpc+proto', te: 'trailers' };
 
 /**
@@ -19,6 +25,8 @@ const grpcHeaders = { ':method': 'POST', 'content-type': 'application/grpc+proto
  */
 export class DialledCall {
   readonly stream: ClientHttp2Stream;
+  /** Undefined until the connection is open. */
+  window: FlowWindow | undefined;
   private readonly socket: Socket;
   private readonly session: ClientHttp2Session;
 
@@ -30,10 +38,10 @@ export class DialledCall {
     this.socket = openSocket(address, tls);
     this.session = connect('http://peer', {
       createConnection: () => this.socket,
-      settings: { enablePush: false, initialWindowSize: FLOW_CONTROL_WINDOW_BYTES },
+      settings: { enablePush: false },
     });
     this.session.on('connect', () => {
-      if (!this.session.destroyed) this.session.setLocalWindowSize(FLOW_CONTROL_WINDOW_BYTES);
+      if (!this.session.destroyed) this.window = new FlowWindow(this.session, windowLimits.peer);
     });
     this.stream = this.session.request({ ':authority': address, ':path': path, ...grpcHeaders }, { endStream: false });
 
@@ -52,6 +60,11 @@ export class DialledCall {
     // A refused call has its status in the response headers, other calls in the trailers.
     this.stream.on('response', onHeaders).on('trailers', onHeaders);
     this.stream.on('error', onError).on('end', onEnd).on('close', onEnd);
+  }
+
+  /** Calls the listener when TCP has connected, before the TLS handshake. */
+  onConnected(listener: () => void): void {
+    this.socket.once('connect', listener);
   }
 
   /** Sends an HTTP/2 ping. */
@@ -78,8 +91,9 @@ export class DialledCall {
 }
 
 function openSocket(address: string, tls: PeerTls | undefined): Socket {
-  const to = parseAddress(address);
-  if (to === undefined) throw new RaftctlError('E_USAGE', `${address} is not HOST:PORT`);
+  const parsed = parseAddress(address);
+  if (parsed === undefined) throw new RaftctlError('E_USAGE', `${address} is not HOST:PORT`);
+  const to = { ...parsed, autoSelectFamilyAttemptTimeout: addressAttemptMs };
   if (tls === undefined) return connectTcp(to);
   const servername = isIP(to.host) === 0 ? to.host : '';
   // An explicit `rejectUnauthorized` overrides NODE_TLS_REJECT_UNAUTHORIZED.

@@ -1,7 +1,8 @@
 /**
  * The network between nodes: the `Transport` port, implemented with gRPC.
  *
- *     send ─► PeerQueue ─► LiveStream ─► PeerStream ══ one call per pair ══ PeerStream ─► LiveStream ─► onMessages
+ *     send ─► PeerQueue ─► LiveStream ══ control connection ══ LiveStream ─► onMessages
+ *                       └► BulkStream ══ appends ═════════════ BulkStream ─┘
  *     sendSnapshot ─► SnapshotUpload ══ one connection per file ══ SnapshotReceiver ─► the node's sink
  *
  * Every call starts with a hello, which `hello.ts` checks. Messages may be lost or reordered, but their content, sender
@@ -12,11 +13,11 @@
  */
 
 export { channelTo, type PeerTls } from './context.js';
+export { FlowWindow, type WindowLimits, windowSampleMs } from './flow-window.js';
 export { GrpcTransport } from './grpc-transport.js';
 export {
   defaultTransportConfig,
-  FLOW_CONTROL_WINDOW_BYTES,
-  SNAPSHOT_WINDOW_BYTES,
   type TransportConfig,
   transportServerOptions,
+  windowLimits,
 } from './transport-config.js';

@@ -1,15 +1,20 @@
 import { status } from '@grpc/grpc-js';
 import { messageOf } from '../base/errors.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
-import type { EntryId, PeerHello, PeerPing } from '../gen/raftctl/v1/transport.js';
+import { type EntryId, type PeerHello, PeerLane, type PeerPing } from '../gen/raftctl/v1/transport.js';
+import { BulkStream } from './bulk-stream.js';
 import type { TransportContext } from './context.js';
 import type { Frame } from './frame-codec.js';
-import type { PeerQueue } from './peer-queue.js';
+import type { Lane, PeerQueue } from './peer-queue.js';
 import type { PeerStream } from './peer-stream.js';
 import { Pulse } from './pulse.js';
+import type { CallStatus } from './status-error.js';
 
-/** Callbacks to the link that owns the stream. */
+/** The link that owns the stream. */
 interface Owner {
+  readonly queue: PeerQueue;
+  /** The address that it dialled; undefined if the peer dialled. */
+  readonly address: string | undefined;
   /** The peer has this entry on disk, and knows that it is committed. */
   onCommitted(entry: EntryId): void;
   flush(): void;
@@ -17,12 +22,16 @@ interface Owner {
   onClosed(reason: string): void;
 }
 
-/** A stream after the handshake. It carries batches and pings in both directions. */
+/** The control stream after the handshake. It carries batches and pings in both directions, and owns the bulk stream. */
 export class LiveStream {
   readonly pulse = new Pulse();
   /** When the last frame arrived, on the monotonic clock. */
   lastSeenAt: number;
   lastPing: PeerPing | undefined;
+  /** Undefined if the peer is of an older version. Appends then use the control stream. */
+  readonly bulk: BulkStream | undefined;
+  /** Set if the peer has ended the control stream, but its last appends are still arriving. */
+  private endReason: string | undefined;
   private readonly timer: NodeJS.Timeout;
   /** An echo and a ping that wait for buffer space. */
   private pendingEcho: PeerPing | undefined;
@@ -37,16 +46,22 @@ export class LiveStream {
     private readonly owner: Owner,
   ) {
     this.lastSeenAt = context.clock();
-    this.timer = setInterval(() => {
-      if (this.pulse.beat()) stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
-      else this.ping();
-    }, context.config.pingIntervalMs);
+    this.timer = setInterval(() => this.onInterval(), context.config.pingIntervalMs);
+    if (hello.lane === PeerLane.CONTROL) {
+      this.bulk = new BulkStream(hello, owner.address, context, {
+        deliver: (messages) => this.deliver(messages),
+        flush: () => owner.flush(),
+        onLost: (ended) => this.onBulkLost(ended),
+        // A peer that cannot get entries must not count as connected.
+        onDialFailed: (reason) => stream.fail(status.UNAVAILABLE, reason),
+      });
+    }
     stream.listener = {
       onFrame: (frame) => this.onFrame(frame),
       onWritable: () => owner.flush(),
-      onClosed: ({ details }) => {
-        clearInterval(this.timer);
-        owner.onClosed(details);
+      onClosed: ({ code, details }) => {
+        if (code === status.OK && this.bulk?.stream !== undefined) this.endReason = details;
+        else this.onClosed(details);
       },
     };
     this.ping();
@@ -59,26 +74,62 @@ export class LiveStream {
   }
 
   /** Writes pending pings and then queued messages, until the buffer is full. */
-  flush(queue: PeerQueue): void {
+  flush(): void {
     if (this.isPingDue) this.ping();
     const echo = this.pendingEcho;
     if (echo !== undefined && this.stream.canWrite()) {
       this.pendingEcho = undefined;
       this.stream.write({ $case: 'ping', value: echo });
     }
-    while (queue.length > 0 && this.stream.canWrite()) {
-      this.stream.write({ $case: 'batch', value: { messages: queue.takeBatch(this.context.config.batchBytesMax) } });
-    }
+    this.flushLane('control', this.stream);
+    this.flushLane('bulk', this.bulk === undefined ? this.stream : this.bulk.stream);
   }
 
-  end(): Promise<void> {
+  async end(): Promise<void> {
     clearInterval(this.timer);
-    return this.stream.end();
+    await Promise.all([this.stream.end(), this.bulk?.end()]);
   }
 
   abort(reason: string): void {
     clearInterval(this.timer);
     this.stream.abort(status.ABORTED, reason);
+    this.bulk?.abort(reason);
+  }
+
+  private flushLane(lane: Lane, stream: PeerStream | undefined): void {
+    const { queue } = this.owner;
+    while (queue.has(lane) && stream?.canWrite()) {
+      stream.write({ $case: 'batch', value: { messages: queue.takeBatch(lane, this.context.config.batchBytesMax) } });
+    }
+  }
+
+  private onInterval(): void {
+    if (this.endReason !== undefined) {
+      this.onClosed(this.endReason);
+    } else if (this.pulse.beat()) {
+      this.stream.fail(status.DEADLINE_EXCEEDED, 'no answer');
+    } else {
+      this.ping();
+      this.bulk?.maintain();
+    }
+  }
+
+  private onClosed(reason: string): void {
+    this.abort(reason);
+    this.owner.onClosed(reason);
+  }
+
+  private onBulkLost({ code, details: reason }: CallStatus): void {
+    const { quietLog, events } = this.context;
+    const peer = this.hello.from;
+    if (this.endReason !== undefined) {
+      this.onClosed(this.endReason);
+    } else if (code !== status.OK) {
+      quietLog.warn(`bulk ${peer} ${reason}`, 'connection for entries lost', { peer, reason });
+      // The peer would reject the queued appends, because earlier ones are missing.
+      this.owner.queue.clearBulk();
+      events.onUnreachable(peer);
+    }
   }
 
   private onFrame(frame: Frame): void {
@@ -93,6 +144,7 @@ export class LiveStream {
     const { identity, events, quietLog } = this.context;
     const peer = this.hello.from;
     const accepted = messages.filter((message) => {
+      if (message.msgType === MessageType.APPEND_RESPONSE) this.owner.queue.onAppendResponse();
       const reason = whyDropped(message, peer, identity.nodeId);
       if (reason === undefined) return true;
       const { msgType: type, from, to } = message;

@@ -3,7 +3,7 @@ import { assert } from '../base/assert.js';
 import { messageOf } from '../base/errors.js';
 import { otherInstance } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
-import type { PeerHello } from '../gen/raftctl/v1/transport.js';
+import { type PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import type { LinkStatus } from '../node/ports.js';
 import type { TransportContext } from './context.js';
 import { admit, checkHello, makeHello, type ShownCertificate, type ToldCommit } from './hello.js';
@@ -33,7 +33,7 @@ type LinkState =
 const silentMs = 3000;
 
 /**
- * The link to one peer: a message queue and at most one live stream, which either side may have dialled.
+ * The link to one peer: a message queue and at most one control stream, which either side may have dialled.
  *
  * If both nodes dial at once, the stream of the lower id wins. The losing stream never carries a message:
  *  1. A dialling node sends only its hello until it receives the peer's hello.
@@ -98,7 +98,7 @@ export class PeerLink {
    */
   flush(): void {
     if (this.state.kind === 'live') {
-      this.state.live.flush(this.queue);
+      this.state.live.flush();
     } else if (this.state.kind === 'idle') {
       const address = this.addresses.next(this.context.freeSeeds());
       if (address === undefined) this.queue.clear();
@@ -131,7 +131,10 @@ export class PeerLink {
     const { state, id, context } = this;
     const { stream, hello } = inbound;
     const isLower = context.identity.nodeId < id;
-    if (this.isDuplicateProcess(hello)) {
+    if (hello.lane === PeerLane.BULK) {
+      const isUsed = state.kind === 'live' && state.live.stream.isOpen && state.live.bulk?.accept(stream, hello);
+      if (!isUsed) stream.abort(status.ABORTED, 'the control stream has ended');
+    } else if (this.isDuplicateProcess(hello)) {
       const reason = `node ${id} runs at ${this.addresses.present}: a second process with a copy of its data is refused`;
       context.quietLog.warn(`duplicate ${id}`, 'peer refused', { peer: id, address: hello.address, reason });
       stream.abort(status.FAILED_PRECONDITION, reason);
@@ -195,7 +198,7 @@ export class PeerLink {
   private dial(address: string): void {
     let stream: PeerStream;
     try {
-      stream = PeerStream.dial(address, this.context.tlsFor(this.id), this.context.config);
+      stream = PeerStream.dial(address, this.context.tlsFor(this.id), this.context);
     } catch (thrown) {
       this.onFailure(messageOf(thrown));
       return;
@@ -246,12 +249,15 @@ export class PeerLink {
   }
 
   private sendHello(stream: PeerStream): void {
-    stream.write({ $case: 'hello', value: makeHello(this.context.identity, this.id, this.peerCommit) });
+    const hello = makeHello(this.context.identity, this.id, this.peerCommit);
+    stream.write({ $case: 'hello', value: { ...hello, lane: PeerLane.CONTROL } });
   }
 
   private goLive(stream: PeerStream, hello: PeerHello, address: string | undefined): void {
     assert(stream.isOpen, 'a stream that goes live is open');
     const live = new LiveStream(stream, hello, this.context, {
+      queue: this.queue,
+      address,
       onCommitted: (entry) => {
         this.peerCommit = { ...entry, instance: hello.instance };
       },
@@ -266,6 +272,7 @@ export class PeerLink {
     this.backOff.reset();
     this.context.logger.info('peer connected', { peer: this.id, dialled: stream.dialled });
     stream.resume();
+    live.bulk?.maintain();
     this.flush();
   }
 

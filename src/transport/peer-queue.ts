@@ -1,55 +1,90 @@
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import type { TransportConfig } from './transport-config.js';
 
+export type Lane = 'control' | 'bulk';
+
 /**
  * The outgoing messages for one peer, in two FIFO lanes. Appends use the bulk lane, so heartbeats and votes overtake
  * them. Appends stay in order, because the peer would otherwise reject them. A full lane drops the new message: the
  * peer needs the old ones first.
+ *
+ * The core sends a lagging peer an append for each heartbeat response. On a slow line these come faster than they can
+ * leave, so the queue removes the repetitions.
  */
 export class PeerQueue {
-  private urgent = emptyLane();
-  private bulk = emptyLane();
+  private readonly lanes = { control: emptyLane(), bulk: emptyLane() };
+  /** The position of the last append with entries, until the peer responds to any append. */
+  private unanswered: Position | undefined;
 
   constructor(
     private readonly limits: Pick<TransportConfig, 'queueMessagesMax' | 'queueBytesMax' | 'messageBytesMax'>,
   ) {}
 
   get length(): number {
-    return this.urgent.items.length + this.bulk.items.length;
+    return this.lanes.control.items.length + this.lanes.bulk.items.length;
   }
 
-  push(message: Message): 'queued' | 'full' | 'too-large' {
+  has(lane: Lane): boolean {
+    return this.lanes[lane].items.length > 0;
+  }
+
+  push(given: Message): 'queued' | 'full' | 'too-large' {
+    const isAppend = given.msgType === MessageType.APPEND;
+    // A repeated probe needs no entries to get a response. If the first was lost, the core then sends them again.
+    const message = isAppend && isAt(given, this.unanswered) ? { ...given, entries: [] } : given;
     const bytes = messageBytes(message);
     if (bytes > this.limits.messageBytesMax) return 'too-large';
-    const lane = message.msgType === MessageType.APPEND ? this.bulk : this.urgent;
+    // A transferee must learn the commit index before it campaigns. It has all entries, so the lane is short.
+    const lane = isAppend || message.msgType === MessageType.TIMEOUT_NOW ? this.lanes.bulk : this.lanes.control;
+    const last = lane.items.at(-1);
+    if (last !== undefined && isEmptyAppend(message) && isEmptyAppend(last.message) && isAt(message, last.message)) {
+      last.message = message;
+      return 'queued';
+    }
     if (lane.items.length >= this.limits.queueMessagesMax) return 'full';
     if (lane.bytes + bytes > this.limits.queueBytesMax) return 'full';
     lane.items.push({ message, bytes });
     lane.bytes += bytes;
+    if (isAppend && message.entries.length > 0) this.unanswered = { term: message.term, index: message.index };
     return 'queued';
   }
 
+  /** Records that the peer has accepted or rejected an append. */
+  onAppendResponse(): void {
+    this.unanswered = undefined;
+  }
+
   /** Removes up to `bytesMax` of messages. A larger message forms a batch of its own. */
-  takeBatch(bytesMax: number): Message[] {
+  takeBatch(from: Lane, bytesMax: number): Message[] {
+    const lane = this.lanes[from];
     const batch: Message[] = [];
     let bytes = 0;
-    for (const lane of [this.urgent, this.bulk]) {
-      for (let next = lane.items[0]; next !== undefined; next = lane.items[0]) {
-        if (batch.length > 0 && bytes + next.bytes > bytesMax) break;
-        batch.push(next.message);
-        bytes += next.bytes;
-        lane.bytes -= next.bytes;
-        lane.items.shift();
-      }
+    for (let next = lane.items[0]; next !== undefined; next = lane.items[0]) {
+      if (batch.length > 0 && bytes + next.bytes > bytesMax) break;
+      batch.push(next.message);
+      bytes += next.bytes;
+      lane.items.shift();
     }
+    lane.bytes -= bytes;
     return batch;
   }
 
   clear(): void {
-    this.urgent = emptyLane();
-    this.bulk = emptyLane();
+    this.lanes.control = emptyLane();
+    this.clearBulk();
+  }
+
+  clearBulk(): void {
+    this.lanes.bulk = emptyLane();
+    this.unanswered = undefined;
   }
 }
+
+/** The leader's term, and the index before the entries of an append. */
+type Position = Pick<Message, 'term' | 'index'>;
+
+const isAt = ({ term, index }: Message, other: Position | undefined) => index === other?.index && term === other.term;
+const isEmptyAppend = ({ msgType, entries }: Message) => msgType === MessageType.APPEND && entries.length === 0;
 
 function emptyLane(): { readonly items: { message: Message; bytes: number }[]; bytes: number } {
   return { items: [], bytes: 0 };

@@ -4,7 +4,7 @@ import { deferred } from '../base/deferred.js';
 import { messageOf } from '../base/errors.js';
 import type { PeerHello } from '../gen/raftctl/v1/transport.js';
 import { MessageReader } from '../wire/index.js';
-import type { PeerTls } from './context.js';
+import type { PeerTls, TransportContext } from './context.js';
 import { DialledCall } from './dialled-call.js';
 import { decodeFrame, encodeFrame, type Frame, transportService } from './frame-codec.js';
 import { type CallStatus, describeStatus, incarnationKey, StatusError } from './status-error.js';
@@ -24,6 +24,8 @@ interface StreamListener {
 /** One side of a `Connect` call: frames in both directions, with a bounded send buffer. */
 export class PeerStream {
   listener: StreamListener | undefined;
+  /** Includes incomplete frames. Counted only on a dialled stream. */
+  receivedBytes = 0;
   private open = true;
   private unsentBytes = 0;
   /** Whether the listener waits for `onWritable`. */
@@ -42,12 +44,15 @@ export class PeerStream {
   }
 
   /** The client side. A failure to connect closes the stream. @throws RaftctlError E_USAGE for a malformed address */
-  static dial(address: string, tls: PeerTls | undefined, config: TransportConfig): PeerStream {
+  static dial(address: string, tls: PeerTls | undefined, { config, clock }: TransportContext): PeerStream {
     const call = new DialledCall(address, tls, transportService.connect.path, (status) => peer.onEnded(status));
     const peer: PeerStream = new PeerStream(true, call.stream, config, () => call.hangUp());
+    call.onConnected(() => peer.open && peer.helloTimer?.refresh());
     const reader = new MessageReader(checkPrefix);
     call.stream.on('data', (chunk: Buffer) => {
       if (!peer.open) return;
+      peer.receivedBytes += chunk.length;
+      call.window?.adjust(clock());
       reader.push(chunk);
       try {
         for (let message = reader.next(); message !== undefined; message = reader.next()) peer.onMessage(message);

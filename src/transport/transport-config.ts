@@ -10,9 +10,9 @@ export const defaultTransportConfig = {
   batchBytesMax: 256 * 1024,
   /** Larger messages are dropped. It must be below `FRAME_BYTES_MAX`. */
   messageBytesMax: 4 * 1024 * 1024 - 64 * 1024,
-  /** The send buffer of a stream. A heartbeat waits for at most this many bytes, plus one batch. */
+  /** The send buffer of a stream. One batch may exceed it. */
   unsentBytesMax: 256 * 1024,
-  /** The time from opening a stream to the peer's hello. */
+  /** The timeout for connecting, and then again for the peer's hello. */
   helloTimeoutMs: 2000,
   /** A stream is closed after two whole intervals without a frame. */
   pingIntervalMs: 1000,
@@ -32,14 +32,12 @@ export const defaultTransportConfig = {
 /** The maximum encoded size of a frame, in both directions. */
 export const FRAME_BYTES_MAX = 4 * 1024 * 1024;
 
-/**
- * The HTTP/2 window of a peer stream. The default of 64 KiB allows only 1.3 MB/s at a round trip of 50 ms. A much
- * larger window would delay heartbeats on a slow link.
- */
-export const FLOW_CONTROL_WINDOW_BYTES = 256 * 1024;
-
-/** The window of a snapshot, which has its own connection. */
-export const SNAPSHOT_WINDOW_BYTES = 1024 * 1024;
+/** The HTTP/2 receive windows, by the purpose of the connection. A client's is at most one message of full size. */
+export const windowLimits = {
+  client: { bytesMin: 256 * 1024, bytesMax: FRAME_BYTES_MAX },
+  peer: { bytesMin: 256 * 1024, bytesMax: 16 * 1024 * 1024 },
+  snapshot: { bytesMin: 1024 * 1024, bytesMax: 16 * 1024 * 1024 },
+};
 
 /** Options for the node's server. Keepalive only frees dead connections: pings detect a dead peer sooner. */
 export const transportServerOptions: ServerOptions = {

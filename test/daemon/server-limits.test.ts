@@ -9,7 +9,7 @@ import type { Daemon } from '../../src/daemon/index.js';
 import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
 import { KvServiceService } from '../../src/gen/raftctl/v1/kv.js';
 import { TransportServiceService } from '../../src/gen/raftctl/v1/transport.js';
-import { FLOW_CONTROL_WINDOW_BYTES, SNAPSHOT_WINDOW_BYTES } from '../../src/transport/transport-config.js';
+import { windowLimits } from '../../src/transport/transport-config.js';
 import { unary } from '../control/control-server.js';
 import { RunningDaemons } from './running-daemons.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
@@ -64,7 +64,7 @@ describe('a node with hostile callers', () => {
     const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' };
     session.request(headers).end(Buffer.alloc(5));
     await expect.poll(() => session.remoteSettings.maxConcurrentStreams).toBe(streamsPerConnectionMax);
-    expect(session.remoteSettings.initialWindowSize).toBe(FLOW_CONTROL_WINDOW_BYTES);
+    expect(session.remoteSettings.initialWindowSize).toBe(windowLimits.client.bytesMin);
     session.destroy();
   });
 
@@ -78,7 +78,9 @@ describe('a node with hostile callers', () => {
         .request(headers)
         .on('error', () => {})
         .close(8);
-    await expect.poll(() => session.remoteSettings.initialWindowSize, { timeout: 20_000 }).toBe(SNAPSHOT_WINDOW_BYTES);
+    await expect
+      .poll(() => session.remoteSettings.initialWindowSize, { timeout: 20_000 })
+      .toBe(windowLimits.snapshot.bytesMin);
     await expectServing();
     session.destroy();
   });

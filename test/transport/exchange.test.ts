@@ -10,7 +10,7 @@ afterEach(() => nodes.stop());
 const slow = { config: { pingIntervalMs: 60_000 } };
 
 describe('nodes that know each other', () => {
-  it('exchange messages in both directions over one stream', async () => {
+  it('exchange messages in both directions', async () => {
     const [one, two] = [nodes.make(1), nodes.make(2)];
     await cluster(one, two);
 

@@ -16,10 +16,11 @@ import {
   ConnectRequest,
   ConnectResponse,
   type PeerFrame,
+  PeerLane,
   SendSnapshotRequest,
 } from '../../src/gen/raftctl/v1/transport.js';
 import { makeHello } from '../../src/transport/hello.js';
-import { cluster, message, Nodes, RecordingLogger, type TestNode } from './network.js';
+import { append, cluster, message, Nodes, RecordingLogger, type TestNode } from './network.js';
 
 const nodes = new Nodes();
 const clients: Client[] = [];
@@ -60,8 +61,8 @@ class RawPeer {
   }
 
   /** As node 9 of the same cluster. */
-  hello(): this {
-    return this.frame({ $case: 'hello', value: { ...makeHello(this.node.identity, this.node.id), from: 9 } });
+  hello(lane?: PeerLane): this {
+    return this.frame({ $case: 'hello', value: { ...makeHello(this.node.identity, this.node.id), from: 9, lane } });
   }
 
   batch(...messages: Message[]): this {
@@ -296,5 +297,24 @@ describe('a node that dials', () => {
     await one.until(() => one.unreachable.length > 0);
     expect(one.link(2).connected).toBe(false);
     expect(one.link(2).error).not.toBe('');
+  });
+});
+
+describe('the lane in a hello', () => {
+  it('is absent in an older version, which gets appends on its only stream', async () => {
+    const node = await nodes.make(1).start();
+    const peer = new RawPeer(node).hello();
+    await node.until(() => peer.frames.length > 0);
+    node.transport.send([append(1, 9, 7, 10)]);
+    const batch = () => peer.frames.find(({ $case }) => $case === 'batch');
+    await node.until(() => batch() !== undefined);
+    expect(batch()?.value).toMatchObject({ messages: [{ index: 7 }] });
+  });
+
+  it('cannot be bulk without a control stream', async () => {
+    const node = await nodes.make(1).start();
+    const peer = new RawPeer(node).hello(PeerLane.BULK).batch(append(9, 1, 7, 10));
+    expect(await peer.ended).toMatchObject({ code: status.ABORTED, details: 'the control stream has ended' });
+    expect(node.received).toEqual([]);
   });
 });

@@ -3,31 +3,30 @@ import { describe, expect, it } from 'vitest';
 import { type Message, Message as MessageCodec, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { PROPOSAL_BYTES_LIMIT } from '../../src/node/options.js';
 import { defaultTransportConfig } from '../../src/transport/index.js';
-import { messageBytes, PeerQueue } from '../../src/transport/peer-queue.js';
+import { type Lane, messageBytes, PeerQueue } from '../../src/transport/peer-queue.js';
 import { append, message } from './network.js';
 
 const limits = { queueMessagesMax: 20, queueBytesMax: 10_000, messageBytesMax: 4000 };
 
 /** The queue as two plain arrays. */
 class Model {
-  readonly urgent: Message[] = [];
+  readonly control: Message[] = [];
   readonly bulk: Message[] = [];
 
   push(one: Message): string {
     if (messageBytes(one) > limits.messageBytesMax) return 'too-large';
-    const lane = one.msgType === MessageType.APPEND ? this.bulk : this.urgent;
+    const lane = one.msgType === MessageType.APPEND ? this.bulk : this.control;
     if (lane.length === limits.queueMessagesMax) return 'full';
     if (sum([...lane, one]) > limits.queueBytesMax) return 'full';
     lane.push(one);
     return 'queued';
   }
 
-  take(bytesMax: number): Message[] {
+  take(from: Lane, bytesMax: number): Message[] {
     const batch: Message[] = [];
-    for (const lane of [this.urgent, this.bulk]) {
-      while (lane[0] !== undefined && (batch.length === 0 || sum([...batch, lane[0]]) <= bytesMax)) {
-        batch.push(...lane.splice(0, 1));
-      }
+    const lane = this[from];
+    while (lane[0] !== undefined && (batch.length === 0 || sum([...batch, lane[0]]) <= bytesMax)) {
+      batch.push(...lane.splice(0, 1));
     }
     return batch;
   }
@@ -39,28 +38,30 @@ const anyMessage = fc.oneof(
   fc.nat(5000).map((bytes) => append(1, 2, bytes, bytes)),
   fc.nat(300).map((bytes) => message(1, 2, { context: new Uint8Array(bytes) })),
 );
+const anyLane = fc.constantFrom('control', 'bulk');
 const anyStep = fc.oneof(
   { weight: 20, arbitrary: anyMessage.map((one) => ({ kind: 'push' as const, one })) },
-  { weight: 4, arbitrary: fc.nat(6000).map((bytes) => ({ kind: 'take' as const, bytes })) },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant('take'), lane: anyLane, bytes: fc.nat(6000) }) },
   { weight: 1, arbitrary: fc.constant({ kind: 'clear' as const }) },
 );
 
 describe('the queue of a peer', () => {
-  it('behaves like two plain arrays', () => {
+  it('behaves like two plain arrays while the peer responds', () => {
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 200 }), (steps) => {
         const queue = new PeerQueue(limits);
         let model = new Model();
         for (const step of steps) {
+          queue.onAppendResponse();
           if (step.kind === 'push') expect(queue.push(step.one)).toBe(model.push(step.one));
           else if (step.kind === 'take') {
-            const messages = model.take(step.bytes);
-            expect(queue.takeBatch(step.bytes)).toEqual(messages);
+            const messages = model.take(step.lane, step.bytes);
+            expect(queue.takeBatch(step.lane, step.bytes)).toEqual(messages);
           } else {
             queue.clear();
             model = new Model();
           }
-          expect(queue.length).toBe(model.urgent.length + model.bulk.length);
+          expect(queue.length).toBe(model.control.length + model.bulk.length);
         }
       }),
     );
@@ -101,18 +102,31 @@ describe('the queue of a peer', () => {
     );
   });
 
-  it('sends heartbeats and votes before the appends that came first', () => {
+  it('lets heartbeats and votes overtake appends, but not the order to campaign', () => {
     const queue = new PeerQueue(limits);
-    queue.push(append(1, 2, 1, 10));
-    queue.push(append(1, 2, 2, 10));
-    queue.push(message(1, 2, { msgType: MessageType.HEARTBEAT }));
-    queue.push(message(1, 2, { msgType: MessageType.REQUEST_VOTE }));
-    expect(queue.takeBatch(10_000).map(({ msgType }) => msgType)).toEqual([
-      MessageType.HEARTBEAT,
-      MessageType.REQUEST_VOTE,
-      MessageType.APPEND,
-      MessageType.APPEND,
-    ]);
+    const { APPEND, HEARTBEAT, TIMEOUT_NOW, REQUEST_VOTE } = MessageType;
+    for (const msgType of [APPEND, HEARTBEAT, TIMEOUT_NOW, REQUEST_VOTE]) queue.push(message(1, 2, { msgType }));
+    expect(queue.takeBatch('control', 10_000).map(({ msgType }) => msgType)).toEqual([HEARTBEAT, REQUEST_VOTE]);
+    expect(queue.takeBatch('bulk', 10_000).map(({ msgType }) => msgType)).toEqual([APPEND, TIMEOUT_NOW]);
+  });
+
+  it('repeats the entries of a probe only in a new term, or after a loss', () => {
+    const queue = new PeerQueue(limits);
+    const probe = (term: number) => {
+      queue.push({ ...append(1, 2, 7, 1000), term });
+      return queue.takeBatch('bulk', 10_000)[0]?.entries.length;
+    };
+    expect([probe(1), probe(1), probe(2), probe(2)]).toEqual([1, 0, 1, 0]);
+    queue.clearBulk();
+    expect(probe(2)).toBe(1);
+  });
+
+  it('keeps only the newest of many empty appends', () => {
+    const queue = new PeerQueue(limits);
+    const empty = (commit: number) => ({ ...append(1, 2, 100, 0, 0), commit });
+    queue.push(append(1, 2, 99, 10));
+    for (let commit = 1; commit <= 100; commit++) expect(queue.push(empty(commit))).toBe('queued');
+    expect(queue.takeBatch('bulk', 10_000)).toEqual([append(1, 2, 99, 10), empty(100)]);
   });
 
   it('accepts the largest configurable proposal', () => {
@@ -122,7 +136,7 @@ describe('the queue of a peer', () => {
 
   it('accepts a heartbeat if the append lane is full', () => {
     const queue = new PeerQueue(limits);
-    while (queue.push(append(1, 2, 1, 1000)) === 'queued');
+    while (queue.push(append(1, 2, queue.length, 1000)) === 'queued');
     expect(queue.push(message(1, 2))).toBe('queued');
   });
 });

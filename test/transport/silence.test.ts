@@ -2,7 +2,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import type { LinkStatus } from '../../src/node/ports.js';
-import { append, cluster, message, Nodes } from './network.js';
+import { append, message, Nodes } from './network.js';
 import { Wire } from './wire.js';
 
 const nodes = new Nodes();
@@ -15,12 +15,16 @@ afterEach(async () => {
 /** Two nodes, the first of which reaches the second only through a wire that can be frozen. */
 async function wired(config = {}) {
   const [one, two] = [nodes.make(1, { config }), nodes.make(2, { config })];
-  await cluster(one, two);
+  await Promise.all([one.start(), two.start()]);
+  two.transport.setPeers([{ ...one.member, address: '127.0.0.1:1' }]);
+  await two.until(() => two.unreachable.length > 0);
   const wire = await Wire.to(two.port);
   wires.push(wire);
   one.transport.setPeers([wire.inFrontOf(two.member)]);
-  one.transport.send([message(1, 2)]);
+  one.transport.send([append(1, 2, 0, 0, 0)]);
   await two.until(() => two.received.length === 1);
+  two.received.length = 0;
+  two.unreachable.length = 0;
   return { one, two, wire };
 }
 
@@ -36,7 +40,7 @@ describe('a peer that falls silent while its connection stays open', () => {
     wire.thaw();
     await two.until(() => {
       one.transport.send([message(1, 2)]);
-      return two.received.length > 1;
+      return two.received.length > 0;
     });
     expect(one.link(2).connected).toBe(true);
   });
@@ -55,11 +59,48 @@ describe('a peer that falls silent while its connection stays open', () => {
   });
 });
 
+describe('the connection for appends', () => {
+  it('is replaced if it goes silent', async () => {
+    const { one, two, wire } = await wired();
+    wire.freezeNewest();
+    await one.until(() => one.unreachable.length > 0);
+    one.transport.send([append(1, 2, 1, 10)]);
+    await two.until(() => two.received.length > 0);
+    expect(two.received).toMatchObject([{ index: 1 }]);
+  });
+
+  it('ends the link if it cannot be replaced', async () => {
+    const { one, wire } = await wired();
+    wire.banNewest();
+    await one.until(() => !one.link(2).connected);
+    expect(one.link(2).error).toBe('connection refused');
+  });
+
+  it('delivers the last appends of a node that stops', async () => {
+    const { one, two } = await wired({ pingIntervalMs: 60_000, closeMs: 60_000 });
+    one.transport.send([append(1, 2, 1, 2_000_000)]);
+    await one.stop();
+    await two.until(() => !two.link(1).connected);
+    expect(two.received.map(({ index }) => index)).toEqual([1]);
+  });
+
+  it('carries the entries of a repeated probe again after a response', async () => {
+    const { one, two } = await wired();
+    const probe = append(1, 2, 1, 10);
+    one.transport.send([probe, probe]);
+    two.transport.send([message(2, 1, { msgType: MessageType.APPEND_RESPONSE })]);
+    await one.until(() => one.received.length === 1);
+    one.transport.send([probe]);
+    await two.until(() => two.received.length === 3);
+    expect(two.received.map(({ entries }) => entries.length)).toEqual([1, 0, 1]);
+  });
+});
+
 describe('a peer that reads slowly', () => {
   it('holds bounded memory, and its heartbeats overtake the appends', async () => {
     const queueBytesMax = 8 * 1024 * 1024;
     const { one, two, wire } = await wired({ queueBytesMax, pingIntervalMs: 60_000 });
-    wire.freeze();
+    wire.freezeNewest();
     const appendBytes = 64 * 1024;
     const offered = 1000;
     for (let i = 0; i < offered; i++) one.transport.send([append(1, 2, i, appendBytes)]);
@@ -68,13 +109,11 @@ describe('a peer that reads slowly', () => {
     // The send buffer is full, and the rest waits in the queue.
     await new Promise((resolve) => setImmediate(resolve));
     one.transport.send([message(1, 2, { commit: 99 })]);
-    wire.thaw();
+    await two.until(() => two.received.length > 0);
+    expect(two.received).toEqual([message(1, 2, { commit: 99 })]);
 
-    await two.until(() => two.received.some(({ commit }) => commit === 99));
-    const heartbeatAt = two.received.findIndex(({ commit }) => commit === 99);
+    wire.thaw();
     const taken = queueBytesMax / appendBytes;
-    // One batch, the send buffer and the flow-control window add up to 768 KiB.
-    expect(heartbeatAt).toBeLessThan(20);
     await two.until(() => two.received.at(-1)?.msgType === MessageType.APPEND && two.received.length > taken - 8);
     expect(two.received.length).toBeLessThan(taken + 32);
     const indexes = two.received.filter(({ msgType }) => msgType === MessageType.APPEND).map(({ index }) => index);

@@ -31,6 +31,17 @@ export class Wire {
     for (const socket of this.sockets) socket.pause();
   }
 
+  /** Freezes only the connection that was opened last. */
+  freezeNewest(): void {
+    for (const socket of [...this.sockets].slice(-2)) socket.pause();
+  }
+
+  /** Refuses new connections, and breaks the one that was opened last. */
+  banNewest(): void {
+    this.server.close();
+    [...this.sockets].at(-1)?.destroy();
+  }
+
   thaw(): void {
     this.frozen = false;
     for (const socket of this.sockets) socket.resume();

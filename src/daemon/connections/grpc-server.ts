@@ -5,7 +5,7 @@ import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
-import { FLOW_CONTROL_WINDOW_BYTES, SNAPSHOT_WINDOW_BYTES, transportServerOptions } from '../../transport/index.js';
+import { transportServerOptions, windowLimits } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
 import { monotonicClock } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
@@ -101,7 +101,8 @@ export class GrpcServer {
 
   #onCall(from: string, rank: Rank, path: string): string | undefined {
     const isSnapshot = path === TransportServiceService.sendSnapshot.path;
-    if (rank !== 'stranger') this.#windows.widen(from, isSnapshot ? SNAPSHOT_WINDOW_BYTES : FLOW_CONTROL_WINDOW_BYTES);
+    if (rank === 'peer') this.#windows.widen(from, isSnapshot ? windowLimits.snapshot : windowLimits.peer);
+    else if (rank !== 'stranger') this.#windows.widen(from, windowLimits.client);
     return this.listener.connections.refusalOf(from, rank);
   }
 }

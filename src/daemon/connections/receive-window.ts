@@ -1,5 +1,7 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { Server } from '@grpc/grpc-js';
+import { FlowWindow, type WindowLimits, windowSampleMs } from '../../transport/index.js';
+import { monotonicClock } from '../host.js';
 import { nameOf } from './read-pacer.js';
 
 /** Open calls on a new connection. HTTP/2 refuses further ones before they cost anything. */
@@ -17,6 +19,8 @@ export const streamsPerConnectionMax = 128;
 export class ReceiveWindows {
   /** Sessions that are not widened yet, by the HOST:PORT of the remote end. */
   readonly #narrow = new Map<string, ServerHttp2Session>();
+  readonly #widened = new Set<FlowWindow>();
+  #sampler: NodeJS.Timeout | undefined;
 
   /** @param server its connection injector must exist already */
   constructor(server: Server) {
@@ -24,13 +28,24 @@ export class ReceiveWindows {
     for (const http2Server of servers?.keys() ?? []) http2Server.on('session', (session) => this.#add(session));
   }
 
-  /** Widens the window of a connection. Only the first call has an effect. */
-  widen(from: string, bytes: number): void {
+  /** Lets the window of a connection follow its line. Only the first call has an effect. */
+  widen(from: string, limits: WindowLimits): void {
     const session = this.#narrow.get(from);
     if (session === undefined || session.closed || session.destroyed) return;
     this.#narrow.delete(from);
-    session.settings({ initialWindowSize: bytes, maxConcurrentStreams: streamsPerConnectionMax });
-    session.setLocalWindowSize(bytes);
+    const window = new FlowWindow(session, limits);
+    session.settings({ maxConcurrentStreams: streamsPerConnectionMax });
+    this.#widened.add(window);
+    session.once('close', () => this.#widened.delete(window));
+    this.#sampler ??= setInterval(() => this.#adjustAll(), windowSampleMs).unref();
+  }
+
+  #adjustAll(): void {
+    const nowMs = monotonicClock();
+    for (const window of this.#widened) window.adjust(nowMs);
+    if (this.#widened.size > 0) return;
+    clearInterval(this.#sampler);
+    this.#sampler = undefined;
   }
 
   #add(session: ServerHttp2Session): void {
