@@ -142,7 +142,8 @@ export class Client {
   /** Sets the zone to which the leadership returns. An empty zone ends the preference. */
   preferZone(request: leader.PreferZoneRequest): Promise<leader.PreferZoneResponse> {
     const attempt = unary(leader.LeaderServiceService.preferZone, request);
-    return callLeader(this.#context, attempt, { idempotent: true, hint: 'raftctl status' });
+    // The call itself changes the leader. A retry there would be audited twice, and report the wrong previous zone.
+    return callLeader(this.#context, attempt, { idempotent: false, hint: 'raftctl status' });
   }
 
   /** Makes the leader a follower, by a transfer if possible. It then does not campaign for `cooldownMs`. */
