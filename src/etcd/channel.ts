@@ -1,4 +1,4 @@
-import { Client, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { type ChannelOptions, Client, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { normalizeAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
@@ -35,6 +35,7 @@ export interface EtcdOptions {
 /** The gRPC channel to one URL. Converts every failure to a `RaftctlError`. */
 export class Channel {
   readonly #client: Client;
+  readonly #dial: (options?: ChannelOptions) => Client;
 
   constructor(
     readonly url: string,
@@ -44,13 +45,16 @@ export class Channel {
     const security = url.startsWith('https:')
       ? tlsSecurity(address, tls, { rejectUnauthorized: !skipVerify })
       : plainText;
-    this.#client = new Client(address, security.credentials, {
-      ...channelOptions,
-      ...downloadOptions,
-      // etcd disconnects a client that pings more often than every 5 s.
-      'grpc.keepalive_time_ms': 10_000,
-      ...security.options,
-    });
+    this.#dial = (options) =>
+      new Client(address, security.credentials, {
+        ...channelOptions,
+        // etcd disconnects a client that pings more often than every 5 s.
+        'grpc.keepalive_time_ms': 10_000,
+        'grpc.keepalive_timeout_ms': 20_000,
+        ...options,
+        ...security.options,
+      });
+    this.#client = this.#dial();
   }
 
   unary<Request, Response>(method: Method<Request, Response>, request: Request, timeoutMs: number, token?: string) {
@@ -63,14 +67,17 @@ export class Channel {
     });
   }
 
+  /** Downloads much data on a connection of its own. */
   async *stream<Request, Response>(method: Method<Request, Response>, request: Request, token?: string) {
-    const call = this.#client.makeServerStreamRequest(...codecOf(method), request, metadataOf(token));
+    const client = this.#dial(downloadOptions);
+    const call = client.makeServerStreamRequest(...codecOf(method), request, metadataOf(token));
     try {
       for await (const response of call) yield response as Response;
     } catch (error) {
       throw fromEtcdStatus(error as ServiceError, this.url, method.path);
     } finally {
       call.cancel();
+      client.close();
     }
   }
 

@@ -52,7 +52,7 @@ async function medianMs(call: () => Promise<unknown>): Promise<number> {
   return median(times);
 }
 
-/** Returns the size of the snapshot. raftctl also connects and finds the leader, as `snapshot save` does. */
+/** Returns the size of the snapshot. The download opens a new connection. raftctl first finds the leader. */
 async function download(cluster: RegionCluster): Promise<number> {
   let bytes = 0;
   if (cluster.system === 'etcd') {

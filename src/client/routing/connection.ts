@@ -52,10 +52,13 @@ export const channelOptions: ChannelOptions = {
   'grpc.enable_channelz': 0,
 };
 
-/** For a backup: a window that fills a long line, and time for a ping to get through a slow one. */
+/**
+ * For a backup: a window that fills a long line. A ping then waits for the sender's whole socket buffer, which takes
+ * 40 s at 1 Mbit/s.
+ */
 export const downloadOptions: ChannelOptions = {
   'grpc-node.flow_control_window': 16 * 1024 * 1024,
-  'grpc.keepalive_timeout_ms': 20_000,
+  'grpc.keepalive_timeout_ms': 120_000,
 };
 
 interface Cancellable {

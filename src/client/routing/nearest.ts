@@ -11,7 +11,7 @@ const reviewMs = 5000;
 /** An older choice is not used, because the node may have left the cluster long ago. */
 const expiryMs = 30_000;
 /** Another node is nearer only if it saves half of the round trip and this much. A move can show older data. */
-const gainMinMs = 5;
+const gainMinMs = 2;
 
 /** A read that any node can serve. */
 interface LocalRead<Result> {
