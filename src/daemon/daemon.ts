@@ -240,7 +240,11 @@ class RunningDaemon implements Daemon {
         incarnation: store.identity.incarnation,
         diskFreeBytes: store.status().diskFreeBytes,
         wallClockMs: Date.now(),
-        abilities: selfAbilities({ certificate: this.credentials.certificate, config: this.options.config }),
+        abilities: selfAbilities({
+          certificate: this.credentials.certificate,
+          config: this.options.config,
+          store: this.store,
+        }),
       }),
       seeds: join,
       onMembers: (told) => this.#node?.hearMembers(told),

@@ -30,10 +30,11 @@ export interface NodeEvents {
 /** The options of a query. */
 export interface QueryOptions extends CallOptions {
   /**
-   * `linearizable`, the default, sees every command that has finished on any node. `lease` saves the leader a round
-   * trip, but trusts the rate of clocks. `local` needs no quorum, and may miss even this node's last commands.
+   * `quorum`, the default, sees every command that has finished on any node. `leader` saves a round trip with the
+   * leader's lease, but trusts the rate of clocks.
+   * `local` needs no quorum, and may miss even this node's last commands.
    */
-  readonly consistency?: 'linearizable' | 'lease' | 'local' | undefined;
+  readonly consistency?: 'quorum' | 'leader' | 'local' | undefined;
 }
 
 /** A node that runs in this process. Its calls work on any member, and wait while there is no leader. */
@@ -72,8 +73,8 @@ const callOptions = ['timeoutMs', 'signal'];
 const queryOptions = [...callOptions, 'consistency'];
 
 const consistencies = new Map([
-  ['linearizable', Consistency.LINEARIZABLE],
-  ['lease', Consistency.LEASE],
+  ['quorum', Consistency.LINEARIZABLE],
+  ['leader', Consistency.LEASE],
   ['local', Consistency.LOCAL],
 ]);
 
@@ -120,8 +121,8 @@ export class RunningNode extends EventEmitter<NodeEvents> implements EmbeddedNod
 
   async query(query: unknown, options: QueryOptions = {}): Promise<unknown> {
     checkNames(options, queryOptions);
-    const consistency = consistencies.get(options.consistency ?? 'linearizable');
-    if (consistency === undefined) throw usageError('consistency: must be linearizable, lease or local');
+    const consistency = consistencies.get(options.consistency ?? 'quorum');
+    if (consistency === undefined) throw usageError('consistency: must be quorum, leader or local');
     const bytes = encoded('query', query, this.#messages.encodeQuery);
     const { result } = await this.#daemon.relay.query(bytes, consistency, options).catch(throwWithRemedy);
     return this.#messages.decodeAnswer(result);

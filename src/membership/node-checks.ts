@@ -53,7 +53,7 @@ export function nodeIdentity(input: CheckInput): Verdict {
   return okIfReported(input, 'clusterId', 'of no other cluster');
 }
 
-/** Nodes of the same data format are compatible, whatever their versions. */
+/** Nodes of the same data format and state machine are compatible, whatever their versions. */
 export function versionCompat(input: CheckInput): Verdict {
   const { facts } = input;
   const leader = `the leader (${facts.version})`;
@@ -62,6 +62,13 @@ export function versionCompat(input: CheckInput): Verdict {
       (abilities && formatMismatch(nameAndVersion(facts, id), abilities.dataFormat, leader, DATA_FORMAT)) ?? [],
   );
   if (problems.length > 0) return fail(`${problems.join('; ')}: ${sameReleaseHint}`);
+  const own = facts.said.get(facts.leader)?.abilities?.stateMachine;
+  for (const { id, said } of saidByAdded(input)) {
+    const other = said.abilities?.stateMachine;
+    if (own && other && other !== own) {
+      return fail(`${nodeName(facts, id)} runs the state machine ${other}, but the cluster runs ${own}`);
+    }
+  }
   return okIfReported(input, 'abilities', `with ${describeFormat(DATA_FORMAT)}`);
 }
 

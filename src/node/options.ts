@@ -144,8 +144,12 @@ export const noMetrics: Metrics = {
   snapshotInstalled: nothing,
 };
 
-/** The format, features, certificate names and timing that a node advertises. */
-export function selfAbilities({ certificate, config }: Pick<NodeOptions, 'certificate' | 'config'>): NodeAbilities {
+/** The format, features, certificate names, timing and state machine that a node advertises. */
+export function selfAbilities({
+  certificate,
+  config,
+  store,
+}: Pick<NodeOptions, 'certificate' | 'config' | 'store'>): NodeAbilities {
   const { tickMs, electionTicks } = config;
   return {
     dataFormat: DATA_FORMAT,
@@ -153,5 +157,6 @@ export function selfAbilities({ certificate, config }: Pick<NodeOptions, 'certif
     certificateNames: [...(certificate?.names ?? [])],
     tickMs,
     electionTicks,
+    stateMachine: store.identity.stateMachine,
   };
 }

@@ -55,7 +55,7 @@ export class CustomMachine implements StateMachine {
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array {
     const decoded = this.#decodeCommand(command.kind, command.payload);
     if (decoded === undefined) return NO_RESULT;
-    return this.#codec.encode(this.machine.apply(txnWithTables(txn, this.#tableCodec), { ...command, ...decoded }));
+    return this.#encode(this.machine.apply(txnWithTables(txn, this.#tableCodec), { ...command, ...decoded }));
   }
 
   shorten(result: Uint8Array): Uint8Array {
@@ -69,12 +69,17 @@ export class CustomMachine implements StateMachine {
     } catch (thrown) {
       throw usageError(`the state machine ${this.name} cannot decode the query: ${messageOf(thrown)}`);
     }
-    return this.#codec.encode(this.machine.read(viewWithTables(view, this.#tableCodec), query));
+    return this.#encode(this.machine.read(viewWithTables(view, this.#tableCodec), query));
   }
 
   describe(kind: AppliedCommand['kind'], bytes: Uint8Array): string {
     const decoded = this.#decodeCommand(kind, bytes);
     return (decoded && this.machine.describe?.(kind, decoded.payload)) ?? describeBytes(bytes);
+  }
+
+  #encode(result: unknown): Uint8Array {
+    if (typeof Object(result).then !== 'function') return this.#codec.encode(result);
+    throw new TypeError(`the state machine ${this.name} returned a promise, but its functions must be synchronous`);
   }
 
   /** Returns undefined for raw bytes that are not in the codec's format, such as those of `propose --noop`. */

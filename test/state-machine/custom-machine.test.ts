@@ -53,3 +53,8 @@ test('a table sorts numbers and strings, and is separate from other tables', () 
   txn.table('a').delete('2');
   expect(Array.from(txn.table('a').entries('1'), ([key]) => key)).toEqual(['10', 'ü']);
 });
+
+test('a promise is refused as a result', () => {
+  const machine = new CustomMachine({ name: 'late', codec: 'json', apply: () => 1, read: () => Promise.resolve(1) });
+  expect(() => machine.read(new MemoryKeyspace(), new Uint8Array())).toThrow('must be synchronous');
+});

@@ -161,7 +161,8 @@ function checkPromotion({ when, voterDownMs }: Promotion): void {
 
 /** Abilities come from nodes that are not members, and are shown to operators. */
 function checkAbilities(abilities: NodeAbilities | undefined): void {
-  const { features = [], certificateNames = [] } = abilities ?? {};
+  const { features = [], certificateNames = [], stateMachine = '' } = abilities ?? {};
+  checkBytes('abilities.state_machine', stateMachine, certificateNameBytesMax);
   if (features.length + certificateNames.length > abilitiesMax) {
     throw badField('abilities', `must be at most ${abilitiesMax}`);
   }
