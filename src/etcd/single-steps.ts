@@ -41,23 +41,23 @@ export class EtcdSteps {
   }
 
   async addLearner(peerUrl: string): Promise<void> {
-    await change(this.connection.call('voter', ClusterService.memberAdd, { peerUrls: [peerUrl], isLearner: true }));
+    await change(this.connection.call('voter', ClusterService.memberAdd, { peerURLs: [peerUrl], isLearner: true }));
   }
 
   async promote(id: string): Promise<void> {
-    await change(this.connection.call('voter', ClusterService.memberPromote, { id: decimal(id) }));
+    await change(this.connection.call('voter', ClusterService.memberPromote, { ID: decimal(id) }));
   }
 
   async remove(id: string): Promise<void> {
-    await change(this.connection.call('voter', ClusterService.memberRemove, { id: decimal(id) }));
+    await change(this.connection.call('voter', ClusterService.memberRemove, { ID: decimal(id) }));
   }
 
   async setPeerUrl(id: string, peerUrl: string): Promise<void> {
-    await this.connection.call('voter', ClusterService.memberUpdate, { id: decimal(id), peerUrls: [peerUrl] });
+    await this.connection.call('voter', ClusterService.memberUpdate, { ID: decimal(id), peerURLs: [peerUrl] });
   }
 
   async moveLeader(id: string): Promise<void> {
-    await this.connection.call('leader', MaintenanceService.moveLeader, { targetId: decimal(id) });
+    await this.connection.call('leader', MaintenanceService.moveLeader, { targetID: decimal(id) });
   }
 
   startFlags({ members }: Roster, joiner: RosterMember, name: string): Record<string, string> {

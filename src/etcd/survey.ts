@@ -7,9 +7,11 @@ import type { EtcdOptions } from './channel.js';
 import { orError } from './errors.js';
 
 /** A member with its own status, or an error. */
-export interface SurveyedMember extends Omit<Member, 'id'> {
+export interface SurveyedMember extends Pick<Member, 'name' | 'isLearner'> {
   /** The stand-in of its id. */
   readonly id: number;
+  readonly peerUrls: string[];
+  readonly clientUrls: string[];
   /** The URL at which it answers this client. */
   readonly url: string | undefined;
   readonly status: StatusResponse | undefined;
@@ -56,7 +58,7 @@ export async function survey(ask: Ask, options: EtcdOptions, known: readonly str
   const visit = (url: string) => asked.has(url) || asked.set(url, orError(probe(ask, url).then(discover)));
   const discover = (answer: Answer) => {
     if (!options.discover || answer.members instanceof RaftctlError) return answer;
-    for (const url of answer.members.flatMap(({ clientUrls }) => clientUrls)) if (allowed.test(url)) visit(url);
+    for (const url of answer.members.flatMap(({ clientURLs }) => clientURLs)) if (allowed.test(url)) visit(url);
     return answer;
   };
   for (const url of [...options.endpoints, ...known]) visit(url);
@@ -99,7 +101,7 @@ function answersIn(probes: Probes): Answer[] {
 
 function isComplete(answers: readonly Answer[]): boolean {
   const listed = answers.flatMap(({ members }) => (members instanceof RaftctlError ? [] : members));
-  return listed.length > 0 && listed.every((member) => answers.some(({ id }) => id === standInFor(member.id)));
+  return listed.length > 0 && listed.every((member) => answers.some(({ id }) => id === standInFor(member.ID)));
 }
 
 async function probe(ask: Ask, url: string): Promise<Answer> {
@@ -112,8 +114,10 @@ async function probe(ask: Ask, url: string): Promise<Answer> {
   return { url, id: standInFor(memberId), clusterId: BigInt(clusterId).toString(16), status, members };
 }
 
-function toSurveyed(member: Member, answers: readonly Answer[], probes: Probes): SurveyedMember {
-  const id = standInFor(member.id);
+function toSurveyed(listed: Member, answers: readonly Answer[], probes: Probes): SurveyedMember {
+  const { name, isLearner, peerURLs: peerUrls, clientURLs: clientUrls } = listed;
+  const member = { name, isLearner, peerUrls, clientUrls };
+  const id = standInFor(listed.ID);
   const own = answers.filter((answer) => answer.id === id);
   // An endpoint may be a load balancer, which sends the next call elsewhere.
   const { url, status } = own.find((answer) => member.clientUrls.includes(answer.url)) ?? own[0] ?? {};

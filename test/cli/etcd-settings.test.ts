@@ -50,7 +50,7 @@ async function startRecorder(hexId: string) {
       StatusResponse.create({ header: { memberId: id }, leader: id }),
     ).finish(),
     '/etcdserverpb.Cluster/MemberList': MemberListResponse.encode(
-      MemberListResponse.create({ members: [{ id, name: 'only' }] }),
+      MemberListResponse.create({ members: [{ ID: id, name: 'only' }] }),
     ).finish(),
   };
   const headers: string[] = [];

@@ -19,7 +19,9 @@ export class EtcdDatabases {
 
   async compact(id: number, revision: number, timeoutMs: number): Promise<void> {
     // The first call compacts all members. Later ones are refused, but only after their receiver has finished.
-    const result = await orError(this.connection.call(id, KVService.compact, { revision, physical: true }, timeoutMs));
+    const result = await orError(
+      this.connection.call(id, KVService.compact, { revision: String(revision), physical: true }, timeoutMs),
+    );
     if (result instanceof RaftctlError && !isCompacted(result)) throw result;
   }
 

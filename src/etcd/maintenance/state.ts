@@ -58,7 +58,7 @@ export async function awaitStateHash(connection: EtcdConnection, id: number, rev
   const { raftIndex: commit } = await connection.call('voter', MaintenanceService.status, {});
   const hashAt = (at: number) => {
     const timeoutMs = Math.max(deadlineMs - performance.now(), connection.options.timeoutMs);
-    return connection.call(id, MaintenanceService.hashKv, { revision: at }, timeoutMs);
+    return connection.call(id, MaintenanceService.hashKv, { revision: String(at) }, timeoutMs);
   };
   const { DONE, MISSED, WAITING } = StateHashPhase;
   for (; ; await sleep(pollMs)) {
