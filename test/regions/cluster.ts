@@ -104,7 +104,8 @@ export class RegionCluster {
       const { memberId: targetId } = await this.status(target);
       for (const id of this.#running.keys()) {
         if (id === target || !(await this.status(id)).leads) continue;
-        if (this.system === 'etcd') await this.channel(id).unary(MaintenanceService.moveLeader, { targetId }, 5000);
+        if (this.system === 'etcd')
+          await this.channel(id).unary(MaintenanceService.moveLeader, { targetID: targetId }, 5000);
         else await this.channel(id).unary(LeaderServiceService.transferLeader, { target }, 5000);
       }
       if (!(await this.status(target)).leads) throw new Error(`node ${target} does not lead`);
