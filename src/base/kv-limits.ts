@@ -8,6 +8,10 @@ export const KV_JSON_DEPTH_MAX = 128;
 export const KV_LIST_LIMIT_MAX = 1000;
 /** A page ends when its keys and values reach this size. It always has at least one pair. */
 export const KV_LIST_BYTES_MAX = 1024 * 1024;
+/** Keys that one command may compare or delete, and that one lease may have. Must be the same on all nodes. */
+export const KV_COMMAND_KEYS_MAX = 100_000;
+/** Maximum size of the pairs in the response to a range or a transaction. */
+export const KV_ANSWER_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Why a key is invalid; undefined if it is valid. */
 export function keyProblem(key: string): string | undefined {

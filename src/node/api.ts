@@ -34,7 +34,7 @@ import type {
 } from '../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
 import type { CommandKind, Consistency, Session } from '../gen/raftctl/v1/proposal.js';
-import type { AppliedMark, SnapshotSource } from './ports.js';
+import type { AppliedMark, SnapshotSource, StateView } from './ports.js';
 
 /** A client's proposal. */
 export interface Proposal {
@@ -133,6 +133,12 @@ export interface NodeApi {
   query(query: Uint8Array, consistency: Consistency, options?: CallOptions): Promise<QueryResult>;
   /** Name of the state machine. */
   readonly stateMachine: string;
+  /** The state machine's applied records. The view is live: no iteration may span an `await`. Throws E_STOPPED. */
+  machineView(): StateView;
+  /** Calls `listener` inside the loop, after the applied state changed. It must not throw. Returns its unsubscriber. */
+  onApplied(listener: (cause: 'entries' | 'snapshot') => void): () => void;
+  /** Waits until this node has applied an entry that is committed. Throws E_CONN_TIMEOUT, E_STOPPED. */
+  untilApplied(index: number, options?: CallOptions): Promise<void>;
 
   listMembers(): Configuration & { members: Member[]; announced: Member[]; removed: Tombstone[] };
   /** Registers a node's address. Throws E_REFUSED for a member's id with a different data directory. */

@@ -46,6 +46,7 @@ export class NodeParts {
   readonly joining: Joining;
   readonly changes: MembershipChanges;
   readonly statusListeners = new Set<() => void>();
+  readonly appliedListeners = new Set<(cause: 'entries' | 'snapshot') => void>();
   readonly fatalListeners = new Set<(reason: unknown) => void>();
   readonly outOfService = deferred<RaftctlError>();
   private readonly driver: Driver;
@@ -151,11 +152,16 @@ export class NodeParts {
       beforeReady: () => this.reading.beginRound(),
       onTick: () => this.onTick(),
       isDiskFull: () => this.context.space.isFull,
-      apply: (entries) => this.applier.apply(entries),
+      apply: (entries) => {
+        const mark = this.applier.apply(entries);
+        for (const listener of this.appliedListeners) listener('entries');
+        return mark;
+      },
       onSnapshotInstalled: () => {
         metrics.snapshotInstalled();
         this.context.applied = store.applied;
         this.loadRecords(store.beginApply());
+        for (const listener of this.appliedListeners) listener('snapshot');
       },
       sendSnapshot: (message) => this.snapshots.send(message),
       onTimeoutNow: () => this.reading.giveUpLease(),

@@ -75,6 +75,8 @@ export interface StateMachine {
   readonly isStamped?: boolean;
   /** Why the leader must not append this command; undefined if it may. */
   problemOf?(kind: 'machine' | 'raw', payload: Uint8Array): string | undefined;
+  /** Whether a command only removes data. The leader accepts such a command although its disk is low. */
+  freesSpace?(payload: Uint8Array): boolean;
   /** Applies a command and returns its result. Report an invalid command in the result: throwing stops the node. */
   apply(txn: StateTxn, command: AppliedCommand): Uint8Array;
   /** Shortens a result of over 1 KiB before a session stores it. The short form should say what it omits. */

@@ -89,6 +89,12 @@ export class RaftNode implements NodeApi {
   proposeMany: NodeApi['proposeMany'] = (batch, onOutcome) => this.parts.proposing.proposeMany(batch, onOutcome);
   query: NodeApi['query'] = (query, consistency, call) =>
     this.context.calls.run(() => this.parts.reading.query(query, consistency, call));
+  machineView: NodeApi['machineView'] = () => this.parts.reading.machineView();
+  untilApplied: NodeApi['untilApplied'] = (index, call) => this.parts.reading.untilApplied(index, call);
+  onApplied: NodeApi['onApplied'] = (listener) => {
+    this.parts.appliedListeners.add(listener);
+    return () => this.parts.appliedListeners.delete(listener);
+  };
 
   listMembers: NodeApi['listMembers'] = () => this.parts.roster.list();
   announce: NodeApi['announce'] = (request) => this.parts.roster.announce(request);

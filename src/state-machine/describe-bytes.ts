@@ -5,8 +5,8 @@ export function quoted(text: string): string {
   return shortened(text, JSON.stringify);
 }
 
-/** A JSON text on one line, shortened. */
-export function jsonLine(text: string): string {
+/** A text on one line, shortened. */
+export function oneLine(text: string): string {
   return shortened(text.replace(/\s*[\r\n]\s*/g, ' ').trim(), (shown) => shown);
 }
 

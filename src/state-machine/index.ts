@@ -9,7 +9,7 @@
  *                   └─► new state: all of it is in the keyspace, none in the machine
  * ```
  *
- * - `kv`: string keys to JSON values, with versions and conditional writes (kv-machine.ts, kv-queries.ts)
+ * - `kv`: keys with revisions, history, leases and transactions (kv/machine.ts; its layout is in kv/records.ts)
  * - `register`: one buffer; read it first when you write a machine of your own (register-machine.ts)
  * - custom machines: the interface for users, and its adapter (custom-machine.ts)
  *
@@ -19,6 +19,12 @@
  * Read next: `StateMachine` in src/node/ports.ts, and src/node/state/sessions.ts, which filters out retries.
  */
 export { CustomMachine, codecOf } from './custom-machine.js';
-export { KvMachine } from './kv-machine.js';
+export { answerRange, answerReadOnlyTxn, answerTxn, hashPairs, type Sliced } from './kv/answers.js';
+export { isSwept, skipKvRevisions } from './kv/compaction.js';
+export { inRange, readEvents, type StoredEvent } from './kv/history.js';
+export { KvMachine } from './kv/machine.js';
+export { leaseKeys, readLease, readLeases, readRevisions } from './kv/records.js';
+export { KvError } from './kv/refusals.js';
+export { checkRange, checkTxn, hasOperation } from './kv/requests.js';
 export { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 export { RegisterMachine } from './register-machine.js';

@@ -85,6 +85,9 @@ export class FakeNode implements NodeApi {
   bootstrap: (spec: BootstrapSpec, nodeId: number) => Promise<boolean> = async () => true;
 
   propose: (proposal: Proposal, options?: CallOptions) => Promise<ProposalResult> = async () => unexpected();
+  machineView: NodeApi['machineView'] = () => unexpected();
+  onApplied: NodeApi['onApplied'] = () => () => {};
+  untilApplied: NodeApi['untilApplied'] = async () => {};
   proposeMany: NodeApi['proposeMany'] = () => unexpected();
   query: (query: Uint8Array, consistency: number, options?: CallOptions) => Promise<QueryResult> = async () =>
     unexpected();

@@ -103,7 +103,8 @@ export const areas: readonly Area[] = [
   {
     path: 'src/state-machine',
     areas: { 'src/base': any, 'src/gen': any, 'src/node': types, 'src/wire': any },
-    packages: ['@bufbuild/protobuf'],
+    // Built-in modules only to check UTF-8, and for checksums.
+    packages: ['@bufbuild/protobuf', 'node:buffer', 'node:zlib'],
     forbiddenGlobals: [...timeAndChance, ...outside, 'Promise'],
     synchronous: true,
   },
@@ -115,6 +116,7 @@ export const areas: readonly Area[] = [
       'src/gen': any,
       'src/node': any,
       'src/membership': any,
+      'src/state-machine': any,
       'src/wire': any,
     },
     packages: ['@grpc/grpc-js', '@grpc/reflection', '@grpc/proto-loader', '@bufbuild/protobuf', 'node:*'],

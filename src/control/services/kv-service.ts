@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { jsonProblem, keyPartProblem, keyProblem } from '../../base/kv-limits.js';
+import { keyPartProblem, keyProblem } from '../../base/kv-limits.js';
 import {
   GetRequest,
   GetResponse,
@@ -56,31 +56,34 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
       const { index, answer } = await query({ $case: 'get', value: { key } }, consistency, call);
       return { pair: answer.pairs[0], index };
     }),
-    put: unary('changes', async ({ key, value, session, omitPrev }) => {
+    put: unary('changes', async ({ key, value, valueBytes, session, omitPrev }) => {
       check('key', keyProblem(key));
-      check('value', jsonProblem(value));
-      // A session stores the result. It must be the same on replicas that do not know `omitPrev` yet.
-      const put = session === undefined ? { key, value, omitPrev } : { key, value };
+      checkValue(value, valueBytes);
+      const put = { key, value, valueBytes, omitPrev };
       const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
-      return { index, term, version: result.version, prev: omitPrev ? undefined : result.prev, duplicate };
+      return { index, term, version: result.version, prev: result.prev, duplicate };
     }),
     delete: unary('changes', async ({ key, session }) => {
       check('key', keyProblem(key));
       const { index, term, duplicate, result } = await command({ $case: 'delete', value: { key } }, session);
       return { index, term, deleted: result.prev !== undefined, prev: result.prev, duplicate };
     }),
-    compareAndSet: unary('changes', async ({ key, expect, value, session }) => {
+    compareAndSet: unary('changes', async ({ key, expect, value, valueBytes, session }) => {
       check('key', keyProblem(key));
-      check('value', jsonProblem(value));
+      checkValue(value, valueBytes);
       checkExpectation(expect);
-      const op = { $case: 'compareAndSet' as const, value: { key, expect, value } };
+      const op = { $case: 'compareAndSet' as const, value: { key, expect, value, valueBytes } };
       const { index, term, duplicate, result } = await command(op, session);
       return { index, term, swapped: result.applied, version: result.version, prev: result.prev, duplicate };
     }),
-    list: unary('reads', async ({ prefix, limit, after, consistency }, call) => {
+    list: unary('reads', async ({ prefix, limit, after, afterBytes, consistency }, call) => {
       check('prefix', keyPartProblem(prefix));
       check('after', keyPartProblem(after));
-      const { index, answer } = await query({ $case: 'list', value: { prefix, limit, after } }, consistency, call);
+      const { index, answer } = await query(
+        { $case: 'list', value: { prefix, limit, after, afterBytes } },
+        consistency,
+        call,
+      );
       return { pairs: answer.pairs, more: answer.more, index };
     }),
   };
@@ -90,11 +93,14 @@ function check(field: string, problem: string | undefined): void {
   if (problem !== undefined) throw badField(field, problem);
 }
 
+function checkValue(value: string, valueBytes: Uint8Array | undefined): void {
+  if (value !== '' && valueBytes !== undefined) throw badField('value_bytes', 'must not be given together with value');
+}
+
 function checkExpectation(expect: KvExpectation | undefined): void {
   const condition = expect?.condition;
   if (condition === undefined) throw badField('expect', 'must say absent, version or value');
   if (condition.$case === 'absent' && !condition.value) throw badField('expect.absent', 'must be true');
-  if (condition.$case === 'value') check('expect.value', jsonProblem(condition.value));
 }
 
 /** The register has only one query. */

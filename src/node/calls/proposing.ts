@@ -1,7 +1,6 @@
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { ControlResult } from '../../gen/raftctl/v1/control.js';
-import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposedEntry } from '../../raft/raw-node.js';
 import type { CallOptions, OutcomeListener, Proposal, ProposalResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -28,7 +27,7 @@ export class Proposing {
    * After it: E_OUTCOME_UNKNOWN, E_SESSION_EXPIRED, E_SESSION_REUSED
    */
   async propose(proposal: Proposal, { signal }: CallOptions = {}): Promise<ProposalResult> {
-    this.requireOpen(proposal.kind);
+    this.context.requireLeader();
     return new Promise((resolve, reject) => {
       const onAbort = () => reject(outcomeUnknown('the caller did not wait for the answer'));
       if (signal?.aborted === true) onAbort();
@@ -79,7 +78,7 @@ export class Proposing {
     };
     metrics.proposalsStarted(proposals.length);
     try {
-      this.requireOpen(CommandKind.MACHINE);
+      this.context.requireLeader();
       end = this.context.calls.begin(proposals.length);
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
@@ -146,7 +145,8 @@ export class Proposing {
     const { kind, payload, session } = proposal;
     const startedMs = this.context.options.clock();
     const queued = { kind, payload, session, onOutcome, position, startedMs };
-    const refusal = this.refusalOf(queued);
+    const refusal =
+      this.context.space.refusalOf(queued, this.context.quorum.blockingFullDisks) ?? this.refusalOf(queued);
     if (refusal !== undefined) {
       onOutcome(refusal, position);
       return undefined;
@@ -156,11 +156,6 @@ export class Proposing {
     const full = this.overloaded(`its inbox is full (--inbox-max ${items}, --inbox-size-max ${bytes} bytes)`);
     onOutcome(full, position);
     return full;
-  }
-
-  private requireOpen(kind: CommandKind): void {
-    this.context.requireLeader();
-    this.context.space.requireForProposal(kind, this.context.quorum.blockingFullDisks);
   }
 
   private refusalOf({ kind, payload, session }: Proposal): RaftctlError | undefined {

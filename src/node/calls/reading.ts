@@ -6,12 +6,15 @@ import type { ReadState } from '../../raft/read-only.js';
 import { type CallOptions, type QueryResult, turnOf } from '../api.js';
 import type { NodeContext } from '../context.js';
 import { defaultNodeConfig, type Timing } from '../options.js';
-import { readU64, u64Bytes } from '../state/keyspace.js';
+import type { StateView } from '../ports.js';
+import { KeyspacePrefix, readU64, scopedView, u64Bytes } from '../state/keyspace.js';
 
 /** Ticks that a voter may count early: one right after the leader's message, and two after a late tick. */
 const earlyTicksMax = 3;
 /** Election timeouts for which a read waits for a leader while a quorum is reachable. */
 const patienceElections = 2;
+/** Election timeouts for which a call waits until this node has a committed entry. */
+const appliedElections = 10;
 /** Safety margin for clock drift. */
 const leaseShare = 0.9;
 
@@ -47,6 +50,21 @@ export class Reading {
     const result = this.context.state.read(this.context.options.store.view(), query);
     call.permits?.found(result.length);
     return { result, index: this.context.applied.index };
+  }
+
+  machineView(): StateView {
+    this.context.requireRunning();
+    return scopedView(this.context.options.store.view(), KeyspacePrefix.machine);
+  }
+
+  async untilApplied(index: number, call: CallOptions = {}): Promise<void> {
+    const { context } = this;
+    const isApplied = () => context.applied.index >= index;
+    if (isApplied()) return;
+    context.requireRunning();
+    const isExpired = context.electionTimer(appliedElections);
+    await context.conditions.untilOrAborted(() => isApplied() || isExpired(), call.signal);
+    if (!isApplied()) throw new RaftctlError('E_CONN_TIMEOUT', `this node did not get entry ${index} in time`);
   }
 
   /** Waits until the flushed state has every write acknowledged before the call. Throws E_NO_LEADER, E_NO_QUORUM. */

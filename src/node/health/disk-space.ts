@@ -2,6 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import type { SpaceStatus } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
+import type { Proposal } from '../api.js';
 import type { NodeConfig, NodeOptions } from '../options.js';
 
 /** Hysteresis: the level improves only when the free space exceeds its bound by this share. */
@@ -62,16 +63,15 @@ export class SpaceWatch {
     return true;
   }
 
-  /** @param fullPeers peers with full disks that a quorum needs. @throws RaftctlError E_NO_SPACE */
-  requireForProposal(kind: CommandKind, fullPeers: readonly number[]): void {
-    // Control commands are small and may be the remedy, so they may use the first reserve.
-    const fits = kind === CommandKind.CONTROL ? !this.isFull : !this.isLow;
-    if (fits && fullPeers.length === 0) return;
+  /** E_NO_SPACE if a proposal does not fit. @param fullPeers peers with full disks that a quorum needs */
+  refusalOf(proposal: Proposal, fullPeers: readonly number[]): RaftctlError | undefined {
+    const fits = !this.isLow || (!this.isFull && this.isRemedy(proposal));
+    if (fits && fullPeers.length === 0) return undefined;
     const { id, store } = this.options;
-    if (fits) throw noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
+    if (fits) return noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
     const free = `${this.freeBytes ?? 0} bytes free, less than its reserve of ${this.reserveBytes}`;
     const facts = [`data directory: ${store.status().dataDir}`];
-    throw noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
+    return noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
   }
 
   /** @throws RaftctlError E_NO_SPACE if a snapshot of this size would use the reserve for entries */
@@ -85,6 +85,12 @@ export class SpaceWatch {
   report(): SpaceStatus {
     const { spaceReserveBytes: reserveBytes, appendReserveBytes } = this.options.config;
     return { level: this.level, freeBytes: this.freeBytes, reserveBytes, appendReserveBytes, sinceMs: this.sinceMs };
+  }
+
+  /** Control commands and deletions may end the shortage, so they may use the first reserve. */
+  private isRemedy({ kind, payload }: Proposal): boolean {
+    if (kind !== CommandKind.MACHINE) return kind === CommandKind.CONTROL;
+    return this.options.stateMachine.freesSpace?.(payload) ?? false;
   }
 
   private get reserveBytes(): number {

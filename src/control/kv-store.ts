@@ -1,0 +1,156 @@
+import { setImmediate } from 'node:timers/promises';
+import { assert } from '../base/assert.js';
+import { RaftctlError } from '../base/errors.js';
+import {
+  type DeleteRangeRequest,
+  type DeleteRangeResponse,
+  type PutRequest,
+  type PutResponse,
+  type RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  TxnRequest,
+  type TxnResponse,
+} from '../gen/etcdserverpb/etcd.js';
+import { KvCommand, KvQuery, KvResult } from '../gen/raftctl/v1/kv.js';
+import { Consistency } from '../gen/raftctl/v1/proposal.js';
+import type { CallOptions, NodeApi, ProposalResult } from '../node/api.js';
+import {
+  answerRange,
+  answerReadOnlyTxn,
+  answerTxn,
+  checkRange,
+  checkTxn,
+  hashPairs,
+  hasOperation,
+  KvError,
+  type Sliced,
+} from '../state-machine/index.js';
+import { decode, encode } from '../wire/index.js';
+
+/** `timeoutMs` is for the route. */
+type StoreCall = CallOptions & { readonly timeoutMs?: number | undefined };
+
+/** Takes commands to the leader, and queries to this node. */
+interface Route {
+  propose(payload: Uint8Array, call?: StoreCall): Promise<ProposalResult>;
+  query(query: Uint8Array, consistency: Consistency, call?: StoreCall): Promise<unknown>;
+}
+
+const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
+
+/**
+ * The key-value store, for services. A write resolves after this node has applied it, so the node never reports a lower
+ * revision afterwards. Headers have only the revision. All calls throw `KvError`, and the errors of the route.
+ */
+export class KvStore {
+  constructor(
+    private readonly node: Pick<NodeApi, 'machineView' | 'untilApplied'>,
+    private readonly route: Route,
+  ) {}
+
+  /** Waits until this node has every write that was acknowledged before the call. */
+  async sync(call?: StoreCall): Promise<void> {
+    await this.route.query(barrier, Consistency.LINEARIZABLE, call);
+  }
+
+  async range(request: RangeRequest, call?: StoreCall): Promise<RangeResponse> {
+    checkRange(request);
+    await this.#beforeRead(request.serializable, call);
+    return inSlices(answerRange(this.node.machineView(), request), call);
+  }
+
+  async put(value: PutRequest, call?: StoreCall): Promise<PutResponse> {
+    const response = (await this.txn(single({ $case: 'requestPut', value }), call)).responses[0]?.response;
+    assert(response?.$case === 'responsePut', 'a response fits its request');
+    return response.value;
+  }
+
+  async deleteRange(value: DeleteRangeRequest, call?: StoreCall): Promise<DeleteRangeResponse> {
+    const response = (await this.txn(single({ $case: 'requestDeleteRange', value }), call)).responses[0]?.response;
+    assert(response?.$case === 'responseDeleteRange', 'a response fits its request');
+    return response.value;
+  }
+
+  /** A transaction without writes does not enter the log. */
+  async txn(request: TxnRequest, call?: StoreCall): Promise<TxnResponse> {
+    checkTxn(request);
+    if (!hasOperation(request, 'requestPut') && !hasOperation(request, 'requestDeleteRange')) {
+      await this.#beforeRead(isSerializable(request), call);
+      return inSlices(answerReadOnlyTxn(this.node.machineView(), request), call);
+    }
+    const { revision, txn } = await this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
+    assert(txn !== undefined, 'a transaction has an outcome');
+    try {
+      return await inSlices(answerTxn(this.node.machineView(), request, revision, txn), call);
+    } catch (thrown) {
+      throw unanswered(thrown);
+    }
+  }
+
+  /** Returns the revision of the store, as `grant` and `revoke` do. */
+  async compact(revision: number, call?: StoreCall): Promise<number> {
+    return (await this.#command({ $case: 'compact', value: clamped(revision) }, call)).revision;
+  }
+
+  /** @param id a signed 64-bit integer in decimal, not 0 */
+  async grant(id: string, ttlSeconds: number, call?: StoreCall): Promise<number> {
+    return (await this.#command({ $case: 'grant', value: { id, ttlSeconds: clamped(ttlSeconds) } }, call)).revision;
+  }
+
+  async revoke(id: string, call?: StoreCall): Promise<number> {
+    return (await this.#command({ $case: 'revoke', value: { id, serial: 0 } }, call)).revision;
+  }
+
+  /** A hash of this node's pairs at a revision; 0 for the current one. */
+  async hash(revision: number, call?: StoreCall) {
+    return inSlices(hashPairs(this.node.machineView(), revision), call);
+  }
+
+  /** A local query waits for nothing, but fails on a node that is not in a cluster. */
+  #beforeRead(serializable: boolean, call: StoreCall | undefined): Promise<unknown> {
+    return this.route.query(barrier, serializable ? Consistency.LOCAL : Consistency.LINEARIZABLE, call);
+  }
+
+  async #command(op: KvCommand['op'], call: StoreCall | undefined) {
+    const { index, result } = await this.route.propose(encode(KvCommand, { op }), call);
+    const { refusal, revision = 0, txn } = decode(KvResult, result);
+    if (refusal !== undefined) throw new KvError(refusal);
+    try {
+      await this.node.untilApplied(index, call);
+    } catch (thrown) {
+      throw unanswered(thrown);
+    }
+    return { revision, txn };
+  }
+}
+
+/** Commands hold safe integers. The store refuses the largest one for the same reason as any larger number. */
+function clamped(value: number): number {
+  return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
+}
+
+function single(request: RequestOp['request']): TxnRequest {
+  return { compare: [], success: [{ request }], failure: [] };
+}
+
+function isSerializable({ success, failure }: TxnRequest): boolean {
+  const all = [...success, ...failure];
+  return all.length > 0 && all.every(({ request }) => request?.$case === 'requestRange' && request.value.serializable);
+}
+
+/** Lets the node's loop run between the slices. */
+async function inSlices<Result>(work: Sliced<Result>, call: StoreCall | undefined): Promise<Result> {
+  for (let step = work.next(); ; step = work.next()) {
+    if (step.done) return step.value;
+    await setImmediate();
+    if (call?.signal?.aborted) throw new RaftctlError('E_ABORTED', 'the call was aborted');
+  }
+}
+
+/** After a write, an error must not look like a refusal: the caller would take the write for undone. */
+function unanswered(cause: unknown): unknown {
+  if (!(cause instanceof RaftctlError)) return cause;
+  const message = `the command was applied, but its response is lost: ${cause.message}`;
+  return new RaftctlError('E_OUTCOME_UNKNOWN', message, { changed: 'yes', cause });
+}

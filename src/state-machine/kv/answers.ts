@@ -1,0 +1,244 @@
+import { crc32 } from 'node:zlib';
+import { KV_ANSWER_BYTES_MAX } from '../../base/kv-limits.js';
+import {
+  KeyValue,
+  RangeRequest_SortOrder as Order,
+  type RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type ResponseHeader,
+  type ResponseOp,
+  RangeRequest_SortTarget as Target,
+  type TxnRequest,
+  type TxnResponse,
+} from '../../gen/etcdserverpb/etcd.js';
+import { KvRefusal, type KvTxnOutcome } from '../../gen/raftctl/v1/kv.js';
+import type { KvPosition } from '../../gen/raftctl/v1/store.js';
+import type { StateView } from '../../node/ports.js';
+import { encode } from '../../wire/index.js';
+import { checkRevision, endOf, type Found, type KeyRange, keysBefore, keyValueOf } from './history.js';
+import { type Change, NO_BYTES, readChange, readRevisions } from './records.js';
+import { KvError } from './refusals.js';
+import { TxnPlan } from './txn.js';
+
+/** Work that pauses after each slice. No cursor is open during a pause, and the store may change meanwhile. */
+export type Sliced<Result> = Generator<void, Result>;
+
+/** The work of one slice. Each record counts as `RECORD_WORK`, plus the bytes of its value. */
+const SLICE_WORK = 2 * 1024 * 1024;
+const RECORD_WORK = 2048;
+/** Approximate memory of a pair in addition to its key and value. */
+const PAIR_BYTES = 256;
+const ZERO = Uint8Array.of(0);
+
+/** Reads a range that has passed `checkRange`. @throws KvError */
+export function answerRange(view: StateView, request: RangeRequest): Sliced<RangeResponse> {
+  const revisions = readRevisions(view);
+  checkRevision(revisions, Number(request.revision));
+  return new Answer(view, revisions.revision).range(request);
+}
+
+/** Runs a transaction without writes that has passed `checkTxn`. @throws KvError */
+export function answerReadOnlyTxn(view: StateView, request: TxnRequest): Sliced<TxnResponse> {
+  const revisions = readRevisions(view);
+  return answerTxn(view, request, revisions.revision, new TxnPlan(view, revisions, request).outcome);
+}
+
+/**
+ * Builds the response to an applied transaction from the history. So a retry gets the same response although its session
+ * stores only the outcome, and only the node that responds reads the ranges.
+ * @param revision of the store after the transaction
+ * @throws KvError if the history is swept already, or the response is too large
+ */
+export function* answerTxn(
+  view: StateView,
+  request: TxnRequest,
+  revision: number,
+  outcome: KvTxnOutcome,
+): Sliced<TxnResponse> {
+  const before = outcome.changes.some((count) => count > 0) ? revision - 1 : revision;
+  const path = { succeeded: outcome.succeeded.values(), changes: outcome.changes.values() };
+  return yield* new Answer(view, before).txn(request, path, revision);
+}
+
+/** A CRC-32 of all pairs at a revision, 0 for the current one. It does not depend on compactions. @throws KvError */
+export function* hashPairs(view: StateView, wanted: number): Sliced<Record<'hash' | 'revision' | 'compacted', number>> {
+  const revisions = readRevisions(view);
+  checkRevision(revisions, wanted);
+  const revision = wanted > 0 ? wanted : revisions.revision;
+  return { hash: yield* new Answer(view, revision).hash(), revision, compacted: revisions.compacted };
+}
+
+/** The rest of a `KvTxnOutcome`. */
+interface Path {
+  readonly succeeded: Iterator<boolean, undefined>;
+  readonly changes: Iterator<number, undefined>;
+}
+
+type Pair = Found & { value: Uint8Array };
+
+/** The reads for one response. They see the revision `before`, and the changes of the operations answered so far. */
+class Answer {
+  #changes = 0;
+  #work = 0;
+  #bytes = 0;
+
+  constructor(
+    private readonly view: StateView,
+    private readonly before: number,
+  ) {}
+
+  *txn({ success, failure }: TxnRequest, path: Path, revision: number): Sliced<TxnResponse> {
+    const succeeded = path.succeeded.next().value ?? false;
+    const responses: ResponseOp[] = [];
+    for (const operation of succeeded ? success : failure) {
+      responses.push({ response: yield* this.#operation(operation, path) });
+    }
+    return { header: headerOf(revision), succeeded, responses };
+  }
+
+  *range(request: RangeRequest): Sliced<RangeResponse> {
+    const position = Number(request.revision) > 0 ? endOf(Number(request.revision)) : this.#position;
+    const limit = Number(request.limit) > 0 ? Number(request.limit) : Infinity;
+    const { pairs, count } = yield* this.#select(request, position, limit);
+    const kvs: KeyValue[] = [];
+    for (const { key, at } of pairs.slice(0, limit)) {
+      if (this.#work >= SLICE_WORK) yield* this.#pause(position);
+      const pair = { key, at, value: request.keysOnly ? NO_BYTES : this.#read(at).value };
+      kvs.push(keyValueOf(this.#hold(pair)));
+    }
+    return { header: this.#header, kvs, more: pairs.length > limit, count };
+  }
+
+  *hash(): Sliced<number> {
+    let hash = 0;
+    yield* this.#scan({ key: ZERO, rangeEnd: ZERO }, this.#position, ({ at }) => {
+      hash = crc32(encode(KeyValue, keyValueOf(this.#read(at))), hash);
+    });
+    return hash;
+  }
+
+  get #position(): KvPosition {
+    return { revision: this.before + 1, sub: this.#changes };
+  }
+
+  get #header(): ResponseHeader {
+    return headerOf(this.before + Math.sign(this.#changes));
+  }
+
+  *#operation({ request }: RequestOp, path: Path): Sliced<ResponseOp['response']> {
+    if (request === undefined) return undefined;
+    // etcd leaves the header of a nested transaction empty.
+    if (request.$case === 'requestTxn') return { $case: 'responseTxn', value: yield* this.txn(request.value, path, 0) };
+    if (request.$case === 'requestRange') return { $case: 'responseRange', value: yield* this.range(request.value) };
+    const count = path.changes.next().value ?? 0;
+    const prevKvs = request.value.prevKv ? yield* this.#replaced(count) : [];
+    this.#changes += count;
+    return request.$case === 'requestPut'
+      ? { $case: 'responsePut', value: { header: this.#header, prevKv: prevKvs[0] } }
+      : { $case: 'responseDeleteRange', value: { header: this.#header, deleted: count, prevKvs } };
+  }
+
+  /** The pairs that the next `count` changes replaced. */
+  *#replaced(count: number): Sliced<KeyValue[]> {
+    const first = this.#position;
+    this.#requireHistory(first);
+    const kvs: KeyValue[] = [];
+    for (let sub = first.sub; sub < first.sub + count; sub++) {
+      if (this.#work >= SLICE_WORK) yield* this.#pause(first);
+      const { prev } = this.#read({ ...first, sub });
+      if (prev !== undefined) kvs.push(keyValueOf(this.#hold(this.#read(prev))));
+    }
+    return kvs;
+  }
+
+  /** Counts a range, and finds its first `limit + 1` pairs. It reads values only to sort by them. */
+  *#select(request: RangeRequest, position: KvPosition, limit: number): Sliced<{ pairs: Pair[]; count: number }> {
+    const order = orderOf(request);
+    const heldBefore = this.#bytes;
+    const pairs: Pair[] = [];
+    let count = 0;
+    yield* this.#scan(request, position, ({ key, at }) => {
+      count++;
+      if (request.countOnly || (order === undefined && pairs.length > limit) || !passes(request, at)) return;
+      pairs.push(this.#hold({ key, at, value: request.sortTarget === Target.VALUE ? this.#read(at).value : NO_BYTES }));
+      if (pairs.length <= 2 * (limit + 1)) return;
+      for (const dropped of pairs.sort(order).splice(limit + 1)) this.#bytes -= bytesOf(dropped);
+    });
+    this.#bytes = heldBefore;
+    return { pairs: order === undefined ? pairs : pairs.sort(order), count };
+  }
+
+  *#scan({ key: first, rangeEnd }: KeyRange, position: KvPosition, visit: (found: Found) => void): Sliced<void> {
+    this.#requireHistory(position);
+    for (let from: Uint8Array | undefined = first; from !== undefined; ) {
+      const keys = keysBefore(this.view, { key: from, rangeEnd }, position);
+      from = undefined;
+      for (const { key, at } of keys) {
+        if (this.#work >= SLICE_WORK) {
+          from = key;
+          break;
+        }
+        this.#work += RECORD_WORK;
+        if (at !== undefined) visit({ key, at });
+      }
+      if (from !== undefined) yield* this.#pause(position);
+    }
+  }
+
+  *#pause(position: KvPosition): Sliced<void> {
+    yield;
+    this.#work = 0;
+    this.#requireHistory(position);
+  }
+
+  /** A compaction alone does not end a read that has begun, because the records stay until they are swept. */
+  #requireHistory({ revision }: KvPosition): void {
+    if (revision <= readRevisions(this.view).swept) throw new KvError(KvRefusal.COMPACTED);
+  }
+
+  #read(at: KvPosition): Change {
+    const change = readChange(this.view, at);
+    this.#work += RECORD_WORK + change.value.length;
+    return change;
+  }
+
+  #hold(pair: Pair): Pair {
+    this.#bytes += bytesOf(pair);
+    if (this.#bytes > KV_ANSWER_BYTES_MAX) throw new KvError(KvRefusal.ANSWER_TOO_LARGE);
+    return pair;
+  }
+}
+
+function bytesOf({ key, value }: Pair): number {
+  return PAIR_BYTES + key.length + value.length;
+}
+
+function headerOf(revision: number): ResponseHeader {
+  return { clusterId: '0', memberId: '0', revision, raftTerm: 0 };
+}
+
+function passes(request: RangeRequest, { revision, createRevision }: Found['at']): boolean {
+  const within = (value: number, min: string, max: string) =>
+    value >= Number(min) && (max === '0' || value <= Number(max));
+  return (
+    within(revision, request.minModRevision, request.maxModRevision) &&
+    within(createRevision, request.minCreateRevision, request.maxCreateRevision)
+  );
+}
+
+type PairOrder = (a: Pair, b: Pair) => number;
+
+const ascending: Record<Target, PairOrder> = {
+  [Target.KEY]: (a, b) => Buffer.compare(a.key, b.key),
+  [Target.VERSION]: (a, b) => a.at.version - b.at.version,
+  [Target.CREATE]: (a, b) => a.at.createRevision - b.at.createRevision,
+  [Target.MOD]: (a, b) => a.at.revision - b.at.revision,
+  [Target.VALUE]: (a, b) => Buffer.compare(a.value, b.value),
+};
+
+/** Undefined for the order in which keys are stored. */
+function orderOf({ sortOrder, sortTarget }: RangeRequest): PairOrder | undefined {
+  if (sortOrder === Order.DESCEND) return (a, b) => ascending[sortTarget](b, a);
+  return sortTarget === Target.KEY ? undefined : ascending[sortTarget];
+}

@@ -1,0 +1,75 @@
+import { isUtf8 } from 'node:buffer';
+import { RaftctlError } from '../../base/errors.js';
+import { checkKey, checkKeyPart, KV_LIST_BYTES_MAX, KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
+import { type KvAnswer, type KvListQuery, type KvPair, KvQuery } from '../../gen/raftctl/v1/kv.js';
+import type { StateView } from '../../node/ports.js';
+import { tryDecode } from '../../wire/index.js';
+import { type Found, type KeyRange, liveKeys } from './history.js';
+import { NO_BYTES, readChange, readVersion } from './records.js';
+
+const text = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** A key as raftctl's own API shows it. A value of over `bytesMax` is omitted without being read. */
+export function readPair(view: StateView, found: Found, bytesMax = Infinity): KvPair {
+  if (found.at.valueBytes > bytesMax) return withoutValue(pairOf(found, NO_BYTES));
+  return pairOf(found, readChange(view, found.at).value);
+}
+
+/** Bytes that are not UTF-8 go into fields of their own. */
+export function pairOf({ key, at }: Found, value: Uint8Array): KvPair {
+  const pair: KvPair = { key: text.decode(key), value: '', version: at.revision, modifiedIndex: at.index };
+  if (!isUtf8(key)) pair.keyBytes = key;
+  if (isUtf8(value)) pair.value = text.decode(value);
+  else pair.valueBytes = value;
+  return pair;
+}
+
+/** Marks a pair's value as omitted. */
+export function withoutValue(pair: KvPair): KvPair {
+  return { ...pair, value: '', valueBytes: undefined, valueOmitted: true };
+}
+
+/** Answers an encoded `KvQuery`. @throws RaftctlError E_USAGE for an invalid query, key or prefix */
+export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
+  const query = tryDecode(KvQuery, bytes);
+  if (query === undefined) throw new RaftctlError('E_USAGE', `the query is not a KvQuery (${bytes.length} bytes)`);
+  const { op } = query;
+  switch (op?.$case) {
+    case 'get': {
+      checkKey(op.value.key);
+      const key = Buffer.from(op.value.key);
+      const at = readVersion(view, key);
+      return { pairs: at === undefined ? [] : [readPair(view, { key, at })], more: false };
+    }
+    case 'list':
+      return list(view, op.value);
+    case 'barrier':
+      return { pairs: [], more: false };
+    case undefined:
+      throw new RaftctlError('E_USAGE', 'the kv state machine does not know this query');
+  }
+}
+
+/** One page of the keys with a prefix, limited in pairs and in bytes. */
+function list(view: StateView, { prefix, after, afterBytes, limit }: KvListQuery): KvAnswer {
+  checkKeyPart(prefix);
+  checkKeyPart(after);
+  const pairsMax = limit === 0 ? KV_LIST_LIMIT_MAX : Math.min(limit, KV_LIST_LIMIT_MAX);
+  const pairs: KvPair[] = [];
+  let bytes = 0;
+  for (const found of liveKeys(view, listRange(Buffer.from(prefix), afterBytes ?? Buffer.from(after)))) {
+    if (pairs.length === pairsMax || bytes >= KV_LIST_BYTES_MAX) return { pairs, more: true };
+    pairs.push(readPair(view, found));
+    bytes += found.key.length + found.at.valueBytes;
+  }
+  return { pairs, more: false };
+}
+
+function listRange(prefix: Uint8Array, after: Uint8Array): KeyRange {
+  // Appending a zero byte gives the next possible key.
+  const next = Buffer.concat([after, Uint8Array.of(0)]);
+  // UTF-8 has no byte 0xff, so the last byte can always be incremented.
+  const last = prefix.at(-1);
+  const rangeEnd = last === undefined ? Uint8Array.of(0) : Uint8Array.of(...prefix.subarray(0, -1), last + 1);
+  return { key: Buffer.compare(next, prefix) > 0 ? next : prefix, rangeEnd };
+}

@@ -1,0 +1,140 @@
+import { assert } from '../../base/assert.js';
+import { KvChange, KvLease, type KvPosition, KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
+import type { StateRange, StateTxn, StateView } from '../../node/ports.js';
+import { decode, encode, stateMemory } from '../../wire/index.js';
+
+/**
+ * The first byte of each record of the store. A value is stored once, in its change. A put adds one change, and replaces
+ * one record of `live`. The changes of a key link backwards, up to the one that created it.
+ */
+export const Table = {
+  /** One `KvRevisions`. */
+  revisions: 0,
+  /** Key → its current `KvVersion`. */
+  live: 1,
+  /** Key → the `KvPosition` of its last deletion. Only reads of the past look here. */
+  deleted: 2,
+  /** Key and position → the `KvVersion` that ended there. These are the entry points into the links of a key. */
+  ended: 3,
+  /** Lease id → `KvLease`. */
+  leases: 4,
+  /** Serial number of a lease → its id, as text. */
+  grants: 5,
+  /** Lease id and key → nothing. */
+  leased: 6,
+  /** Position → `KvChange`. */
+  changes: 7,
+} as const;
+
+/** The lease id of a key that has none. */
+export const NO_LEASE = '0';
+export const NO_BYTES = Buffer.alloc(0);
+const REVISIONS_KEY = Buffer.of(Table.revisions);
+
+/** The key of a record. */
+export function recordKey(table: number, first: Uint8Array, second: Uint8Array = NO_BYTES): Buffer {
+  const bytes = Buffer.allocUnsafe(1 + first.length + second.length);
+  bytes[0] = table;
+  bytes.set(first, 1);
+  if (second.length > 0) bytes.set(second, 1 + first.length);
+  return bytes;
+}
+
+/** The records of a table, from the record key `start` on. */
+export function restOfTable(start: Buffer): StateRange {
+  return { start, end: Buffer.of(start.readUInt8() + 1) };
+}
+
+/** Numbers in keys are big-endian doubles: those hold every safe integer, and sort as bytes if not negative. */
+export function changeKey({ revision, sub }: KvPosition): Buffer {
+  const bytes = Buffer.allocUnsafe(13);
+  bytes[0] = Table.changes;
+  bytes.writeDoubleBE(revision, 1);
+  bytes.writeUInt32BE(sub, 9);
+  return bytes;
+}
+
+/** The length comes first, so that the records of a key stay together whatever bytes other keys have. */
+export function endedKey(key: Uint8Array, at: KvPosition): Buffer {
+  return Buffer.concat([Uint8Array.of(Table.ended, key.length >> 8, key.length), key, changeKey(at).subarray(1)]);
+}
+
+export function grantKey(serial: number): Buffer {
+  const bytes = Buffer.alloc(9, Table.grants);
+  bytes.writeDoubleBE(serial, 1);
+  return bytes;
+}
+
+/** @param id a signed 64-bit integer in decimal */
+export function leaseKey(table: number, id: string, key?: Uint8Array): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  bytes.writeBigInt64BE(BigInt(id));
+  return recordKey(table, bytes, key);
+}
+
+/** The counters of the store. An empty store is at revision 1. */
+export function readRevisions(view: StateView): KvRevisions {
+  const bytes = view.get(REVISIONS_KEY);
+  return bytes === undefined ? KvRevisions.create({ revision: 1 }) : decode(KvRevisions, bytes);
+}
+
+export function writeRevisions(txn: StateTxn, revisions: KvRevisions): void {
+  txn.put(REVISIONS_KEY, encode(KvRevisions, revisions, stateMemory));
+}
+
+/** The current version of a key; undefined if the key does not exist. */
+export function readVersion(view: StateView, key: Uint8Array): KvVersion | undefined {
+  const bytes = view.get(recordKey(Table.live, key));
+  return bytes && decode(KvVersion, bytes);
+}
+
+/** Stores a change, and makes it the key's current one. Version 0 is a deletion. */
+export function writeVersion(txn: StateTxn, key: Uint8Array, value: Uint8Array, at: KvVersion, prev?: KvPosition) {
+  txn.put(changeKey(at), encode(KvChange, { key, value, at, prev }, stateMemory));
+  if (at.version === 0) txn.delete(recordKey(Table.live, key));
+  else txn.put(recordKey(Table.live, key), encode(KvVersion, at, stateMemory));
+}
+
+/** A stored change. */
+export type Change = KvChange & { readonly at: KvVersion };
+
+export function decodeChange(bytes: Uint8Array): Change {
+  const { key, value, at, prev } = decode(KvChange, bytes);
+  assert(at !== undefined, 'a change has a version');
+  return { key, value, at, prev };
+}
+
+/** The change must not be swept yet. */
+export function readChange(view: StateView, at: KvPosition): Change {
+  const bytes = view.get(changeKey(at));
+  assert(bytes !== undefined, 'the history has every change that a record links to');
+  return decodeChange(bytes);
+}
+
+/** Undefined if the lease does not exist. */
+export function readLease(view: StateView, id: string): KvLease | undefined {
+  const bytes = view.get(leaseKey(Table.leases, id));
+  return bytes && decode(KvLease, bytes);
+}
+
+export function writeLease(txn: StateTxn, lease: KvLease): void {
+  txn.put(leaseKey(Table.leases, lease.id), encode(KvLease, lease, stateMemory));
+}
+
+/** The leases in the order of their grants, from the one after `afterSerial` on. */
+export function* readLeases(view: StateView, afterSerial = 0): Generator<KvLease> {
+  for (const { value } of view.range(restOfTable(grantKey(afterSerial + 1)))) {
+    const lease = readLease(view, Buffer.from(value).toString());
+    assert(lease !== undefined, 'a grant has its lease');
+    yield lease;
+  }
+}
+
+/** The keys of a lease, in order. */
+export function* leaseKeys(view: StateView, id: string): Generator<Uint8Array> {
+  const start = leaseKey(Table.leased, id);
+  for (const { key } of view.range(restOfTable(start))) {
+    if (!start.equals(key.subarray(0, start.length))) return;
+    yield key.subarray(start.length);
+  }
+}

@@ -1,0 +1,128 @@
+import { assert } from '../../base/assert.js';
+import { type KvGrant, KvRefusal, type KvRevoke } from '../../gen/raftctl/v1/kv.js';
+import { KvPosition, type KvRevisions, KvVersion } from '../../gen/raftctl/v1/store.js';
+import type { StateTxn } from '../../node/ports.js';
+import { encode } from '../../wire/index.js';
+import {
+  endedKey,
+  grantKey,
+  leaseKey,
+  leaseKeys,
+  NO_BYTES,
+  NO_LEASE,
+  readLease,
+  readRevisions,
+  readVersion,
+  recordKey,
+  Table,
+  writeLease,
+  writeRevisions,
+  writeVersion,
+} from './records.js';
+import { KvError } from './refusals.js';
+
+/** A read of the past follows at most this many links of a key. An entry point for each put would slow writes down. */
+const LINKS_MAX = 32;
+/** etcd's limit. */
+const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
+
+/** Whether a change that makes this version gets a record in `Table.ended`. A deletion makes version 0. */
+export function isEntryPoint({ version }: KvVersion): boolean {
+  return version % LINKS_MAX === 0;
+}
+
+/** The writes of one command. They share one revision, and change each key at most once. */
+export class Writer {
+  /** The counters before the command. */
+  readonly before: KvRevisions;
+  #changes = 0;
+  #leaseChanges: number;
+
+  /** @param index of the log entry */
+  constructor(
+    readonly txn: StateTxn,
+    private readonly index: number,
+  ) {
+    this.before = readRevisions(txn);
+    this.#leaseChanges = this.before.leaseChanges;
+  }
+
+  /** The revision of the store, with the writes so far. */
+  get revision(): number {
+    return this.before.revision + Math.sign(this.#changes);
+  }
+
+  /** The lease must exist. @param prev the key's current version */
+  put(key: Uint8Array, value: Uint8Array, lease: string, prev: KvVersion | undefined): void {
+    const at = this.#next();
+    at.createRevision = prev?.createRevision ?? at.revision;
+    at.version = (prev?.version ?? 0) + 1;
+    at.lease = lease;
+    at.valueBytes = value.length;
+    this.#write(key, value, at, prev);
+  }
+
+  /** @param prev the key's current version */
+  delete(key: Uint8Array, prev: KvVersion): void {
+    const at = this.#next();
+    this.#write(key, NO_BYTES, at, prev);
+    this.txn.put(recordKey(Table.deleted, key), encode(KvPosition, at));
+  }
+
+  /** @throws KvError before any write */
+  grant({ id, ttlSeconds }: KvGrant): void {
+    if (id === NO_LEASE || ttlSeconds <= 0) throw new KvError(KvRefusal.MALFORMED);
+    if (ttlSeconds > LEASE_TTL_SECONDS_MAX) throw new KvError(KvRefusal.LEASE_TTL_TOO_LARGE);
+    if (readLease(this.txn, id) !== undefined) throw new KvError(KvRefusal.LEASE_EXISTS);
+    const serial = ++this.#leaseChanges;
+    writeLease(this.txn, { id, ttlSeconds, serial, keys: 0 });
+    this.txn.put(grantKey(serial), Buffer.from(id));
+  }
+
+  /** Deletes a lease and its keys. @throws KvError before any write */
+  revoke({ id, serial }: KvRevoke): void {
+    const { txn } = this;
+    const lease = readLease(txn, id);
+    if (lease === undefined || (serial !== 0 && serial !== lease.serial)) throw new KvError(KvRefusal.LEASE_NOT_FOUND);
+    this.#leaseChanges++;
+    txn.delete(leaseKey(Table.leases, id));
+    txn.delete(grantKey(lease.serial));
+    for (const key of [...leaseKeys(txn, id)]) {
+      const prev = readVersion(txn, key);
+      assert(prev !== undefined, 'the keys of a lease exist');
+      this.delete(key, prev);
+    }
+  }
+
+  /** Stores the counters, after the last write. */
+  finish(): void {
+    if (this.#changes === 0 && this.#leaseChanges === this.before.leaseChanges) return;
+    writeRevisions(this.txn, { ...this.before, revision: this.revision, leaseChanges: this.#leaseChanges });
+  }
+
+  #next(): KvVersion {
+    const sub = this.#changes++;
+    const { revision, index } = this;
+    return { revision, sub, createRevision: 0, version: 0, lease: NO_LEASE, index, valueBytes: 0 };
+  }
+
+  #write(key: Uint8Array, value: Uint8Array, at: KvVersion, prev: KvVersion | undefined): void {
+    writeVersion(this.txn, key, value, at, prev);
+    if (prev !== undefined && isEntryPoint(at)) this.txn.put(endedKey(key, at), encode(KvVersion, prev));
+    const oldLease = prev?.lease ?? NO_LEASE;
+    if (oldLease === at.lease) return;
+    if (oldLease !== NO_LEASE) {
+      this.txn.delete(leaseKey(Table.leased, oldLease, key));
+      this.#countKeys(oldLease, -1);
+    }
+    if (at.lease !== NO_LEASE) {
+      this.txn.put(leaseKey(Table.leased, at.lease, key), NO_BYTES);
+      this.#countKeys(at.lease, 1);
+    }
+  }
+
+  #countKeys(id: string, added: number): void {
+    const lease = readLease(this.txn, id);
+    if (lease !== undefined) writeLease(this.txn, { ...lease, keys: lease.keys + added });
+  }
+}
