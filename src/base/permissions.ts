@@ -62,6 +62,8 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   'raftctl.v1.RegisterService': { Read: 'viewer', Write: 'operator', CompareAndWrite: 'operator' },
   'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known' },
   'raftctl.v1.TransportService': { Connect: 'node', SendSnapshot: 'node' },
+  // A transaction that can write needs the role of Put. Its handler checks that.
+  'etcdserverpb.KV': { Range: 'viewer', Put: 'operator', DeleteRange: 'operator', Txn: 'viewer', Compact: 'operator' },
   // Reveals only whether the node serves. Load balancers call it without credentials.
   'grpc.health.v1.Health': { Check: 'anyone', Watch: 'anyone', List: 'anyone' },
   'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: 'viewer' },

@@ -127,13 +127,17 @@ export interface Status {
   readonly metadata?: Metadata;
 }
 
-/** Converts an error to a gRPC status, with the `ErrorDetail` and the standard details in the trailing metadata. */
-export function toStatus(error: RaftctlError, code = statusOfCode[error.code]): Required<Status> {
+/**
+ * Converts an error to a gRPC status, with the `ErrorDetail` and the standard details in the trailing metadata.
+ * @param text replaces the message, except in the `ErrorDetail`
+ */
+export function toStatus(error: RaftctlError, code = statusOfCode[error.code], text?: string): Required<Status> {
   const detail = toErrorDetail(error);
+  const details = text === undefined ? detail.message : cutText(text, errorTextBytesMax);
   const metadata = new Metadata();
   metadata.set(errorDetailKey, Buffer.from(ErrorDetail.encode(detail).finish()));
-  metadata.set('grpc-status-details-bin', Buffer.from(standardDetails(code, detail.message, error)));
-  return { code, details: detail.message, metadata };
+  metadata.set('grpc-status-details-bin', Buffer.from(standardDetails(code, details, error)));
+  return { code, details, metadata };
 }
 
 /** The error for a call that is over a limit. */

@@ -8,6 +8,8 @@ import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { whyNotReady } from '../base/readiness.js';
 import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
+import { KvStore } from '../control/kv-store.js';
+import { addEtcdServices, EtcdContext } from '../etcd-api/index.js';
 import type { HistoryEvent } from '../gen/raftctl/v1/history.js';
 import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, StateMachine } from '../node/ports.js';
@@ -42,7 +44,7 @@ export interface Daemon {
   readonly address: string;
   /** HOST:PORT of its metrics, if enabled. */
   readonly metricsAddress: string | undefined;
-  /** Proposals and reads for code in this process, whichever node leads. Created at the first use. */
+  /** Proposals and reads for code in this process, whichever node leads. */
   readonly relay: Relay;
   /** Hands over the leadership, ends open calls, flushes and closes. Idempotent. */
   stop(): Promise<void>;
@@ -138,6 +140,7 @@ class RunningDaemon implements Daemon {
     this.#transport.addTo(dispatcher);
     const diagnostics = () => ({ settings: describeSettings(this.options), logLines: logger.lines() });
     this.#control = addControlServices(dispatcher, node, trail, diagnostics, credentials.tls?.identity.clusterId);
+    this.#serveEtcdApi(node);
     if (metrics !== undefined && this.#prometheus !== undefined) {
       const page = this.#prometheus.page(() => node.status(), logger);
       const reasons = () => (this.#stopping === undefined ? whyNotReady(node.status()) : ['it is stopping']);
@@ -178,6 +181,17 @@ class RunningDaemon implements Daemon {
         new ForwardStream(address, peerTls(this.credentials.tls, id), this.store.identity.instance, onLost),
     );
     return this.#relay;
+  }
+
+  #serveEtcdApi(node: RaftNode): void {
+    const context = new EtcdContext({
+      node,
+      store: new KvStore(node, this.relay),
+      config: this.options.config,
+      logger: this.logger,
+      clusterId: () => this.store.identity.clusterId,
+    });
+    addEtcdServices(this.#server.dispatcher, context);
   }
 
   #listen(): Promise<number> {

@@ -71,6 +71,11 @@ export class RaftNode implements NodeApi {
     return member && { id, address: member.address, term };
   }
 
+  /** The current Raft term. */
+  term(): number {
+    return this.context.core.raft.term;
+  }
+
   // The rest routes each call to the part that serves it. `NodeApi` documents the calls.
 
   status: NodeApi['status'] = () => this.parts.status();

@@ -123,6 +123,19 @@ export const areas: readonly Area[] = [
     forbiddenGlobals: ['console'],
   },
   {
+    path: 'src/etcd-api',
+    areas: {
+      'src/base': any,
+      'src/gen': any,
+      'src/node': any,
+      'src/wire': any,
+      'src/state-machine': any,
+      'src/control': any,
+    },
+    packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
+    forbiddenGlobals: ['console'],
+  },
+  {
     path: 'src/daemon',
     areas: {
       'src/base': any,
@@ -136,6 +149,7 @@ export const areas: readonly Area[] = [
       'src/state-machine': any,
       'src/credentials': any,
       'src/control': any,
+      'src/etcd-api': any,
     },
     packages: ['@grpc/grpc-js', 'pino', 'prom-client', 'yaml', 'node:*'],
     forbiddenGlobals: ['console'],
@@ -264,7 +278,7 @@ function everything(): Record<string, ImportForm> {
     'daemon',
     'embed',
   ];
-  const inside = [...names, 'client', 'etcd', 'load', 'cli'].map((name) => `src/${name}`);
+  const inside = [...names, 'client', 'etcd', 'etcd-api', 'load', 'cli'].map((name) => `src/${name}`);
   return Object.fromEntries(
     [
       ...inside,

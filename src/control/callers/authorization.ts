@@ -42,7 +42,7 @@ const actions: readonly (readonly [path: RegExp, action: string])[] = [
   [/GetDiagnostics$/, 'read settings and logs'],
   [/NodeService/, 'drain or undrain nodes'],
   [/SnapshotService/, 'take or save snapshots'],
-  [/KvService/, 'write keys'],
+  [/KvService|\.KV\//, 'write keys'],
   [/ProposalService|RegisterService/, 'write data'],
 ];
 

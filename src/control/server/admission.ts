@@ -249,7 +249,7 @@ export function rankOf(path: string, caller: Caller, callers: Callers): Rank {
 
 /** Only these methods are shed under load. Operators need the others to see what is going on. */
 function isDataMethod(path: string): boolean {
-  return /^\/raftctl\.v1\.(?:Kv|Register|Proposal)Service\//.test(path);
+  return /^\/(?:raftctl\.v1\.(?:Kv|Register|Proposal)Service|etcdserverpb\.(?:KV|Watch|Lease))\//.test(path);
 }
 
 function isTooLarge(metadata: Metadata): boolean {

@@ -4,7 +4,7 @@ import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { ReadPermits } from '../../node/api.js';
 import type { Caller } from '../callers/callers.js';
-import { type Status, toStatus } from '../error-status.js';
+import type { Status } from '../error-status.js';
 
 /**
  * Decides which share of the node a call gets.
@@ -30,6 +30,9 @@ export type CallStream = ServerDuplexStream<Buffer, unknown>;
 /** Counts the calls of one method. The result is `CANCELLED` if the caller has gone, as at the end of most watches. */
 export type CallObserver = (result: 'OK' | 'CANCELLED' | ErrorCode, elapsedMs: number) => void;
 
+/** Converts the errors of a service to the form that its clients know. */
+export type StatusOf = (error: RaftctlError, caller: Caller) => Status;
+
 /** The timer of grpc-js may fire this much before the deadline. */
 const timerSlackMs = 2;
 
@@ -40,6 +43,8 @@ export class Call<Response = never> {
   readonly #startedMs = this.phaseSinceMs;
   /** The caller's deadline by `performance.now()`; infinite if there is none. */
   readonly deadlineMs: number;
+  /** The time from the start of the handler until the call is aborted; undefined if there is no limit. */
+  timeoutMs: number | undefined;
   /** Called once, just before the status is sent. */
   onFinish: ((result: 'ok' | ErrorCode) => void) | undefined;
   /** How long `send` waits for a caller that does not read. */
@@ -58,6 +63,7 @@ export class Call<Response = never> {
     readonly rank: Rank,
     readonly permits: ReadPermits,
     private readonly observe: CallObserver | undefined,
+    private readonly statusOf: StatusOf,
   ) {
     this.deadlineMs = this.phaseSinceMs + Number(stream.getDeadline()) - Date.now();
   }
@@ -90,7 +96,8 @@ export class Call<Response = never> {
 
   /** Aborts the call unless it finishes in time. */
   abortAfter(timeoutMs: number, reason: () => RaftctlError): void {
-    this.#timer = setTimeout(() => this.abort(reason()), Math.max(0, Math.floor(timeoutMs)));
+    this.timeoutMs = Math.max(1, Math.floor(timeoutMs));
+    this.#timer = setTimeout(() => this.abort(reason()), this.timeoutMs);
   }
 
   /** Sends one response of a stream. Resolves when it has left, and rejects if the call fails first. */
@@ -109,7 +116,7 @@ export class Call<Response = never> {
 
   fail(error: RaftctlError): void {
     for (const reject of this.#writes ?? []) reject(error);
-    this.refuse(toStatus(error), error.code);
+    this.refuse(this.statusOf(error, this.caller), error.code);
   }
 
   refuse(status: Status, code: ErrorCode = 'E_USAGE'): void {

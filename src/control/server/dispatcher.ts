@@ -15,7 +15,7 @@ import type { Callers } from '../callers/callers.js';
 import { callerError, overloaded, stopping, toStatus } from '../error-status.js';
 import { decodeRequest } from '../request-checks.js';
 import { type Admission, rankOf } from './admission.js';
-import { Call, type CallObserver, type CallStream } from './call.js';
+import { Call, type CallObserver, type CallStream, type StatusOf } from './call.js';
 import type { Effect, Handler, Handlers } from './handler.js';
 import { ReadTurns } from './read-turns.js';
 
@@ -34,6 +34,9 @@ export const defaultCallLimits = {
 const adminStreams = 64;
 
 const notOneMessage = { code: status.UNIMPLEMENTED, details: 'the call must carry one whole request message' };
+
+const ownStatus: StatusOf = (error, { role }) =>
+  toStatus(error, error.code === 'E_PERMISSION' && role === undefined ? status.UNAUTHENTICATED : undefined);
 
 interface DispatcherOptions {
   readonly logger: Logger;
@@ -70,10 +73,10 @@ export class Dispatcher {
   }
 
   /** Registers a service whose handlers are made with handler.ts. */
-  add<Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>): void {
+  add<Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>, statusOf = ownStatus): void {
     for (const [name, method] of Object.entries(service)) {
       const handler = handlers[name] as AnyHandler;
-      this.#register({ ...method, requestDeserialize: (bytes) => bytes }, (call) => {
+      this.#register({ ...method, requestDeserialize: (bytes) => bytes }, statusOf, (call) => {
         if (method.requestStream) void this.#run(call, method, handler);
         else this.#receive(call, (message) => this.#run(call, method, handler, message));
       });
@@ -85,7 +88,7 @@ export class Dispatcher {
     for (const [name, method] of Object.entries(service)) {
       assert(method.requestStream, 'a plain handler reads its own requests');
       const handle = implementation[name] as (stream: CallStream, respond: Respond) => void;
-      this.#register(method, (call, respond) => {
+      this.#register(method, ownStatus, (call, respond) => {
         handle(call.stream, respond);
         this.options.admission.meterStream(call);
       });
@@ -105,7 +108,7 @@ export class Dispatcher {
     }
   }
 
-  #register(method: Method, serve: (call: Call, respond: Respond) => void): void {
+  #register(method: Method, statusOf: StatusOf, serve: (call: Call, respond: Respond) => void): void {
     const { callers, admission } = this.options;
     const observe = this.options.observerOf?.(method);
     const wrapper = (stream: CallStream, respond?: Respond) => {
@@ -115,7 +118,7 @@ export class Dispatcher {
         ask: () => this.#readTurns.ask(call),
         found: (bytes: number) => this.#readTurns.found(call, bytes),
       };
-      const call: Call = new Call(stream, respond, caller, rank, permits, observe);
+      const call: Call = new Call(stream, respond, caller, rank, permits, observe, statusOf);
       if (!admission.admit(call)) return;
       if (denial === undefined) serve(call, respond);
       else this.#deny(call, denial);
@@ -124,12 +127,11 @@ export class Dispatcher {
   }
 
   #deny(call: Call, { error, delayMs }: Denial): void {
-    const { name: who, from, role } = call.caller;
+    const { name: who, from } = call.caller;
     const method = call.stream.getPath();
     this.#quietLog.warn(`${who} ${method}`, 'call denied', { method, who, from, reason: error.message });
-    const refusal = toStatus(error, role === undefined ? status.UNAUTHENTICATED : status.PERMISSION_DENIED);
-    if (delayMs) setTimeout(() => call.refuse(refusal, error.code), delayMs).unref();
-    else call.refuse(refusal, error.code);
+    if (delayMs) setTimeout(() => call.fail(error), delayMs).unref();
+    else call.fail(error);
   }
 
   /** Reads the only message of a call. */

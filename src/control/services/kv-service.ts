@@ -32,7 +32,8 @@ export const kvDefinition: KvServiceService = {
   put: { ...KvServiceService.put, ...pooledCodecs(PutRequest, PutResponse) },
 };
 
-function pooledCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
+/** The server's half of a method definition, with the codecs of src/wire. */
+export function pooledCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
   return {
     requestDeserialize: (bytes: Buffer) => decode(request, bytes),
     responseSerialize: (message: Out) => Buffer.from(encode(response, message)),

@@ -1,0 +1,45 @@
+import type { Logger } from '../base/logger.js';
+import type { ResponseHeader } from '../gen/etcdserverpb/etcd.js';
+import type { NodeConfig } from '../node/options.js';
+import type { RaftNode } from '../node/raft-node.js';
+import type { KvStore } from '../control/kv-store.js';
+import { readRevisions } from '../state-machine/index.js';
+
+interface Parts {
+  readonly node: RaftNode;
+  readonly store: KvStore;
+  readonly config: NodeConfig;
+  readonly logger: Logger;
+  /** raftctl's id of the cluster, in hexadecimal. Empty until the node is a member. */
+  readonly clusterId: () => string;
+}
+
+/** The parts of a node that all of etcd's services use. */
+export class EtcdContext {
+  readonly node: RaftNode;
+  readonly store: KvStore;
+  readonly config: NodeConfig;
+  readonly logger: Logger;
+  readonly #memberId: string;
+  #clusterId = '0';
+
+  constructor(private readonly parts: Parts) {
+    this.node = parts.node;
+    this.store = parts.store;
+    this.config = parts.config;
+    this.logger = parts.logger;
+    this.#memberId = String(parts.node.id);
+  }
+
+  /** The header of a response. Its cluster id is the first 64 bits of raftctl's, and its member id is the node's. */
+  header(revision = readRevisions(this.node.machineView()).revision): ResponseHeader {
+    if (this.#clusterId === '0') this.#clusterId = String(BigInt(`0x0${this.parts.clusterId().slice(0, 16)}`));
+    return { clusterId: this.#clusterId, memberId: this.#memberId, revision, raftTerm: this.node.term() };
+  }
+
+  /** Completes the header of a response of the store, which has only the revision. */
+  withHeader<Response extends { header?: ResponseHeader | undefined }>(response: Response): Response {
+    response.header = this.header(response.header?.revision);
+    return response;
+  }
+}

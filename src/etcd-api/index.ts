@@ -1,0 +1,14 @@
+/**
+ * Serves the `kv` state machine with etcd's v3 API, on every node.
+ *
+ *     etcd client ─► Dispatcher ─► handler ─► KvStore ─► Relay ─► leader
+ *
+ * The dispatcher of src/control applies roles, admission, deadlines and metrics, as for raftctl's own services. The
+ * rules of the store are in src/state-machine. This folder adds etcd's headers, its errors and its metadata.
+ *
+ * etcd's clients do not look for the leader, and do not repeat writes. So the node does both for them.
+ *
+ * Read next: services.ts, then kv-service.ts. `npm run twins` compares the answers with those of a real etcd.
+ */
+export { EtcdContext } from './context.js';
+export { addEtcdServices } from './services.js';

@@ -1,0 +1,82 @@
+import type { ServiceDefinition } from '@grpc/grpc-js';
+import { RaftctlError } from '../base/errors.js';
+import type { Call } from '../control/server/call.js';
+import type { Dispatcher } from '../control/server/dispatcher.js';
+import type { Effect, Handler, Handlers } from '../control/server/handler.js';
+import type { EtcdContext } from './context.js';
+import { etcdError, toEtcdStatus } from './errors.js';
+import { kvDefinition, kvService } from './kv-service.js';
+
+/** Election timeouts without a leader, after which calls that require one fail. etcd ends its streams then too. */
+const leaderlessElections = 3;
+
+type AnyHandler = Handler<unknown, never>;
+
+/** Registers etcd's services. With another state machine than `kv`, they answer UNIMPLEMENTED. */
+export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): void {
+  const { stateMachine } = context.node;
+  const requirement = new LeaderRequirement(context);
+  const guarded = (handler: AnyHandler): AnyHandler => ({
+    ...handler,
+    run(request, call) {
+      if (stateMachine !== 'kv') {
+        const message = `etcd's API needs the state machine kv, and this cluster runs ${stateMachine}`;
+        throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
+      }
+      requirement.check(call, handler.effect);
+      return handler.run(request, call);
+    },
+  });
+  const add = <Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>) => {
+    const entries = Object.entries(handlers).map(([name, handler]) => [name, guarded(handler)]);
+    dispatcher.add(service, Object.fromEntries(entries), toEtcdStatus);
+  };
+
+  add(kvDefinition, kvService(context));
+}
+
+/**
+ * Ends the calls with the metadata `hasleader: true` if this node is cut off, so that their clients try another node.
+ * An ordinary election is only a pause for them too.
+ */
+class LeaderRequirement {
+  readonly #calls = new Set<Call>();
+  readonly #error = etcdError('E_NO_LEADER', 'no leader');
+  #isCutOff = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly context: EtcdContext) {
+    context.node.onStatusChange(() => this.#followLeader());
+    this.#followLeader();
+  }
+
+  /** @throws RaftctlError E_NO_LEADER */
+  check(call: Call, effect: Effect): void {
+    if (call.stream.metadata.get('hasleader')[0] !== 'true') return;
+    if (this.#isCutOff) throw this.#error;
+    // A client may repeat a write after this error, so a write that has begun must not get it.
+    if (effect === 'changes' && call.hasOneResponse) return;
+    this.#calls.add(call);
+    call.stream.on('cancelled', () => this.#calls.delete(call));
+  }
+
+  #followLeader(): void {
+    const { node, config } = this.context;
+    if (node.leader() === undefined) {
+      const patienceMs = leaderlessElections * config.electionTicks * config.tickMs;
+      this.#timer ??= setTimeout(() => this.#cutOff(), patienceMs).unref();
+      return;
+    }
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#isCutOff = false;
+  }
+
+  #cutOff(): void {
+    this.#isCutOff = true;
+    for (const call of this.#calls) {
+      call.fail(this.#error);
+      call.abort(this.#error);
+    }
+  }
+}
