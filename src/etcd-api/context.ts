@@ -1,8 +1,8 @@
 import type { Logger } from '../base/logger.js';
+import type { KvStore } from '../control/kv-store.js';
 import type { ResponseHeader } from '../gen/etcdserverpb/etcd.js';
 import type { NodeConfig } from '../node/options.js';
 import type { RaftNode } from '../node/raft-node.js';
-import type { KvStore } from '../control/kv-store.js';
 import { readRevisions } from '../state-machine/index.js';
 
 interface Parts {

@@ -1,7 +1,17 @@
 import { isAllowed, permissionOf } from '../base/permissions.js';
 import { type Handlers, unary } from '../control/server/handler.js';
 import { pooledCodecs } from '../control/services/kv-service.js';
-import { DeleteRangeRequest, DeleteRangeResponse, KVService, PutRequest, PutResponse, RangeRequest, RangeResponse, TxnRequest, TxnResponse } from '../gen/etcdserverpb/etcd.js';
+import {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  KVService,
+  PutRequest,
+  PutResponse,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from '../gen/etcdserverpb/etcd.js';
 import { hasOperation } from '../state-machine/index.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
