@@ -289,28 +289,6 @@ describe('a plan is refused', () => {
     expect(risked).toThrow('the check feature-compat cannot be accepted as a risk');
   });
 
-  it('if a node runs another state machine', () => {
-    const runs = (stateMachine: string) => ({
-      abilities: {
-        dataFormat: DATA_FORMAT,
-        features: [...healthy(three).features],
-        certificateNames: [],
-        stateMachine,
-      },
-    });
-    const adding = (name: string) =>
-      codeOf(
-        {
-          said: new Map([
-            [1, runs('kv')],
-            [4, runs(name)],
-          ]),
-        },
-        { learners: [4], peers: [4] },
-      );
-    expect([adding('kv'), adding('jobs')]).toEqual([undefined, 'E_REFUSED']);
-  });
-
   it('with the error code of the failed check', () => {
     expect(codeOf({ leader: 0 }, { voters: [1, 3] })).toBe('E_NO_LEADER');
     expect(codeOf({}, { voters: [1, 3], ifConfigIndex: 5 })).toBe('E_CONFLICT');

@@ -19,6 +19,9 @@ const release = (version: string, dataFormat: number | undefined): SaidFacts => 
   version,
   abilities: { dataFormat, features: [], certificateNames: [] },
 });
+const running = (stateMachine: string): SaidFacts => ({
+  abilities: { dataFormat: DATA_FORMAT, features: [], certificateNames: [], stateMachine },
+});
 const zones = (byId: Record<number, string>): Partial<PlanningFacts> => ({
   members: Object.entries(byId).map(([id, zone]) => ({ ...member(Number(id)), zone })),
 });
@@ -93,6 +96,18 @@ export const nodeCheckRows: CheckRow[] = [
     says(4, release('0.3.0', undefined)),
     { learners: [4], peers: [4] },
     `fail: n4 (0.3.0) has data format 3 or older, but the leader (0.3.1) has data format ${DATA_FORMAT}: ${sameReleaseHint}`,
+  ],
+  [
+    'version-compat',
+    three,
+    {
+      said: new Map([
+        [1, running('kv')],
+        [4, running('jobs')],
+      ]),
+    },
+    { learners: [4], peers: [4] },
+    'fail: n4 runs the state machine jobs, but the cluster runs kv',
   ],
   // The version of an existing member is not checked.
   [
