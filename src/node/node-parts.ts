@@ -152,6 +152,7 @@ export class NodeParts {
       beforeReady: () => this.reading.beginRound(),
       onTick: () => this.onTick(),
       isDiskFull: () => this.context.space.isFull,
+      isQuorumDistant: () => this.context.quorum.isDistant,
       apply: (entries) => {
         const mark = this.applier.apply(entries);
         for (const listener of this.appliedListeners) listener('entries');

@@ -17,9 +17,10 @@ const roundTrips = 4;
  */
 export class FlowWindow {
   private bytes = 0;
-  private rttMs: number | undefined;
+  private rttMs = Number.POSITIVE_INFINITY;
   private isPinging = false;
-  private sample: { readonly atMs: number; readonly bytesRead: number } | undefined;
+  private checkedAtMs = Number.NEGATIVE_INFINITY;
+  private bytesReadAtPing = 0;
 
   /** @param session must be connected */
   constructor(
@@ -27,33 +28,34 @@ export class FlowWindow {
     private readonly limits: WindowLimits,
   ) {
     // The ping goes first, so that its answer does not wait for a window of data.
-    this.measureRoundTrip();
+    this.measure();
     this.resize(limits.bytesMin);
   }
 
-  /** Measures the rate, at most once per round trip, and widens the window if the rate needs it. */
+  /** Starts a measurement if the connection is busy. */
   adjust(nowMs: number): void {
-    const { session, sample, rttMs, limits } = this;
-    if (rttMs === undefined || this.bytes === limits.bytesMax || session.closed || session.destroyed) return;
-    if (sample !== undefined && nowMs - sample.atMs < Math.max(rttMs, windowSampleMs)) return;
-    const { bytesRead } = session.socket;
-    this.sample = { atMs: nowMs, bytesRead };
-    if (sample === undefined) return;
-    const bytesPerMs = (bytesRead - sample.bytesRead) / (nowMs - sample.atMs);
-    const neededBytes = Math.ceil(bytesPerMs * rttMs * roundTrips);
-    // Node closes a session that has too many unacknowledged settings.
-    if (neededBytes <= this.bytes || session.pendingSettingsAck) return;
-    // A busy process may have delayed the earlier pings.
-    this.measureRoundTrip();
-    this.resize(Math.min(neededBytes, this.bytes * roundTrips, limits.bytesMax));
+    const { session, bytes } = this;
+    if (this.isPinging || nowMs - this.checkedAtMs < windowSampleMs / 2) return;
+    this.checkedAtMs = nowMs;
+    if (bytes === this.limits.bytesMax || session.closed || session.destroyed) return;
+    if (session.socket.bytesRead - this.bytesReadAtPing > bytes / 8) this.measure();
   }
 
-  private measureRoundTrip(): void {
-    if (this.isPinging) return;
+  /** Counts the bytes that arrive between a ping and its answer. */
+  private measure(): void {
+    const { session } = this;
     this.isPinging = true;
-    this.session.ping((error, durationMs) => {
+    this.bytesReadAtPing = session.socket.bytesRead;
+    session.ping((error, durationMs) => {
       this.isPinging = false;
-      if (error === null) this.rttMs = Math.min(this.rttMs ?? durationMs, durationMs);
+      if (error !== null || session.closed || session.destroyed) return;
+      this.rttMs = Math.min(this.rttMs, durationMs);
+      // A late answer has waited in a queue or for a lost packet. Then the line is the limit, not the window.
+      if (durationMs > 2 * this.rttMs) return;
+      const bytesPerMs = (session.socket.bytesRead - this.bytesReadAtPing) / durationMs;
+      const neededBytes = Math.min(Math.ceil(bytesPerMs * this.rttMs * roundTrips), this.limits.bytesMax);
+      // Node closes a session that has too many unacknowledged settings.
+      if (neededBytes > this.bytes && !session.pendingSettingsAck) this.resize(neededBytes);
     });
   }
 

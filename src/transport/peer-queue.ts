@@ -13,8 +13,8 @@ export type Lane = 'control' | 'bulk';
  */
 export class PeerQueue {
   private readonly lanes = { control: emptyLane(), bulk: emptyLane() };
-  /** The position of the last append with entries, until the peer responds to any append. */
-  private unanswered: Position | undefined;
+  /** The last append with entries, until the peer responds to any append. */
+  private unanswered: (Position & { readonly lastIndex: number; readonly lastTerm: number }) | undefined;
 
   constructor(
     private readonly limits: Pick<TransportConfig, 'queueMessagesMax' | 'queueBytesMax' | 'messageBytesMax'>,
@@ -30,8 +30,7 @@ export class PeerQueue {
 
   push(given: Message): 'queued' | 'full' | 'too-large' {
     const isAppend = given.msgType === MessageType.APPEND;
-    // A repeated probe needs no entries to get a response. If the first was lost, the core then sends them again.
-    const message = isAppend && isAt(given, this.unanswered) ? { ...given, entries: [] } : given;
+    const message = isAppend ? this.withoutRepetition(given) : given;
     const bytes = messageBytes(message);
     if (bytes > this.limits.messageBytesMax) return 'too-large';
     // A transferee must learn the commit index before it campaigns. It has all entries, so the lane is short.
@@ -45,7 +44,10 @@ export class PeerQueue {
     if (lane.bytes + bytes > this.limits.queueBytesMax) return 'full';
     lane.items.push({ message, bytes });
     lane.bytes += bytes;
-    if (isAppend && message.entries.length > 0) this.unanswered = { term: message.term, index: message.index };
+    const entry = isAppend ? message.entries.at(-1) : undefined;
+    if (entry !== undefined) {
+      this.unanswered = { term: message.term, index: message.index, lastIndex: entry.index, lastTerm: entry.term };
+    }
     return 'queued';
   }
 
@@ -78,12 +80,22 @@ export class PeerQueue {
     this.lanes.bulk = emptyLane();
     this.unanswered = undefined;
   }
+
+  /**
+   * Turns a repeated probe into the empty append that would follow the first. A peer that has dropped the first, as
+   * with a full disk, rejects it. The core then keeps probing, and the next probe has its entries again.
+   */
+  private withoutRepetition(append: Message): Message {
+    const first = this.unanswered;
+    if (first === undefined || !isAt(append, first)) return append;
+    return { ...append, index: first.lastIndex, logTerm: first.lastTerm, entries: [] };
+  }
 }
 
 /** The leader's term, and the index before the entries of an append. */
 type Position = Pick<Message, 'term' | 'index'>;
 
-const isAt = ({ term, index }: Message, other: Position | undefined) => index === other?.index && term === other.term;
+const isAt = ({ term, index }: Message, other: Position) => index === other.index && term === other.term;
 const isEmptyAppend = ({ msgType, entries }: Message) => msgType === MessageType.APPEND && entries.length === 0;
 
 function emptyLane(): { readonly items: { message: Message; bytes: number }[]; bytes: number } {

@@ -37,6 +37,7 @@ class Follower {
         onLost: nothing,
         afterTurn: nothing,
       },
+      isQuorumDistant: () => false,
       isDiskFull: () => false,
       toEntries: () => [],
       apply,

@@ -149,3 +149,16 @@ it('a leader with a longer timeout keeps its followers, and holds no lease beyon
   await put(cluster.at(await cluster.until(() => [2, 3].find((id) => node(id).isLeader()))), 'key', '2');
   await expect(get(slow, 'key', Consistency.LEASE)).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
 });
+
+describe('a burst of writes', () => {
+  /** The number of entries that 16 writes at once take. */
+  async function entriesOfBurst(zones: string): Promise<number> {
+    await inZones(zones);
+    await leaderAfter(1);
+    const results = await Promise.all(Array.from({ length: 16 }, (_, at) => put(cluster.at(1), `k${at}`)));
+    return new Set(results.map(({ index }) => index)).size;
+  }
+
+  it('is one entry if a quorum is near', async () => expect(await entriesOfBurst('abc')).toBe(1));
+  it('is split if the quorum is distant', async () => expect(await entriesOfBurst('cab')).toBeGreaterThan(4));
+});

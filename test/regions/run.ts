@@ -33,8 +33,7 @@ await runCommand(async () => {
     throw new UsageError('there is no etcd on the path: install it, or add --only raftctl');
   }
   if (!existsSync('/run/netns/router-b')) {
-    const again = spawnSync(networkScript, ['run', networkScript, 'in', 'b', ...process.argv], { stdio: 'inherit' });
-    process.exitCode = again.status ?? 1;
+    process.exitCode = restartInNetwork();
     return;
   }
   for (const [name, scenario] of chosen) {
@@ -46,9 +45,20 @@ await runCommand(async () => {
   }
 });
 
+/** Runs this script again, in region b. Returns its exit code. */
+function restartInNetwork(): number {
+  const env = { ...process.env, TMPDIR: mkdtempSync(join(tmpdir(), 'raftctl-regions-')) };
+  // Ctrl-C also reaches the child. This process stays to remove the data.
+  process.on('SIGINT', () => {});
+  const args = ['run', networkScript, 'in', 'b', ...process.argv];
+  const { status } = spawnSync(networkScript, args, { stdio: 'inherit', env });
+  if (status !== 1) rmSync(env.TMPDIR, { recursive: true, maxRetries: 3 });
+  return status ?? 1;
+}
+
 /** The figures of all runs on one new cluster, by title. After a failure, its folder is kept. */
 async function measure(scenario: Scenario, system: System, runs: number): Promise<Map<string, number[]>> {
-  const cluster = new RegionCluster(system, mkdtempSync(join(tmpdir(), 'raftctl-regions-')));
+  const cluster = new RegionCluster(system, mkdtempSync(join(tmpdir(), `${system}-`)));
   const figures = new Map<string, number[]>();
   try {
     await cluster.start();

@@ -3,20 +3,19 @@ import { closedLoop } from '../../src/load/index.js';
 import { network, type RegionCluster, type Scenario } from './cluster.js';
 
 const writers = 64;
+const leader = 3;
 
 export const writeScenarios: Record<string, Scenario> = {
-  replication: {
-    summary: '64 writers beside the leader; the quorum is 240 ms away',
-    prepare: needDistantVoter,
-    measure: (cluster) => measureWrites(cluster, 3, [100, 16_000, 64_000], 5000),
-  },
+  'writes-100b': replication(100),
+  'writes-16kb': replication(16_000),
+  'writes-64kb': replication(64_000),
   'slow-line': {
     summary: 'the same on a line of 10 Mbit/s',
     async prepare(cluster) {
       await needDistantVoter(cluster);
       network('limit', 'b', 'c', '10mbit');
     },
-    measure: (cluster) => measureWrites(cluster, 3, [64_000], 15_000),
+    measure: (cluster) => measureWrites(cluster, 64_000, 15_000),
   },
   'distant-writer': {
     summary: 'one writer of large values, 240 ms from the leader',
@@ -31,23 +30,30 @@ export const writeScenarios: Record<string, Scenario> = {
   },
 };
 
+function replication(valueBytes: number): Scenario {
+  return {
+    summary: `${writers} writers of ${valueBytes} bytes; the quorum is 240 ms away`,
+    prepare: needDistantVoter,
+    measure: (cluster) => measureWrites(cluster, valueBytes, 5000),
+  };
+}
+
 /** Without region a, the leader in b needs the voter in c for every write. */
 async function needDistantVoter(cluster: RegionCluster): Promise<void> {
-  await cluster.moveLeader(3);
+  await cluster.moveLeader(leader);
   await cluster.kill(1, 2);
 }
 
-async function measureWrites(cluster: RegionCluster, leader: number, sizes: readonly number[], measureMs: number) {
+async function measureWrites(cluster: RegionCluster, valueBytes: number, measureMs: number) {
   await cluster.moveLeader(leader);
   const before = await cluster.status(leader);
-  const rates: Record<string, number> = {};
-  let failed = 0;
-  for (const bytes of sizes) {
-    const value = valueText(bytes);
-    const write = (writer: number) => cluster.call(leader, 'write', keyOf(writer), value);
-    const report = await closedLoop(write, { inFlight: writers, warmUpMs: 3000, measureMs });
-    rates[`writes/s of ${bytes.toLocaleString('en-US')} bytes`] = report.perSecond;
-    for (const count of Object.values(report.errors)) failed += count;
-  }
-  return { ...rates, 'failed writes': failed, elections: (await cluster.status(leader)).term - before.term };
+  const value = valueText(valueBytes);
+  const write = (writer: number) => cluster.call(leader, 'write', keyOf(writer), value);
+  const { perSecond, errors } = await closedLoop(write, { inFlight: writers, warmUpMs: 3000, measureMs });
+  const failed = Object.values(errors).reduce((sum, count) => sum + count, 0);
+  return {
+    'writes/s': perSecond,
+    'failed writes': failed,
+    elections: (await cluster.status(leader)).term - before.term,
+  };
 }

@@ -121,6 +121,13 @@ describe('the queue of a peer', () => {
     expect(probe(2)).toBe(1);
   });
 
+  it('lets a repeated probe ask for the last entry of the first', () => {
+    const queue = new PeerQueue(limits);
+    queue.push(append(1, 2, 7, 10, 3));
+    queue.push(append(1, 2, 7, 10, 5));
+    expect(queue.takeBatch('bulk', 10_000)[1]).toMatchObject({ index: 10, logTerm: 1, entries: [] });
+  });
+
   it('keeps only the newest of many empty appends', () => {
     const queue = new PeerQueue(limits);
     const empty = (commit: number) => ({ ...append(1, 2, 100, 0, 0), commit });

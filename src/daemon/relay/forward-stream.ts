@@ -10,12 +10,13 @@ import { channelTo, type PeerTls } from '../../transport/index.js';
 /** Payload bytes in one message. A larger proposal gets its own. */
 const messageBytesMax = 256 * 1024;
 
-/** Each stream has its own connection, without the backoff of an earlier one. A dead connection ends within 3 s. */
+/** Each stream has its own connection, without the backoff of an earlier one. A dead connection ends within 5 s. */
 const channelOptions = {
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_retries': 0,
   'grpc.keepalive_time_ms': 1000,
-  'grpc.keepalive_timeout_ms': 2000,
+  // On a full line, a ping waits for several round trips of proposals.
+  'grpc.keepalive_timeout_ms': 4000,
   // The bytes of results per round trip. The default of 64 KiB would slow down a node far from its leader.
   'grpc-node.flow_control_window': 1024 * 1024,
 };

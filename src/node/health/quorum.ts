@@ -11,9 +11,14 @@ interface QuorumContext {
   readonly members: readonly Member[];
 }
 
+/** From this round trip on, a write spends most of its time on the network. */
+const distantRttMs = 50;
+const isNear = ({ baseRttMs = 0 }: LinkStatus) => baseRttMs < distantRttMs;
+
 /** The quorum as seen over this node's links. Every call asks, so the answers are cached until `invalidate`. */
 export class QuorumWatch {
   #isReachable: boolean | undefined;
+  #isDistant: boolean | undefined;
   #fullDisks: readonly number[] | undefined;
   #supported: Partial<Record<Feature, boolean>> = {};
 
@@ -22,6 +27,7 @@ export class QuorumWatch {
   /** Called on each tick, and when a link or the members change. */
   invalidate(): void {
     this.#isReachable = undefined;
+    this.#isDistant = undefined;
     this.#fullDisks = undefined;
     this.#supported = {};
   }
@@ -30,6 +36,12 @@ export class QuorumWatch {
   get isReachable(): boolean {
     this.#isReachable ??= this.#shortfall(this.#links) === undefined;
     return this.#isReachable;
+  }
+
+  /** Whether this node reaches a quorum only over a long round trip. */
+  get isDistant(): boolean {
+    this.#isDistant ??= this.isReachable && this.#shortfall(this.#links.filter(isNear)) !== undefined;
+    return this.#isDistant;
   }
 
   /** The peers with full disks, if there is no quorum without them. Otherwise empty. */

@@ -24,6 +24,7 @@ export interface DriverHooks {
   onTick(): void;
   /** While true, appends from the leader are dropped as if the network had lost them. */
   isDiskFull(): boolean;
+  isQuorumDistant(): boolean;
   /** Applies committed entries. The driver stores the returned mark with their writes. */
   apply(entries: readonly Entry[]): AppliedMark;
   onSnapshotInstalled(): void;
@@ -161,9 +162,18 @@ export class Driver {
     return this.writesInFlight >= this.options.config.writesInFlightMax;
   }
 
-  /** Feeds the inbox to the core and returns the number of ticks. Proposals accumulate while the disk is busy. */
+  /**
+   * The share of the waiting proposals to take in this turn. They accumulate while the disk is busy. For a distant
+   * quorum a burst is split, so that the line, the disks and the callers work on its parts at the same time.
+   */
+  private proposalShare(): number {
+    if (this.diskIsBusy || !this.inbox.hasProposals) return 0;
+    return this.options.hooks.isQuorumDistant() ? 1 / 4 : 1;
+  }
+
+  /** Feeds the inbox to the core and returns the number of ticks. */
   private drainInbox(): number {
-    const batch = this.inbox.drain(!this.diskIsBusy);
+    const batch = this.inbox.drain(this.proposalShare());
     for (const message of batch.messages) this.step(message);
     for (let i = 0; i < batch.ticks; i++) {
       this.core.tick();

@@ -61,18 +61,18 @@ export class Inbox {
     return this.proposals.length > 0;
   }
 
-  drain(withProposals: boolean): { messages: readonly Message[]; ticks: number; proposals: readonly QueuedProposal[] } {
-    const batch = { messages: this.messages, ticks: this.ticks, proposals: withProposals ? this.takeProposals() : [] };
+  /** Takes all messages and ticks. @param share of the proposals, from 0 to 1 */
+  drain(share: number): { messages: readonly Message[]; ticks: number; proposals: readonly QueuedProposal[] } {
+    const batch = { messages: this.messages, ticks: this.ticks, proposals: this.takeProposals(share) };
     this.messages = [];
     this.messageBytes = 0;
     this.ticks = 0;
     return batch;
   }
 
-  takeProposals(): readonly QueuedProposal[] {
-    const { proposals } = this;
-    this.proposals = [];
-    this.proposalBytes = 0;
+  takeProposals(share = 1): readonly QueuedProposal[] {
+    const proposals = this.proposals.splice(0, Math.ceil(this.proposals.length * share));
+    for (const { payload } of proposals) this.proposalBytes -= payload.length;
     return proposals;
   }
 }
