@@ -62,6 +62,21 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   'raftctl.v1.RegisterService': { Read: 'viewer', Write: 'operator', CompareAndWrite: 'operator' },
   'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known' },
   'raftctl.v1.TransportService': { Connect: 'node', SendSnapshot: 'node' },
+  'etcdserverpb.Cluster': {
+    MemberList: 'viewer',
+    MemberAdd: 'admin',
+    MemberRemove: 'admin',
+    MemberUpdate: 'admin',
+    MemberPromote: 'admin',
+  },
+  'etcdserverpb.Maintenance': {
+    Status: 'viewer',
+    Alarm: 'viewer',
+    Defragment: 'operator',
+    HashKV: 'operator',
+    Snapshot: 'operator',
+    MoveLeader: 'operator',
+  },
   // A transaction that can write needs the role of Put. Its handler checks that.
   'etcdserverpb.KV': { Range: 'viewer', Put: 'operator', DeleteRange: 'operator', Txn: 'viewer', Compact: 'operator' },
   // Reveals only whether the node serves. Load balancers call it without credentials.

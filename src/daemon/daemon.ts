@@ -140,7 +140,7 @@ class RunningDaemon implements Daemon {
     this.#transport.addTo(dispatcher);
     const diagnostics = () => ({ settings: describeSettings(this.options), logLines: logger.lines() });
     this.#control = addControlServices(dispatcher, node, trail, diagnostics, credentials.tls?.identity.clusterId);
-    this.#serveEtcdApi(node);
+    this.#serveEtcdApi(node, trail);
     if (metrics !== undefined && this.#prometheus !== undefined) {
       const page = this.#prometheus.page(() => node.status(), logger);
       const reasons = () => (this.#stopping === undefined ? whyNotReady(node.status()) : ['it is stopping']);
@@ -183,8 +183,10 @@ class RunningDaemon implements Daemon {
     return this.#relay;
   }
 
-  #serveEtcdApi(node: RaftNode): void {
+  #serveEtcdApi(node: RaftNode, trail: AuditTrail): void {
     const context = new EtcdContext({
+      scheme: this.credentials.tls === undefined ? 'http' : 'https',
+      trail,
       node,
       store: new KvStore(node, this.relay),
       config: this.options.config,

@@ -1,4 +1,5 @@
 import type { Logger } from '../base/logger.js';
+import type { AuditTrail } from '../control/callers/audit-trail.js';
 import type { KvStore } from '../control/kv-store.js';
 import type { ResponseHeader } from '../gen/etcdserverpb/etcd.js';
 import type { NodeConfig } from '../node/options.js';
@@ -6,6 +7,9 @@ import type { RaftNode } from '../node/raft-node.js';
 import { readRevisions } from '../state-machine/index.js';
 
 interface Parts {
+  /** Of the members' URLs. */
+  readonly scheme: 'http' | 'https';
+  readonly trail: AuditTrail;
   readonly node: RaftNode;
   readonly store: KvStore;
   readonly config: NodeConfig;
@@ -16,6 +20,8 @@ interface Parts {
 
 /** The parts of a node that all of etcd's services use. */
 export class EtcdContext {
+  readonly scheme: Parts['scheme'];
+  readonly trail: AuditTrail;
   readonly node: RaftNode;
   readonly store: KvStore;
   readonly config: NodeConfig;
@@ -24,6 +30,8 @@ export class EtcdContext {
   #clusterId = '0';
 
   constructor(private readonly parts: Parts) {
+    this.scheme = parts.scheme;
+    this.trail = parts.trail;
     this.node = parts.node;
     this.store = parts.store;
     this.config = parts.config;

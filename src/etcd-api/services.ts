@@ -3,6 +3,8 @@ import { RaftctlError } from '../base/errors.js';
 import type { Call } from '../control/server/call.js';
 import type { Dispatcher } from '../control/server/dispatcher.js';
 import type { Effect, Handler, Handlers } from '../control/server/handler.js';
+import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import { clusterService, maintenanceService } from './admin-services.js';
 import type { EtcdContext } from './context.js';
 import { etcdError, toEtcdStatus } from './errors.js';
 import { kvDefinition, kvService } from './kv-service.js';
@@ -32,6 +34,8 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): v
     dispatcher.add(service, Object.fromEntries(entries), toEtcdStatus);
   };
 
+  add(ClusterService, clusterService(context));
+  add(MaintenanceService, maintenanceService(context));
   add(kvDefinition, kvService(context));
 }
 

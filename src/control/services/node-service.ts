@@ -53,9 +53,9 @@ export function nodeService(
   };
 }
 
-/** Leadership transfer, and the preferred zone. */
-export function leaderService(node: NodeApi, trail: AuditTrail): Handlers<LeaderServiceService> {
-  const audited = async (call: Call, verb: string, to: number, transfer: () => Promise<TransferResult>) => {
+/** Returns a function that runs a leadership transfer and records it. */
+export function auditedTransfer(node: NodeApi, trail: AuditTrail) {
+  return async (call: Call, verb: string, to: number, transfer: () => Promise<TransferResult>) => {
     const describe = (id: number) => `leader ${node.id} -> ${id || 'another voter'}`;
     // A transfer goes on if its caller leaves. The next leader event shows how it ended.
     const outcome: AuditedRequest['outcome'] = (result) =>
@@ -65,6 +65,11 @@ export function leaderService(node: NodeApi, trail: AuditTrail): Handlers<Leader
     record.target = describe(result.to);
     return result;
   };
+}
+
+/** Leadership transfer, and the preferred zone. */
+export function leaderService(node: NodeApi, trail: AuditTrail): Handlers<LeaderServiceService> {
+  const audited = auditedTransfer(node, trail);
   return {
     transferLeader: unary('changes', ({ target, maxLag }, call) =>
       audited(call, 'leader transfer', target, () => node.transferLeader(target, maxLag, call)),
