@@ -1,6 +1,5 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { stringifyWithRaw } from '../../src/cli/command/documents.js';
 import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
 import { toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
@@ -9,7 +8,7 @@ import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
   static override summary = 'print the records of a snapshot file, one JSON document per line';
   static override description =
-    'Prints state, members, changes, sessions and history in key order, each with its type. Binary data is in base64. The file is verified first: if it is damaged, the command prints no records and exits with 14.';
+    'Prints state, members, changes, sessions and history, each with its type. Current keys have the type kv, and their earlier versions kv-change. Binary data is in base64. The file is verified first: if it is damaged, the command prints no records and exits with 14.';
   static override examples = [
     'raftctl snapshot decode prod.snap',
     `raftctl snapshot decode prod.snap | jq -r 'select(.type == "kv") | [.key, .value] | @tsv'`,
@@ -24,7 +23,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
     const { decodeSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const lines = new LineWriter();
     for await (const record of decodeSnapshot(this.args.file)) {
-      await lines.write(stringifyWithRaw(toRecordLine(record), JSON.stringify));
+      await lines.write(JSON.stringify(toRecordLine(record)));
       if (lines.isGone) break;
     }
   }

@@ -10,6 +10,7 @@ import { whyNotReady } from '../base/readiness.js';
 import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
 import { KvStore } from '../control/kv-store.js';
 import { addEtcdServices, EtcdContext } from '../etcd-api/index.js';
+import { KvSweeper } from '../control/kv-sweeper.js';
 import type { HistoryEvent } from '../gen/raftctl/v1/history.js';
 import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, StateMachine } from '../node/ports.js';
@@ -95,6 +96,7 @@ class RunningDaemon implements Daemon {
   #node: RaftNode | undefined;
   #relay: Relay | undefined;
   #control: ControlServices | undefined;
+  #sweeper: KvSweeper | undefined;
   #announcer: Announcer | undefined;
   #metricsServer: HttpServer | undefined;
   #trace: TraceFile | undefined;
@@ -148,6 +150,7 @@ class RunningDaemon implements Daemon {
       this.metricsAddress = withPort(metrics, await listenOn(this.#metricsServer, metrics));
     }
     await node.start();
+    if (stateMachine.name === 'kv') this.#sweeper = new KvSweeper(node, logger);
     if (this.options.bootstrap) await this.#bootstrap(node, advertise ?? this.address);
     this.#startAnnouncing(advertise ?? this.address);
     const onPoll = () => {
@@ -280,6 +283,7 @@ class RunningDaemon implements Daemon {
     this.#server.drain();
     this.credentials.stop();
     this.#announcer?.stop();
+    this.#sweeper?.stop();
     this.#control?.endWatches();
     await this.#server.admission.untilAnswered(answerMs);
     await this.#step('node', () => this.#node?.stop({ signal }));

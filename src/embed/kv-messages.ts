@@ -1,11 +1,11 @@
-import { checkKey, jsonProblem } from '../base/kv-limits.js';
+import { checkKey } from '../base/kv-limits.js';
 import * as wire from '../gen/raftctl/v1/kv.js';
 import type { Messages } from './embedded-node.js';
 
-/** A command of the key-value store. Values are stored as JSON. `cas` writes only if the key has this version. */
+/** A command of the key-value store. Values are stored as they are. `cas` writes only if the key has this version. */
 export type KvCommand =
-  | { readonly op: 'put'; readonly key: string; readonly value: unknown }
-  | { readonly op: 'cas'; readonly key: string; readonly version: number; readonly value: unknown }
+  | { readonly op: 'put'; readonly key: string; readonly value: string | Uint8Array }
+  | { readonly op: 'cas'; readonly key: string; readonly version: number; readonly value: string | Uint8Array }
   | { readonly op: 'delete'; readonly key: string };
 
 /** The result of a `KvCommand`. */
@@ -24,7 +24,8 @@ export type KvQuery =
 /** A key with its value. */
 export interface KvPair {
   readonly key: string;
-  readonly value: unknown;
+  /** Text, or bytes if the value is not UTF-8. */
+  readonly value: string | Uint8Array;
   /** The number of the last write. It is never reused. */
   readonly version: number;
 }
@@ -46,7 +47,7 @@ export const kvMessages: Messages = {
   decodeAnswer(bytes) {
     const { pairs, more } = wire.KvAnswer.decode(bytes);
     return {
-      pairs: pairs.map(({ key, value, version }): KvPair => ({ key, value: JSON.parse(value), version })),
+      pairs: pairs.map(({ key, value, valueBytes, version }): KvPair => ({ key, value: valueBytes ?? value, version })),
       more,
     };
   },
@@ -55,13 +56,17 @@ export const kvMessages: Messages = {
 function operationOf(command: KvCommand): wire.KvCommand['op'] {
   const key = keyOf(command);
   if (command.op === 'delete') return { $case: 'delete', value: { key } };
-  const value = JSON.stringify(command.value) ?? '';
-  const problem = jsonProblem(value);
-  if (problem !== undefined) throw new TypeError(`value: ${problem}`);
-  if (command.op === 'put') return { $case: 'put', value: { key, value, omitPrev: true } };
+  const value = valueFields(command.value);
+  if (command.op === 'put') return { $case: 'put', value: { key, ...value, omitPrev: true } };
   if (!Number.isSafeInteger(command.version) || command.version < 0) throw new TypeError('version must be 0 or more');
   const expect = { condition: { $case: 'version', value: command.version } } as const;
-  return { $case: 'compareAndSet', value: { key, value, expect } };
+  return { $case: 'compareAndSet', value: { key, ...value, expect } };
+}
+
+function valueFields(value: unknown): Pick<wire.KvPut, 'value' | 'valueBytes'> {
+  if (value instanceof Uint8Array) return { value: '', valueBytes: value };
+  if (typeof value === 'string' && value.isWellFormed()) return { value };
+  throw new TypeError('value must be well-formed text or a Uint8Array; use JSON.stringify for other values');
 }
 
 function keyOf({ key }: { readonly key: string }): string {

@@ -1,17 +1,24 @@
-import { KvRecord } from '../gen/raftctl/v1/kv.js';
 import { RegisterValue } from '../gen/raftctl/v1/register.js';
+import { KvLease, KvRevisions, KvVersion } from '../gen/raftctl/v1/store.js';
 import type { StateRecord } from '../node/ports.js';
+import type { Found } from './kv/history.js';
+import { type Change, decodeChange, Table } from './kv/records.js';
 
 /** A state machine's record, decoded for display. */
 export type MachineRecord =
-  | ({ readonly type: 'kv'; readonly key: string } & KvRecord)
+  | ({ readonly type: 'kv-revisions' } & KvRevisions)
+  | ({ readonly type: 'kv-key' } & Found)
+  | ({ readonly type: 'kv-change' } & Change)
+  | ({ readonly type: 'kv-lease' } & KvLease)
+  // It only helps to find other records.
+  | { readonly type: 'kv-index' }
   | ({ readonly type: 'register' } & RegisterValue)
   | ({ readonly type: 'machine' } & StateRecord);
 
 /** Decodes a record of the named machine. Records of custom machines, and malformed ones, stay bytes. */
 export function decodeMachineRecord(machine: string, record: StateRecord): MachineRecord {
   try {
-    if (machine === 'kv') return { type: 'kv', key: utf8.decode(record.key), ...KvRecord.decode(record.value) };
+    if (machine === 'kv') return decodeKvRecord(record);
     if (machine === 'register') return { type: 'register', ...RegisterValue.decode(record.value) };
   } catch {
     // Fall back to the bytes.
@@ -19,4 +26,22 @@ export function decodeMachineRecord(machine: string, record: StateRecord): Machi
   return { type: 'machine', ...record };
 }
 
-const utf8 = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
+function decodeKvRecord({ key, value }: StateRecord): MachineRecord {
+  switch (key[0]) {
+    case Table.revisions:
+      return { type: 'kv-revisions', ...KvRevisions.decode(value) };
+    case Table.live:
+      return { type: 'kv-key', key: key.subarray(1), at: KvVersion.decode(value) };
+    case Table.changes:
+      return { type: 'kv-change', ...decodeChange(value) };
+    case Table.leases:
+      return { type: 'kv-lease', ...KvLease.decode(value) };
+    case Table.deleted:
+    case Table.ended:
+    case Table.grants:
+    case Table.leased:
+      return { type: 'kv-index' };
+    default:
+      return { type: 'machine', key, value };
+  }
+}

@@ -9,10 +9,10 @@ import SnapshotSave from '../../commands/snapshot/save.js';
 import SnapshotVerify from '../../commands/snapshot/verify.js';
 import { refuseTerminal } from '../../src/cli/snapshot/save.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
-import { KvRecord } from '../../src/gen/raftctl/v1/kv.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
 import { memberRecords } from '../../src/node/state/member-records.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
+import { kvRecords } from '../state-machine/kv-client.js';
 import { snapshotFile } from '../storage/store-fixture.js';
 import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
@@ -23,17 +23,14 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 /** A snapshot of a single-node cluster with these keys and values. */
 function fileOf(name: string, values: Readonly<Record<string, string>>): string {
   const path = join(folder, name);
-  const records = Object.entries(values).map(([key, value]) => ({
-    key: Buffer.from(`\x01${key}`),
-    value: KvRecord.encode({ value, version: 1, modifiedIndex: 4 }).finish(),
-  }));
+  const records = kvRecords(Object.entries(values));
   const members = memberRecords([Member.create({ id: 1, name: 'n1', address: '10.0.0.1:7400' })], [1]);
   writeFileSync(path, snapshotFile({ index: 50, term: 2 }, [records, members]));
   return path;
 }
 
-const monday = fileOf('monday.snap', { 'app/colour': '"green"', 'app/size': '123456789012345678901234567890' });
-const tuesday = fileOf('tuesday.snap', { 'app/colour': '"red"', 'app/shape': '1' });
+const monday = fileOf('monday.snap', { 'app/colour': 'green', 'app/size': '123456789012345678901234567890' });
+const tuesday = fileOf('tuesday.snap', { 'app/colour': 'red', 'app/shape': '1' });
 
 describe('snapshot save to standard output', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];

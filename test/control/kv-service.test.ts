@@ -60,17 +60,11 @@ describe('commands', () => {
     });
   });
 
-  test('put omits the previous value on request, but a session still stores it', async () => {
-    const { proposals } = answerCommand({ applied: true, version: 4, prev: pair });
-    const request = { key: 'a', value: '1', omitPrev: true };
-    const told = { index: 21, term: 4, version: 4, duplicate: false };
-    expect(await unary(client, KvServiceService.put, { ...request, session })).toEqual(told);
-    expect(await unary(client, KvServiceService.put, { ...request, session: undefined })).toEqual(told);
-    const omits = proposals.map(({ payload }) => {
-      const op = KvCommand.decode(payload).op;
-      return op?.$case === 'put' && op.value.omitPrev;
-    });
-    expect(omits).toEqual([undefined, true]);
+  test('put passes on bytes, and that the previous value is not needed', async () => {
+    const { proposals } = answerCommand({ applied: true, version: 4 });
+    const request = { key: 'a', value: '', valueBytes: Buffer.of(0xff), omitPrev: true };
+    await unary(client, KvServiceService.put, { ...request, session });
+    expect(KvCommand.decode(Buffer.from(proposals[0]?.payload ?? [])).op?.value).toEqual(request);
   });
 
   test('a repeated write is reported as a duplicate', async () => {
@@ -129,8 +123,11 @@ describe('refusals come before anything is proposed', () => {
   test.each([
     ['an empty key', () => put('', '1'), /^key: the key is empty/],
     ['a key over the limit', () => put('é'.repeat(513), '1'), /^key: the key has 1026 bytes/],
-    ['an empty value', () => put('a', ''), /^value: the value is empty/],
-    ['a value that is no JSON', () => put('a', '{x}'), /^value: the value is not JSON/],
+    [
+      'both text and bytes',
+      () => unary(client, KvServiceService.put, { key: 'a', value: '1', valueBytes: Buffer.of(1) }),
+      /^value_bytes: must not/,
+    ],
     [
       'a compare-and-set that expects nothing',
       () =>

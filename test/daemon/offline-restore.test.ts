@@ -8,10 +8,11 @@ import { readRestorable, restoredSha256 } from '../../src/daemon/offline/snapsho
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { eventsAfter } from '../../src/node/state/history-records.js';
+import { KeyspacePrefix, scopedView } from '../../src/node/state/keyspace.js';
 import { readMembers, readTombstones } from '../../src/node/state/member-records.js';
 import { readRevision } from '../../src/node/state/revision.js';
 import { planRestore, type RestorePlan, type RestoreResult } from '../../src/recovery/index.js';
-import { KvMachine } from '../../src/state-machine/index.js';
+import { KvMachine, readRevisions } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
 import { crashed, stoppedNode, temporaryFolder } from './offline-fixture.js';
 
@@ -61,6 +62,7 @@ async function inside(dataDir: string, nodeId: number) {
         reason,
       ]),
       revision: readRevision(view),
+      kv: readRevisions(scopedView(view, KeyspacePrefix.machine)),
     };
   } finally {
     await store.close();
@@ -99,6 +101,7 @@ describe('a restore', () => {
       events: [[index, 'restored', 'op@host (not verified)', 'bad deploy']],
       // Three keys were written before.
       revision: 1_000_000_003,
+      kv: expect.objectContaining({ revision: 1_000_000_004, compacted: 1_000_000_004 }),
     });
     expect((await offlineHash(old)).state).toEqual((await offlineHash(fresh)).state);
   });

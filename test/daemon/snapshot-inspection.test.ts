@@ -5,10 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { decodeSnapshot, diffSnapshots, inspectSnapshot } from '../../src/daemon/offline/snapshot-files.js';
-import { KvRecord } from '../../src/gen/raftctl/v1/kv.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { openStore } from '../../src/storage/index.js';
+import { kvRecords } from '../state-machine/kv-client.js';
 import { canListOpenFiles, openFiles } from '../storage/open-files.js';
 import { snapshotFile } from '../storage/store-fixture.js';
 import { put, stoppedNode, temporaryFolder } from './offline-fixture.js';
@@ -27,12 +27,7 @@ async function snapshotOf(values: readonly (string | undefined)[]): Promise<stri
 /** A snapshot file of a hash table with these keys, in chunks of three. */
 function fileOf(pairs: readonly (readonly [key: string, value: string])[]): string {
   const path = join(temporaryFolder(), 'made.snap');
-  const records = [...pairs]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, value]) => ({
-      key: Buffer.from(`\x01${key}`),
-      value: KvRecord.encode({ value, version: 1, modifiedIndex: 1 }).finish(),
-    }));
+  const records = kvRecords(pairs);
   const chunks = Array.from({ length: Math.ceil(records.length / 3) }, (_, at) => records.slice(3 * at, 3 * at + 3));
   writeFileSync(path, snapshotFile({ index: 5, term: 1 }, chunks));
   return path;
@@ -46,8 +41,8 @@ async function linesOf(path: string) {
 
 async function differencesOf(before: string, after: string): Promise<string[]> {
   const lines = [];
-  for await (const { change, before: was, after: is } of diffSnapshots(before, after)) {
-    lines.push(`${change} ${(is ?? was)?.content.type} ${(is ?? was)?.name}`);
+  for await (const { change, type, name } of diffSnapshots(before, after)) {
+    if (type !== 'kv-revisions') lines.push(`${change} ${type} ${name}`);
   }
   return lines;
 }
@@ -87,8 +82,10 @@ describe('decoding a snapshot file', () => {
   test('gives each record in readable form', async () => {
     const lines = await linesOf(await snapshotOf(['{"a":1.000000000000000000001}', '"two"']));
     const contents = lines.map(({ content }) => content);
-    expect(contents).toContainEqual({
-      ...{ type: 'kv', key: 'key-2', value: '{"a":1.000000000000000000001}', version: 1, modifiedIndex: 2 },
+    expect(contents.find(({ type }) => type === 'kv')).toMatchObject({
+      key: Buffer.from('key-2'),
+      value: Buffer.from('{"a":1.000000000000000000001}'),
+      at: { revision: 2, index: 2 },
     });
     expect(contents).toContainEqual({ type: 'session', clientId: 'writer', lastUsed: 2, lowestPending: 1, results: 2 });
     expect(contents.flatMap((content) => (content.type === 'member' ? [content.member.name] : []))).toEqual([
@@ -99,6 +96,15 @@ describe('decoding a snapshot file', () => {
       'n5',
     ]);
     expect(contents.filter(({ type }) => type === 'unknown')).toEqual([]);
+  });
+
+  test('tells current values from earlier ones', async () => {
+    const lines = await linesOf(fileOf([...'aba'].map((key) => [key, '1'])));
+    expect(lines.slice(1).map(({ content, name }) => `${content.type} ${name}`)).toEqual([
+      'kv-change a',
+      'kv b',
+      'kv a',
+    ]);
   });
 
   test('gives no record of a damaged file', async () => {
@@ -121,12 +127,13 @@ describe('comparing two snapshot files', () => {
     const state = fc.dictionary(fc.stringMatching(/^[a-f]{1,2}$/), fc.constantFrom('1', '2'), { maxKeys: 20 });
     const property = fc.asyncProperty(state, state, async (before, after) => {
       const expected = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort().flatMap((key) => {
-        if (before[key] === after[key]) return [];
+        const isSameVersion = Object.keys(before).indexOf(key) === Object.keys(after).indexOf(key);
+        if (before[key] === after[key] && isSameVersion) return [];
         const change = before[key] === undefined ? 'added' : after[key] === undefined ? 'removed' : 'changed';
         return [`${change} kv ${key}`];
       });
       const [left, right] = [fileOf(Object.entries(before)), fileOf(Object.entries(after))];
-      expect(await differencesOf(left, right)).toEqual(expected);
+      expect((await differencesOf(left, right)).sort()).toEqual(expected.sort());
     });
     await fc.assert(property, { numRuns: 50 });
   });

@@ -53,11 +53,11 @@ const sessionBytes = () =>
 
 describe('a small proposal that asks for a large value', () => {
   it('gets the value, but its retry gets only the outcome', () => {
-    const prev = { key: 'a', value: large, version: 1, modifiedIndex: 1 };
-    expect(resultOf(propose([failing], 1)[0])).toEqual({ applied: false, version: 1, prev });
+    const prev = { key: 'a', value: large, version: 2, modifiedIndex: 1 };
+    expect(resultOf(propose([failing], 1)[0])).toEqual({ applied: false, version: 2, prev });
     const [again] = propose([failing], 1);
     expect(again).toMatchObject({ index: 2, duplicate: true });
-    expect(resultOf(again)).toEqual({ applied: false, version: 1, prev: { ...prev, value: '', valueOmitted: true } });
+    expect(resultOf(again)).toEqual({ applied: false, version: 2, prev: { ...prev, value: '', valueOmitted: true } });
     expect(sessionBytes()).toBeLessThan(200);
   });
 
@@ -69,7 +69,7 @@ describe('a small proposal that asks for a large value', () => {
     const results = outcomes.map(resultOf);
     expect(results.filter(({ prev }) => prev?.value === large)).toHaveLength(2);
     expect(results.slice(2).every(({ prev }) => prev?.valueOmitted)).toBe(true);
-    expect(new Set(results.map(({ version, prev }) => version + (prev?.version ?? 0)))).toEqual(new Set([2]));
+    expect(new Set(results.map(({ version, prev }) => version + (prev?.version ?? 0)))).toEqual(new Set([4]));
     expect(sessionBytes()).toBeLessThan(50 * SESSION_RESULTS_MAX);
   });
 });

@@ -6,6 +6,8 @@ import {
   KvQuery,
   KvResult,
 } from '../../src/gen/raftctl/v1/kv.js';
+import type { StateRecord } from '../../src/node/ports.js';
+import { KeyspacePrefix, prefixed } from '../../src/node/state/keyspace.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { MemoryKeyspace } from './memory-keyspace.js';
 
@@ -16,17 +18,14 @@ export class Kv {
   /** The result limit for the next commands. */
   resultBytesMax = 1024 * 1024;
   #index = 0;
-  #revision = 0;
 
   applyBytes(payload: Uint8Array): KvResult {
     this.#index += 1;
     const { resultBytesMax } = this;
-    const position = { index: this.#index, term: 1, revision: this.#revision + 1 };
-    const result = KvResult.decode(
+    const position = { index: this.#index, term: 1, revision: this.#index };
+    return KvResult.decode(
       this.machine.apply(this.keyspace, { ...position, timeMs: 0, kind: 'machine', payload, resultBytesMax }),
     );
-    if (result.applied) this.#revision += 1;
-    return result;
   }
 
   putCommand(key: string, value: string, omitPrev?: boolean): Uint8Array {
@@ -57,4 +56,12 @@ export class Kv {
   #ask(query: KvQuery): KvAnswer {
     return KvAnswer.decode(this.machine.read(this.keyspace, KvQuery.encode(query).finish()));
   }
+}
+
+/** The records of a store after these puts, as a snapshot holds them. */
+export function kvRecords(pairs: Iterable<readonly [key: string, value: string]>): StateRecord[] {
+  const kv = new Kv();
+  for (const [key, value] of pairs) kv.put(key, value);
+  const records = kv.keyspace.range({ start: new Uint8Array() });
+  return Array.from(records, ({ key, value }) => ({ key: prefixed(KeyspacePrefix.machine, key), value }));
 }

@@ -1,27 +1,27 @@
 import { describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { KV_LIST_LIMIT_MAX } from '../../src/base/kv-limits.js';
-import { KvQuery, KvResult } from '../../src/gen/raftctl/v1/kv.js';
+import { KvQuery, KvRefusal, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Kv } from './kv-client.js';
 
 describe('a key', () => {
   it('has the revision of its last write as its version, which is never reused, even after a delete', () => {
     const kv = new Kv();
-    expect(kv.put('a', '1')).toEqual({ applied: true, prev: undefined, version: 1 });
+    expect(kv.put('a', '1')).toEqual({ applied: true, prev: undefined, version: 2 });
     expect(kv.put('a', '2')).toEqual({
       applied: true,
-      prev: { key: 'a', value: '1', version: 1, modifiedIndex: 1 },
-      version: 2,
+      prev: { key: 'a', value: '1', version: 2, modifiedIndex: 1 },
+      version: 3,
     });
     expect(kv.delete('a')).toEqual({
       applied: true,
-      prev: { key: 'a', value: '2', version: 2, modifiedIndex: 2 },
+      prev: { key: 'a', value: '2', version: 3, modifiedIndex: 2 },
       version: 0,
     });
     expect(kv.get('a')).toBeUndefined();
-    expect(kv.put('b', '0')).toMatchObject({ version: 4 });
-    expect(kv.put('a', '3')).toEqual({ applied: true, prev: undefined, version: 5 });
-    expect(kv.get('a')).toEqual({ key: 'a', value: '3', version: 5, modifiedIndex: 5 });
+    expect(kv.put('b', '0')).toMatchObject({ version: 5 });
+    expect(kv.put('a', '3')).toEqual({ applied: true, prev: undefined, version: 6 });
+    expect(kv.get('a')).toEqual({ key: 'a', value: '3', version: 6, modifiedIndex: 5 });
   });
 
   it('is written the same if the previous value is not requested', () => {
@@ -39,7 +39,7 @@ describe('a key', () => {
       (kv) => kv.put('a', large),
       (kv) => kv.compareAndSet('a', { $case: 'version', value: 9 }, '1'),
       (kv) => kv.compareAndSet('a', { $case: 'value', value: '1' }, '2'),
-      (kv) => kv.compareAndSet('a', { $case: 'value', value: ` ${large}` }, large),
+      (kv) => kv.compareAndSet('a', { $case: 'value', value: large }, large),
       (kv) => kv.put('a', large),
       (kv) => kv.delete('a'),
     ];
@@ -75,37 +75,35 @@ describe('a key', () => {
 describe('compare-and-set', () => {
   it('creates a key only if it is absent', () => {
     const kv = new Kv();
-    expect(kv.compareAndSet('a', { $case: 'absent', value: true }, '1')).toMatchObject({ applied: true, version: 1 });
-    expect(kv.compareAndSet('a', { $case: 'absent', value: true }, '2')).toMatchObject({ applied: false, version: 1 });
+    expect(kv.compareAndSet('a', { $case: 'absent', value: true }, '1')).toMatchObject({ applied: true, version: 2 });
+    expect(kv.compareAndSet('a', { $case: 'absent', value: true }, '2')).toMatchObject({ applied: false, version: 2 });
     expect(kv.get('a')?.value).toBe('1');
   });
 
   it('writes only over the expected version; 0 means that the key does not exist', () => {
     const kv = new Kv();
-    expect(kv.compareAndSet('a', { $case: 'version', value: 1 }, '1')).toMatchObject({ applied: false, version: 0 });
-    expect(kv.compareAndSet('a', { $case: 'version', value: 0 }, '1')).toMatchObject({ applied: true, version: 1 });
-    expect(kv.compareAndSet('a', { $case: 'version', value: 1 }, '2')).toMatchObject({ applied: true, version: 2 });
-    expect(kv.compareAndSet('a', { $case: 'version', value: 1 }, '3')).toEqual({
+    expect(kv.compareAndSet('a', { $case: 'version', value: 2 }, '1')).toMatchObject({ applied: false, version: 0 });
+    expect(kv.compareAndSet('a', { $case: 'version', value: 0 }, '1')).toMatchObject({ applied: true, version: 2 });
+    expect(kv.compareAndSet('a', { $case: 'version', value: 2 }, '2')).toMatchObject({ applied: true, version: 3 });
+    expect(kv.compareAndSet('a', { $case: 'version', value: 2 }, '3')).toEqual({
       applied: false,
-      prev: { key: 'a', value: '2', version: 2, modifiedIndex: 3 },
-      version: 2,
+      prev: { key: 'a', value: '2', version: 3, modifiedIndex: 3 },
+      version: 3,
     });
   });
 
-  it('takes an expected value as JSON, not as text', () => {
+  it('compares an expected value byte by byte', () => {
     const kv = new Kv();
-    kv.put('a', '{"x":1,"y":2}');
-    const expected = { $case: 'value', value: ' {"y":2, "x":1.0}' } as const;
-    expect(kv.compareAndSet('a', expected, '{"x":1,"y":2}')).toMatchObject({ applied: true, version: 2 });
-    expect(kv.compareAndSet('a', { $case: 'value', value: '{"x":1}' }, '0')).toMatchObject({ applied: false });
-    expect(kv.compareAndSet('b', { $case: 'value', value: 'null' }, '0')).toMatchObject({ applied: false, version: 0 });
+    kv.put('a', '1.10');
+    expect(kv.compareAndSet('a', { $case: 'value', value: '1.1' }, '0')).toMatchObject({ applied: false });
+    expect(kv.compareAndSet('a', { $case: 'value', value: '1.10' }, '')).toMatchObject({ applied: true, version: 3 });
+    expect(kv.compareAndSet('b', { $case: 'value', value: '' }, '0')).toMatchObject({ applied: false, version: 0 });
   });
 
-  it('never writes without a condition, or with invalid JSON in it', () => {
+  it('never writes without a condition', () => {
     const kv = new Kv();
     kv.put('a', '1');
-    expect(kv.compareAndSet('a', undefined, '2')).toMatchObject({ applied: false, version: 1 });
-    expect(kv.compareAndSet('a', { $case: 'value', value: '{' }, '2')).toMatchObject({ applied: false, version: 1 });
+    expect(kv.compareAndSet('a', undefined, '2')).toMatchObject({ applied: false, version: 2 });
   });
 });
 
@@ -143,14 +141,12 @@ describe('whatever is in the log', () => {
     const kv = new Kv();
     kv.put('a', '1');
     const before = kv.keyspace.dump();
-    const refused = { applied: false, prev: undefined, version: 0 };
+    const refused = { applied: false, refusal: KvRefusal.MALFORMED, version: 0 };
     expect(kv.applyBytes(Uint8Array.of(0x0a, 0xff))).toEqual(refused);
     expect(kv.applyBytes(new Uint8Array())).toEqual(refused);
     expect(kv.put('', '1')).toEqual(refused);
     expect(kv.put('k'.repeat(1025), '1')).toEqual(refused);
     expect(kv.delete('')).toEqual(refused);
-    expect(kv.put('b', 'no JSON')).toEqual(refused);
-    expect(kv.put('a', '['.repeat(200_000))).toMatchObject({ applied: false, version: 1, prev: { value: '1' } });
     expect(kv.keyspace.dump()).toBe(before);
   });
 

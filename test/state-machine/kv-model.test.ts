@@ -11,15 +11,15 @@ interface Held {
 /** A minimal model of the kv machine. */
 class Model {
   readonly held = new Map<string, Held>();
-  /** Writes so far, of all keys. */
-  #writes = 0;
+  /** An empty store is at revision 1. */
+  #revision = 1;
 
   put(key: string, value: number): void {
-    this.held.set(key, { value, version: ++this.#writes });
+    this.held.set(key, { value, version: ++this.#revision });
   }
 
   delete(key: string): void {
-    if (this.held.delete(key)) this.#writes += 1;
+    if (this.held.delete(key)) this.#revision += 1;
   }
 
   matches(key: string, condition: NonNullable<KvExpectation['condition']>): boolean {

@@ -70,7 +70,7 @@ export function isJson(text: string): boolean {
 /** Encodes bytes for a document: as text if they are valid UTF-8, otherwise as base64. */
 export function encodeBytes(bytes: Uint8Array): { readonly data: string; readonly dataEncoding: 'utf8' | 'base64' } {
   try {
-    return { data: new TextDecoder('utf-8', { fatal: true }).decode(bytes), dataEncoding: 'utf8' };
+    return { data: new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes), dataEncoding: 'utf8' };
   } catch {
     return { data: Buffer.from(bytes).toString('base64'), dataEncoding: 'base64' };
   }

@@ -2,7 +2,6 @@ import type { Member } from '../../client/index.js';
 import type { InspectedSnapshot, ReadableRecord } from '../../daemon/offline/snapshot-files.js';
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
-import { RawJson } from '../command/documents.js';
 import { encodeBytes } from '../kv/payload.js';
 import { toRecordData } from '../member/change-data.js';
 import { toEventData } from '../status/events.js';
@@ -51,7 +50,13 @@ export function toRecordLine({ name, bytes, content }: ReadableRecord): object {
 function fieldsOf(content: ReadableRecord['content']): object {
   switch (content.type) {
     case 'kv':
-      return { ...content, value: new RawJson(content.value) };
+    case 'kv-change': {
+      const { data: key, dataEncoding: keyEncoding } = encodeBytes(content.key);
+      const { data: value, dataEncoding: valueEncoding } = encodeBytes(content.value);
+      const { revision: version, index: modifiedIndex, createRevision, lease } = content.at;
+      const written = content.at.version === 0 ? { deleted: true } : { value, valueEncoding, createRevision, lease };
+      return { key, keyEncoding, ...written, version, modifiedIndex };
+    }
     case 'register': {
       const { version, modifiedIndex, value } = content;
       return { version, modifiedIndex, ...encodeBytes(value) };

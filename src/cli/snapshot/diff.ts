@@ -5,20 +5,19 @@ import { counted } from '../terminal/units.js';
 /** A document lists this many differences, and only counts the rest. */
 const LISTED_MAX = 1000;
 
-type KeyDifferenceData = ReturnType<typeof toDifferenceData>;
 type SnapshotDiffData = Awaited<ReturnType<typeof collectDifferences>>;
 
 /** Builds `data` of `snapshot diff`. @param each awaited for every difference, listed or not */
 export async function collectDifferences(
   paths: { readonly before: string; readonly after: string },
   found: ReturnType<typeof diffSnapshots>,
-  each: (difference: KeyDifferenceData) => Promise<void>,
+  each: (difference: KeyDifference) => Promise<void>,
 ) {
   const counts = { added: 0, removed: 0, changed: 0 };
-  const differences: KeyDifferenceData[] = [];
+  const differences: KeyDifference[] = [];
   let step = await found.next();
   for (; step.done !== true; step = await found.next()) {
-    const difference = toDifferenceData(step.value);
+    const difference = step.value;
     counts[difference.change]++;
     if (differences.length < LISTED_MAX) differences.push(difference);
     await each(difference);
@@ -33,14 +32,8 @@ export async function collectDifferences(
   return { same: total === 0, ...counts, differences, truncated, before: file('before'), after: file('after') };
 }
 
-/** Sizes cover key and value. They are null on the side that lacks the key. */
-function toDifferenceData({ change, before, after }: KeyDifference) {
-  const { content, name } = (after ?? before)!;
-  return { change, type: content.type, name, bytesBefore: before?.bytes ?? null, bytesAfter: after?.bytes ?? null };
-}
-
 /** `+ kv app/colour  12 -> 14 bytes`. */
-export function differenceLine({ change, type, name, bytesBefore, bytesAfter }: KeyDifferenceData): string {
+export function differenceLine({ change, type, name, bytesBefore, bytesAfter }: KeyDifference): string {
   const sign = { added: '+', removed: '-', changed: '~' }[change];
   const bytes = [bytesBefore, bytesAfter].filter((size) => size !== null).join(' -> ');
   return escapeControl(`${sign} ${type}  ${name}  ${bytes} bytes`);

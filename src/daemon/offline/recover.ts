@@ -3,6 +3,7 @@ import { assert } from '../../base/assert.js';
 import { RaftctlError } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
 import { applyWholeLog } from '../../node/loop/applier.js';
+import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
 import { recoverRecords } from '../../node/state/offline-records.js';
 import { confStateEqual } from '../../raft/conf-change.js';
 import {
@@ -12,6 +13,7 @@ import {
   type RestoredNode,
   recoveredWithout,
 } from '../../recovery/index.js';
+import { skipKvRevisions } from '../../state-machine/index.js';
 import {
   backUpDirectory,
   exists,
@@ -188,7 +190,10 @@ async function writeBaseSnapshot(
   await directory.read(({ stored, view }) => {
     const header = firstHeader(plan, stored.bootstrapSpec);
     const event = { ...plan, atMs: header.createdMs, text: eventText(plan, planId) };
-    return writeOfflineSnapshot(view, path, header, (txn) => recoverRecords(txn, applied, header, event));
+    return writeOfflineSnapshot(view, path, header, (txn) => {
+      recoverRecords(txn, applied, header, event);
+      if (machine.name === 'kv') skipKvRevisions(scopedTxn(txn, KeyspacePrefix.machine), header.index - applied.index);
+    });
   });
 }
 

@@ -4,7 +4,8 @@ import type { FileHandle } from 'node:fs/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { ConfState } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
-import { KeyspacePrefix } from '../../node/state/keyspace.js';
+import type { StateTxn } from '../../node/ports.js';
+import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../../node/state/offline-records.js';
 import {
   type NamedNode,
@@ -13,11 +14,17 @@ import {
   replacesCluster,
   type SnapshotFacts,
 } from '../../recovery/index.js';
-import { rewrittenChunks, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
+import { skipKvRevisions } from '../../state-machine/index.js';
+import { Table } from '../../state-machine/kv/records.js';
+import { readSnapshotFile, rewrittenChunks, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
 import { writeSnapshot } from '../../storage/snapshots/snapshot-file.js';
 
-/** A restore changes only records from this key on. The state machine's records and the sessions come before it. */
-const FIRST_CHANGED = Uint8Array.of(KeyspacePrefix.members);
+/** A restore changes only these two ranges. The data and the sessions lie between them. */
+const KV_REVISIONS = {
+  start: Uint8Array.of(KeyspacePrefix.machine, Table.revisions),
+  end: Uint8Array.of(KeyspacePrefix.machine, Table.revisions + 1),
+};
+const CLUSTER_RECORDS = { start: Uint8Array.of(KeyspacePrefix.members) };
 
 /** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */
 export async function readRestorable(path: string): Promise<SnapshotFacts> {
@@ -59,7 +66,10 @@ export async function restoredSha256(path: string, plan: RestorePlan, output?: F
     : `a new cluster, copied from ${snapshot.clusterId}`;
   const text = `restored from a snapshot of index ${snapshot.index}, taken ${snapshot.createdAt}: ${became}, voters ${start.confState.voters.join(',')}`;
   const event = { atMs: header.createdMs, text, by, reason, members };
-  const chunks = rewrittenChunks(path, FIRST_CHANGED, (txn) => restoreRecords(txn, before, header, event));
+  const skip = (txn: StateTxn) => skipKvRevisions(scopedTxn(txn, KeyspacePrefix.machine), start.index - snapshot.index);
+  const read = readSnapshotFile(path);
+  const skipped = plan.stateMachine === 'kv' ? rewrittenChunks(read, KV_REVISIONS, skip) : read;
+  const chunks = rewrittenChunks(skipped, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
   const hash = createHash('sha256');
   const appendFile = async (bytes: Uint8Array) => {
     hash.update(bytes);

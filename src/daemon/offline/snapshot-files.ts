@@ -1,7 +1,9 @@
 import { isUtf8 } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
 import type { SnapshotFileHeader, SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
 import { decodeStoredRecord, type StoredRecord } from '../../node/state/offline-records.js';
 import { decodeMachineRecord, type MachineRecord } from '../../state-machine/index.js';
+import type { Change } from '../../state-machine/kv/records.js';
 import { readSnapshotFile, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, type SnapshotSummary } from '../../storage/snapshots/snapshot-file.js';
 
@@ -33,8 +35,9 @@ export type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly Ke
 export async function inspectSnapshot(path: string, depth: number): Promise<InspectedSnapshot> {
   const groups = new Map<string, KeyGroup>();
   const groupKey = (type: string, prefix: string | null) => JSON.stringify([type, prefix]);
+  const markCurrent = currentPairs();
   const summary = await verifySnapshotFile(path, (record, header) => {
-    const { name, bytes, content } = readableRecord(header, record);
+    const { name, bytes, content } = markCurrent(readableRecord(header, record));
     const { type } = content;
     const named = type === 'kv' ? prefixOf(name, depth) : '';
     const prefix = groups.has(groupKey(type, named)) || groups.size < PREFIXES_MAX ? named : null;
@@ -51,17 +54,42 @@ function prefixOf(key: string, depth: number): string {
   return parts.length === 0 ? '' : `${parts.join('/')}/`;
 }
 
-/** Yields the decoded records of a snapshot file in key order. Yields nothing from a damaged file. */
+/** Yields the decoded records of a snapshot file, without indexes. Yields nothing from a damaged file. */
 export async function* decodeSnapshot(path: string): AsyncGenerator<ReadableRecord> {
   const { header } = await verifySnapshotFile(path);
-  for await (const record of recordsOf(path)) yield readableRecord(header, record);
+  const markCurrent = currentPairs();
+  for await (const stored of recordsOf(path)) {
+    const record = markCurrent(readableRecord(header, stored));
+    if (record.content.type !== 'kv-index') yield record;
+  }
+}
+
+/**
+ * Returns a function for the records of one file, in order. It gives the type `kv` to the changes that hold the current
+ * values. The keys come earlier in the file, and name the positions of those changes.
+ */
+function currentPairs(): (record: ReadableRecord) => ReadableRecord {
+  const positions = new Set<string>();
+  return (record) => {
+    const { content } = record;
+    if (content.type !== 'kv-key' && content.type !== 'kv-change') return record;
+    const position = `${content.at.revision}.${content.at.sub}`;
+    if (content.type === 'kv-change') {
+      return positions.delete(position) ? { ...record, content: { ...content, type: 'kv' } } : record;
+    }
+    positions.add(position);
+    return { ...record, content: { type: 'kv-index' } };
+  };
 }
 
 /** A key in which two snapshots differ. */
 export interface KeyDifference {
   readonly change: 'added' | 'removed' | 'changed';
-  readonly before: ReadableRecord | undefined;
-  readonly after: ReadableRecord | undefined;
+  readonly type: string;
+  readonly name: string;
+  /** Size of key and value. Null on the side that lacks the key. */
+  readonly bytesBefore: number | null;
+  readonly bytesAfter: number | null;
 }
 
 /**
@@ -80,11 +108,7 @@ export async function* diffSnapshots(
       const order = left === undefined ? 1 : right === undefined ? -1 : Buffer.compare(left.key, right.key);
       const [old, now] = [order <= 0 ? left : undefined, order >= 0 ? right : undefined];
       if (old === undefined || now === undefined || Buffer.compare(old.value, now.value) !== 0) {
-        yield {
-          change: order < 0 ? 'removed' : order > 0 ? 'added' : 'changed',
-          before: old && readableRecord(before.header, old),
-          after: now && readableRecord(after.header, now),
-        };
+        yield* differenceOf(old && readableRecord(before.header, old), now && readableRecord(after.header, now));
       }
       if (order <= 0) left = (await lefts.next()).value;
       if (order >= 0) right = (await rights.next()).value;
@@ -93,6 +117,26 @@ export async function* diffSnapshots(
   } finally {
     await Promise.all([lefts.return(undefined), rights.return(undefined)]);
   }
+}
+
+/** Of the key-value store it lists keys and leases, but not the history or its indexes. */
+function differenceOf(before: ReadableRecord | undefined, after: ReadableRecord | undefined): KeyDifference[] {
+  const record = after ?? before;
+  if (record === undefined || record.content.type === 'kv-index') return [];
+  const { content, name } = record;
+  if (content.type === 'kv-change') {
+    // Two clusters may hold different values under the same version. The records of their keys do not show that.
+    const [old, now] = [before, after].map((side) => ({ ...side?.content, value: undefined }));
+    if (!isDeepStrictEqual(old, now)) return [];
+  }
+  const change = after === undefined ? 'removed' : before === undefined ? 'added' : 'changed';
+  const type = 'at' in content ? 'kv' : content.type;
+  return [{ change, type, name, bytesBefore: sizeOf(before), bytesAfter: sizeOf(after) }];
+}
+
+function sizeOf(record: ReadableRecord | undefined): number | null {
+  if (record === undefined) return null;
+  return 'at' in record.content ? record.content.key.length + record.content.at.valueBytes : record.bytes;
 }
 
 async function* recordsOf(path: string, decoder?: SnapshotDecoder): AsyncGenerator<SnapshotRecord, undefined> {
@@ -105,7 +149,10 @@ export interface ReadableRecord {
   readonly name: string;
   /** Size of key and value. */
   readonly bytes: number;
-  readonly content: MachineRecord | Exclude<StoredRecord, { readonly type: 'machine' }>;
+  readonly content:
+    | MachineRecord
+    | ({ readonly type: 'kv' } & Change)
+    | Exclude<StoredRecord, { readonly type: 'machine' }>;
 }
 
 function readableRecord({ stateMachine }: SnapshotFileHeader, { key, value }: SnapshotRecord): ReadableRecord {
@@ -116,8 +163,11 @@ function readableRecord({ stateMachine }: SnapshotFileHeader, { key, value }: Sn
 
 function nameOf(content: ReadableRecord['content']): string {
   switch (content.type) {
+    case 'kv-lease':
+      return content.id;
     case 'kv':
-      return content.key;
+    case 'kv-key':
+    case 'kv-change':
     case 'machine':
     case 'unknown':
       return isUtf8(content.key)

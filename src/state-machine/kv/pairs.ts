@@ -16,7 +16,7 @@ export function readPair(view: StateView, found: Found, bytesMax = Infinity): Kv
 }
 
 /** Bytes that are not UTF-8 go into fields of their own. */
-export function pairOf({ key, at }: Found, value: Uint8Array): KvPair {
+function pairOf({ key, at }: Found, value: Uint8Array): KvPair {
   const pair: KvPair = { key: text.decode(key), value: '', version: at.revision, modifiedIndex: at.index };
   if (!isUtf8(key)) pair.keyBytes = key;
   if (isUtf8(value)) pair.value = text.decode(value);

@@ -3,7 +3,8 @@ import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { SnapshotFileHeader, SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
-import type { LogStore, StateTxn, StateView } from '../../node/ports.js';
+import type { LogStore, StateRange, StateTxn, StateView } from '../../node/ports.js';
+import { type CarriedRecord, countWhile } from '../database/sealed-record.js';
 import { PARTIAL, syncPath, withFile } from '../directory/small-files.js';
 import { SNAPSHOT_CHUNK_BYTES } from '../limits.js';
 import {
@@ -72,18 +73,30 @@ export async function writeOfflineSnapshot(
 }
 
 /**
- * Yields the chunks of a snapshot file, with the changes of `rewrite` to the records from key `from` on. Those records
- * are held in memory, so they must be few. The same input always gives the same chunks.
+ * Yields the chunks of a snapshot, with the changes of `rewrite` to the records of one range. Those records are held in
+ * memory, so they must be few. The same input always gives the same chunks.
  */
-export async function* rewrittenChunks(path: string, from: Uint8Array, rewrite: (txn: StateTxn) => void) {
+export async function* rewrittenChunks(
+  chunks: AsyncIterable<CarriedRecord[]>,
+  { start, end }: StateRange,
+  rewrite: (txn: StateTxn) => void,
+): AsyncGenerator<CarriedRecord[]> {
   const txn = new ApplyTxn(new Overlay(), { get: () => undefined, range: () => [] });
-  for await (const records of readSnapshotFile(path)) {
-    const kept = records.filter(({ key }) => Buffer.compare(key, from) < 0);
-    for (const { key, value } of records.slice(kept.length)) txn.put(key, value);
-    yield kept;
+  let isRewritten = false;
+  const rewritten = () => {
+    if (isRewritten) return [];
+    isRewritten = true;
+    rewrite(txn);
+    return chunksOf(txn);
+  };
+  for await (const records of chunks) {
+    const countBelow = (bound: Uint8Array) => countWhile(records, ({ key }) => Buffer.compare(key, bound) < 0);
+    const [from, to] = [countBelow(start), end === undefined ? records.length : countBelow(end)];
+    if (from > 0) yield records.slice(0, from);
+    for (const { key, value } of records.slice(from, to)) txn.put(key, value);
+    if (to < records.length) yield* [...rewritten(), records.slice(to)];
   }
-  rewrite(txn);
-  yield* chunksOf(txn);
+  yield* rewritten();
 }
 
 /** Verifies a snapshot file, then atomically replaces log and state by it. */

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../../src/base/errors.js';
-import { checkJson, checkKey } from '../../../src/base/kv-limits.js';
+import { checkKey } from '../../../src/base/kv-limits.js';
 import { KvAnswer, KvCommand, KvQuery, KvResult } from '../../../src/gen/raftctl/v1/kv.js';
 import { CommandKind, Consistency } from '../../../src/gen/raftctl/v1/proposal.js';
 import type { NodeApi } from '../../../src/node/index.js';
@@ -117,11 +117,11 @@ function sequenceOf({ msg_id: id = -1 }: Body): number {
 
 /** Maelstrom keys are any JSON, but our keys are strings. */
 function keyOf(body: Body): string {
-  return usable(JSON.stringify(sorted(fieldOf(body, 'key'))), checkKey);
+  return usable(jsonOf(body, 'key'));
 }
 
 function jsonOf(body: Body, field: string): string {
-  return usable(JSON.stringify(fieldOf(body, field)), checkJson);
+  return JSON.stringify(sorted(fieldOf(body, field)));
 }
 
 function fieldOf(body: Body, field: string): unknown {
@@ -130,7 +130,7 @@ function fieldOf(body: Body, field: string): unknown {
   return value;
 }
 
-/** Sorts the fields of objects, so that equal keys give equal strings. */
+/** Sorts the fields of objects, so that equal values give equal strings. */
 function sorted(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(sorted);
@@ -141,9 +141,9 @@ function sorted(value: unknown): unknown {
   );
 }
 
-function usable(text: string, check: (text: string) => void): string {
+function usable(text: string): string {
   try {
-    check(text);
+    checkKey(text);
   } catch (thrown) {
     if (thrown instanceof RaftctlError) throw new RequestError(Code.malformedRequest, thrown.message);
     throw thrown;

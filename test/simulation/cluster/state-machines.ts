@@ -124,6 +124,10 @@ export class WatchedMachine implements StateMachine {
     return this.inner.apply(txn, command);
   }
 
+  freesSpace(payload: Uint8Array): boolean {
+    return this.inner.freesSpace?.(payload) ?? false;
+  }
+
   shorten(result: Uint8Array): Uint8Array {
     return this.inner.shorten?.(result) ?? result;
   }
