@@ -74,12 +74,12 @@ test('a node that is fenced off tells the program', async () => {
 test('the default state machine is the key-value store', async () => {
   const node = await startNode(nodeOptions({ bootstrap: true }));
   afterThisTest(() => node.stop());
-  expect(await node.propose({ op: 'put', key: 'a', value: [1] })).toEqual({ applied: true, version: 1 });
-  expect(await node.propose({ op: 'cas', key: 'a', version: 0, value: 2 })).toEqual({ applied: false, version: 1 });
-  expect((await node.query({ op: 'list' })).pairs).toEqual([{ key: 'a', value: [1], version: 1 }]);
+  expect(await node.propose({ op: 'put', key: 'a', value: 'one' })).toEqual({ applied: true, version: 2 });
+  expect(await node.propose({ op: 'cas', key: 'a', version: 0, value: 'two' })).toEqual({ applied: false, version: 2 });
+  expect((await node.query({ op: 'list' })).pairs).toEqual([{ key: 'a', value: 'one', version: 2 }]);
   await node.propose({ op: 'delete', key: 'a' });
   expect((await node.query({ op: 'get', key: 'a' })).pairs).toEqual([]);
-  await expect(node.propose({ op: 'put', key: 'a', value: undefined })).rejects.toMatchObject({ code: 'E_USAGE' });
+  await expect(node.propose({ op: 'put', key: 'a', value: '\ud800' })).rejects.toMatchObject({ code: 'E_USAGE' });
 });
 
 test.each<[object, RegExp]>([

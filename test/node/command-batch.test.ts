@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { RaftctlError } from '../../src/base/errors.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
-import { KvCommand, KvRecord, KvResult } from '../../src/gen/raftctl/v1/kv.js';
+import { KvCommand, KvResult } from '../../src/gen/raftctl/v1/kv.js';
 import { Command, CommandBatch, CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
 import type { OutcomeListener, Proposal, ProposalResult } from '../../src/node/api.js';
 import { batchLength, encodeCommands } from '../../src/node/loop/proposals.js';
@@ -12,6 +12,8 @@ import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
 import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';
 import { KvMachine } from '../../src/state-machine/index.js';
+import { liveKeys } from '../../src/state-machine/kv/history.js';
+import { everything } from '../state-machine/kv-requests.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 
@@ -215,12 +217,9 @@ describe('a cluster', () => {
     payload: KvCommand.encode({ op: { $case: 'put', value: { key: `k${sequence}`, value: '1' } } }).finish(),
     session: { clientId: 'a', sequence, lowestPending },
   });
-  /** Versions of all keys, ascending. If each key was written once, they are 1, 2, 3 and so on. */
-  const versionsOf = ({ store }: TestNode) =>
-    Array.from(
-      store.view().range({ start: Uint8Array.of(KeyspacePrefix.machine), end: Uint8Array.of(KeyspacePrefix.sessions) }),
-      ({ value }) => KvRecord.decode(value).version,
-    ).sort((a, b) => a - b);
+  /** The number of each key's last write, ascending. If each key was written once, they are 1, 2, 3 and so on. */
+  const versionsOf = ({ node }: TestNode) =>
+    Array.from(liveKeys(node.machineView(), everything), ({ at }) => at.revision - 1).sort((a, b) => a - b);
 
   it('puts a batch into one entry, and recognizes a retry of each proposal', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);

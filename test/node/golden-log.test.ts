@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { KV_COMMAND_KEYS_MAX } from '../../src/base/kv-limits.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
 import { ConfChangeTransition, ConfChangeType, ConfChangeV2, Entry, EntryType } from '../../src/gen/raft/v1/raft.js';
@@ -14,6 +15,7 @@ import type { StateMachine } from '../../src/node/ports.js';
 import { memberRecords, TOMBSTONES_MAX } from '../../src/node/state/member-records.js';
 import { SESSIONS_MAX } from '../../src/node/state/sessions.js';
 import { CustomMachine, KvMachine, RegisterMachine } from '../../src/state-machine/index.js';
+import * as etcd from '../state-machine/kv-requests.js';
 import { bytes, clusterSpec, openTestStore, temporaryFolder } from '../storage/store-fixture.js';
 
 /**
@@ -36,20 +38,22 @@ const golden: Record<number, object> = {
     members: 'f3c8b273618bb703',
     trimming: '12c2dd00389e1deb',
     stamps: 'e0ce7d8a16a71437',
-    limits: [100_000, 4096],
+    limits: [100_000, 4096, 100_000],
+    store: 'x',
   },
 };
 
 test('the golden logs have the effect that is recorded for this data format', async () => {
   const effects = {
     kv: await digestOf(kvLog()),
+    store: await digestOf(storeLog()),
     register: await digestOf(registerLog(), new RegisterMachine()),
     sessions: await digestOf(sessionLog()),
     members: await digestOf(memberLog()),
     trimming: await digestOf(trimmingLog()),
     stamps: await digestOf(stampLog(), stampMachine),
     // A log that reaches these would take too long.
-    limits: [SESSIONS_MAX, TOMBSTONES_MAX],
+    limits: [SESSIONS_MAX, TOMBSTONES_MAX, KV_COMMAND_KEYS_MAX],
   };
   expect(effects, 'entries are applied differently: undo that, or raise DATA_FORMAT').toEqual(golden[DATA_FORMAT]);
 });
@@ -97,9 +101,9 @@ function kvLog(): Log {
     times(2, () => kv({ $case: 'compareAndSet', value: { key: 'a', expect: { condition }, value: '2' } }));
   const payloads = [
     put('a', '1'),
-    ...swap({ $case: 'version', value: 1 }),
+    ...swap({ $case: 'version', value: 2 }),
     put('a', '{"x": 1.0, "y": [2]}', true),
-    ...swap({ $case: 'value', value: '{"y":[2],"x":1}' }),
+    ...swap({ $case: 'value', value: '{"x": 1.0, "y": [2]}' }),
     ...times(2, () => kv({ $case: 'delete', value: { key: 'a' } })),
     ...swap({ $case: 'absent', value: true }),
     ...swap(undefined),
@@ -117,6 +121,21 @@ function kvLog(): Log {
     command(BATCH, garbage),
   ];
   return [payloads.map((payload, at) => command(MACHINE, payload, at + 1)), odd, command(BATCH, batch(payloads))];
+}
+
+function storeLog(): Log {
+  const lease = { id: '-7', ttlSeconds: 5, serial: 0 };
+  const many = etcd.txnCommand({ success: times(30, (at) => etcd.put(`\xff${at}`, 'x', { lease: lease.id })) });
+  const steps: KvCommand['op'][][] = [
+    [many, { $case: 'grant', value: lease }, ...times(40, () => many)],
+    [etcd.txnCommand({ success: [etcd.put('\xff0'), etcd.nested({ success: [etcd.remove('\xff2', '\0')] })] })],
+    [{ $case: 'revoke', value: lease }],
+    times(2, () => ({ $case: 'compact', value: 43 })),
+    [{ $case: 'sweep', value: 43 }],
+    [{ $case: 'sweep', value: 43 }],
+  ];
+  let sequence = 0;
+  return steps.map((step) => step.map((op) => command(MACHINE, kv(op), ++sequence)));
 }
 
 function registerLog(): Log {
