@@ -49,7 +49,7 @@ describe('a cluster of three nodes', () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const leader = await cluster.leader();
     const { index, result } = await put(leader, 'ship', '"Kon-Tiki"');
-    expect(KvResult.decode(result)).toMatchObject({ applied: true, version: 1 });
+    expect(KvResult.decode(result)).toMatchObject({ applied: true, version: 2 });
     expect(await get(leader, 'ship')).toBe('"Kon-Tiki"');
     for (const running of cluster.nodes.values()) {
       await cluster.until(() => running.store.flushedApplied >= index || undefined);
@@ -63,7 +63,7 @@ describe('a cluster of three nodes', () => {
     const first = await put(leader, 'counter', '1', 'the same client');
     const again = await put(leader, 'counter', '1', 'the same client');
     expect(again).toMatchObject({ index: first.index, duplicate: true });
-    expect(KvResult.decode(again.result).version).toBe(1);
+    expect(KvResult.decode(again.result).version).toBe(2);
   });
 
   it('accepts proposals only on the leader, and names the leader', async () => {
