@@ -60,6 +60,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     List: 'viewer',
   },
   'raftctl.v1.RegisterService': { Read: 'viewer', Write: 'operator', CompareAndWrite: 'operator' },
+  'raftctl.v1.LeaseClockService': { CheckLeases: 'node' },
   'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known' },
   'raftctl.v1.TransportService': { Connect: 'node', SendSnapshot: 'node' },
   'etcdserverpb.Cluster': {
@@ -79,6 +80,14 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   },
   // A transaction that can write needs the role of Put. Its handler checks that.
   'etcdserverpb.KV': { Range: 'viewer', Put: 'operator', DeleteRange: 'operator', Txn: 'viewer', Compact: 'operator' },
+  'etcdserverpb.Watch': { Watch: 'viewer' },
+  'etcdserverpb.Lease': {
+    LeaseGrant: 'operator',
+    LeaseRevoke: 'operator',
+    LeaseKeepAlive: 'operator',
+    LeaseTimeToLive: 'viewer',
+    LeaseLeases: 'viewer',
+  },
   // Reveals only whether the node serves. Load balancers call it without credentials.
   'grpc.health.v1.Health': { Check: 'anyone', Watch: 'anyone', List: 'anyone' },
   'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: 'viewer' },

@@ -10,7 +10,7 @@ import { whyNotReady } from '../base/readiness.js';
 import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
 import { KvStore } from '../control/kv-store.js';
 import { KvSweeper } from '../control/kv-sweeper.js';
-import { addEtcdServices, EtcdContext } from '../etcd-api/index.js';
+import { addEtcdServices, EtcdContext, type EtcdServices } from '../etcd-api/index.js';
 import type { HistoryEvent } from '../gen/raftctl/v1/history.js';
 import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, StateMachine } from '../node/ports.js';
@@ -27,7 +27,7 @@ import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
 import { monitoringServer } from './monitoring/http-server.js';
 import { PrometheusMetrics } from './monitoring/metrics.js';
-import { Announcer, forwardAudit, peerTls } from './peers.js';
+import { Announcer, dialLeases, forwardAudit, peerTls } from './peers.js';
 import { ForwardStream } from './relay/forward-stream.js';
 import { Relay } from './relay/relay.js';
 import type { TlsMaterial } from './tls-files.js';
@@ -97,6 +97,7 @@ class RunningDaemon implements Daemon {
   #relay: Relay | undefined;
   #control: ControlServices | undefined;
   #sweeper: KvSweeper | undefined;
+  #etcd: EtcdServices | undefined;
   #announcer: Announcer | undefined;
   #metricsServer: HttpServer | undefined;
   #trace: TraceFile | undefined;
@@ -194,9 +195,11 @@ class RunningDaemon implements Daemon {
       store: new KvStore(node, this.relay),
       config: this.options.config,
       logger: this.logger,
+      dialLeases: ({ id, address }) =>
+        dialLeases(address, this.store.identity.instance, peerTls(this.credentials.tls, id)),
       clusterId: () => this.store.identity.clusterId,
     });
-    addEtcdServices(this.#server.dispatcher, context);
+    this.#etcd = addEtcdServices(this.#server.dispatcher, context);
   }
 
   #listen(): Promise<number> {
@@ -288,6 +291,7 @@ class RunningDaemon implements Daemon {
     await this.#server.admission.untilAnswered(answerMs);
     await this.#step('node', () => this.#node?.stop({ signal }));
     this.#relay?.close();
+    this.#etcd?.stop();
     this.#control?.endStreams();
     await this.#step('transport', () => Promise.race([this.#transport.close(), expired]));
     await this.#server.close(Math.max(0, Math.min(shutdownMs, deadlineMs - monotonicClock())));

@@ -1,10 +1,12 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { Metadata, type ServiceError } from '@grpc/grpc-js';
+import { type ClientUnaryCall, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { identityIn } from '../base/certificate-identity.js';
 import type { Logger } from '../base/logger.js';
 import { errorDetailKey, instanceKey } from '../control/index.js';
+import type { LeaseLine } from '../etcd-api/index.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import { type HistoryEvent, HistoryServiceClient } from '../gen/raftctl/v1/history.js';
+import { LeaseClockServiceClient } from '../gen/raftctl/v1/lease.js';
 import {
   type AnnounceRequest,
   type AnnounceResponse,
@@ -147,4 +149,29 @@ export function forwardAudit(
     const deadline = Date.now() + auditTimeoutMs;
     client.recordAudit({ event }, metadata, { deadline }, (error) => (error ? reject(error) : resolve()));
   }).finally(() => client.close());
+}
+
+/** After this time a connection counts as dead. A new one takes four round trips with TLS. */
+const leaseTimeoutMs = 3000;
+
+/** Connects to the leader's lease clock, without the backoff of an earlier connection. @param instance of this node */
+export function dialLeases(address: string, instance: string, tls: PeerTls | undefined): LeaseLine {
+  const [target, credentials, options] = channelTo(address, tls);
+  const client = new LeaseClockServiceClient(target, credentials, { ...options, 'grpc.use_local_subchannel_pool': 1 });
+  const metadata = new Metadata();
+  metadata.set(instanceKey, instance);
+  let call: ClientUnaryCall | undefined;
+  return {
+    check: ([...checks]) =>
+      new Promise((resolve, reject) => {
+        const deadline = Date.now() + leaseTimeoutMs;
+        call = client.checkLeases({ checks }, metadata, { deadline }, (error, response) =>
+          error ? reject(error) : resolve(response.times),
+        );
+      }),
+    close() {
+      call?.cancel();
+      client.close();
+    },
+  };
 }

@@ -1,10 +1,19 @@
+import type { LeaderHint } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import type { AuditTrail } from '../control/callers/audit-trail.js';
 import type { KvStore } from '../control/kv-store.js';
 import type { ResponseHeader } from '../gen/etcdserverpb/etcd.js';
+import type { LeaseCheck, LeaseTime } from '../gen/raftctl/v1/lease.js';
 import type { NodeConfig } from '../node/options.js';
 import type { RaftNode } from '../node/raft-node.js';
 import { readRevisions } from '../state-machine/index.js';
+
+/** A connection to the lease clock of one leader. It never retries. */
+export interface LeaseLine {
+  check(checks: readonly LeaseCheck[]): Promise<LeaseTime[]>;
+  /** Fails the call in flight. */
+  close(): void;
+}
 
 interface Parts {
   /** Of the members' URLs. */
@@ -14,6 +23,7 @@ interface Parts {
   readonly store: KvStore;
   readonly config: NodeConfig;
   readonly logger: Logger;
+  readonly dialLeases: (leader: LeaderHint) => LeaseLine;
   /** raftctl's id of the cluster, in hexadecimal. Empty until the node is a member. */
   readonly clusterId: () => string;
 }
@@ -26,6 +36,7 @@ export class EtcdContext {
   readonly store: KvStore;
   readonly config: NodeConfig;
   readonly logger: Logger;
+  readonly dialLeases: Parts['dialLeases'];
   readonly #memberId: string;
   #clusterId = '0';
 
@@ -36,6 +47,7 @@ export class EtcdContext {
     this.store = parts.store;
     this.config = parts.config;
     this.logger = parts.logger;
+    this.dialLeases = parts.dialLeases;
     this.#memberId = String(parts.node.id);
   }
 

@@ -10,5 +10,5 @@
  *
  * Read next: services.ts, then kv-service.ts. `npm run twins` compares the answers with those of a real etcd.
  */
-export { EtcdContext } from './context.js';
-export { addEtcdServices } from './services.js';
+export { EtcdContext, type LeaseLine } from './context.js';
+export { addEtcdServices, type EtcdServices } from './services.js';

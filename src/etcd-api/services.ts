@@ -3,19 +3,32 @@ import { RaftctlError } from '../base/errors.js';
 import type { Call } from '../control/server/call.js';
 import type { Dispatcher } from '../control/server/dispatcher.js';
 import type { Effect, Handler, Handlers } from '../control/server/handler.js';
-import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import { ClusterService, LeaseService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import { LeaseClockServiceService } from '../gen/raftctl/v1/lease.js';
 import { clusterService, maintenanceService } from './admin-services.js';
 import type { EtcdContext } from './context.js';
 import { etcdError, toEtcdStatus } from './errors.js';
 import { kvDefinition, kvService } from './kv-service.js';
+import { LeaseClock } from './lease/lease-clock.js';
+import { LeaseRouter } from './lease/lease-router.js';
+import { leaseClockService, leaseService } from './lease/lease-service.js';
+import { WatchHub } from './watch/watch-hub.js';
+import { watchDefinition, watchService } from './watch/watch-service.js';
 
 /** Election timeouts without a leader, after which calls that require one fail. etcd ends its streams then too. */
 const leaderlessElections = 3;
 
 type AnyHandler = Handler<unknown, never>;
 
+/** The parts of the services that work between calls. */
+export interface EtcdServices {
+  readonly watches: WatchHub;
+  readonly leases: LeaseClock;
+  stop(): void;
+}
+
 /** Registers etcd's services. With another state machine than `kv`, they answer UNIMPLEMENTED. */
-export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): void {
+export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): EtcdServices {
   const { stateMachine } = context.node;
   const requirement = new LeaderRequirement(context);
   const guarded = (handler: AnyHandler): AnyHandler => ({
@@ -37,6 +50,19 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): v
   add(ClusterService, clusterService(context));
   add(MaintenanceService, maintenanceService(context));
   add(kvDefinition, kvService(context));
+
+  const watches = new WatchHub(context.node, context.logger);
+  const leases = new LeaseClock(context.node, context.logger);
+  const router = new LeaseRouter(context, leases);
+  add(watchDefinition, watchService(context, watches));
+  add(LeaseService, leaseService(context, router));
+  dispatcher.add(LeaseClockServiceService, leaseClockService(context, leases));
+  if (stateMachine === 'kv') leases.start();
+  const stop = () => {
+    leases.stop();
+    router.disconnect();
+  };
+  return { watches, leases, stop };
 }
 
 /**

@@ -30,11 +30,11 @@ export function proposalService(node: NodeApi, timeoutMs: number): Handlers<Prop
 }
 
 /** A certificate outlives the removal of its node. Without TLS, the data directory keeps other clusters out. */
-function requireMember({ caller, stream }: Call<ProposeStreamResponse>, node: NodeApi): void {
+export function requireMember({ caller, stream }: Pick<Call, 'caller' | 'stream'>, node: NodeApi): void {
   const [instance = ''] = stream.metadata.get(instanceKey);
   const member = node.listMembers().members.find((one) => one.instance === instance);
   if (member !== undefined && (caller.via === 'nothing' || caller.nodeId === member.id)) return;
-  throw new RaftctlError('E_PERMISSION', 'only members may forward proposals', { hint: 'raftctl member list' });
+  throw new RaftctlError('E_PERMISSION', 'only members may forward requests', { hint: 'raftctl member list' });
 }
 
 /** A stream is not read while it has this many proposals in flight, bytes in flight, or unsent responses. */

@@ -1,0 +1,195 @@
+import { messageOf, RaftctlError } from '../../base/errors.js';
+import type { Logger } from '../../base/logger.js';
+import { KvCommand, KvQuery } from '../../gen/raftctl/v1/kv.js';
+import type { LeaseCheck, LeaseTime } from '../../gen/raftctl/v1/lease.js';
+import { CommandKind, Consistency } from '../../gen/raftctl/v1/proposal.js';
+import type { KvLease } from '../../gen/raftctl/v1/store.js';
+import type { CallOptions } from '../../node/api.js';
+import type { MonotonicClock, StateView } from '../../node/ports.js';
+import type { RaftNode } from '../../node/raft-node.js';
+import { readLease, readLeases, readRevisions } from '../../state-machine/index.js';
+
+/** A lease expires up to two ticks late. */
+const tickMs = 100;
+/** Leases that one tick reads from the store. */
+const readsMax = 2000;
+/** Expiries in flight, and their keys. A mass expiry must leave room for other writes. */
+const expiriesMax = 500;
+const expiringKeysMax = 5000;
+
+const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
+
+interface Countdown {
+  readonly id: string;
+  readonly serial: number;
+  readonly ttlSeconds: number;
+  endMs: number;
+  /** Set while the lease's expiry may be in the log. Resolves when the proposal has ended. */
+  expiry: Promise<void> | undefined;
+}
+
+/**
+ * Counts the time of leases while this node leads, and proposes their expiries.
+ *
+ * Invariant: a lease does not expire within its TTL after a client has sent a renewal that was acknowledged. Renewals
+ * are not in the log. So a new leader gives every lease its full time, and a leader acknowledges a renewal only after a
+ * quorum has confirmed that it still leads.
+ */
+export class LeaseClock {
+  /** Applied expiries that this node has proposed. */
+  expired = 0;
+  #current: Countdowns | undefined;
+  #expiries = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly node: Pick<RaftNode, 'isLeader' | 'term' | 'machineView' | 'propose' | 'query'>,
+    private readonly logger: Logger,
+    private readonly clock: MonotonicClock = () => performance.now(),
+  ) {}
+
+  start(): void {
+    this.#timer = setInterval(() => {
+      try {
+        this.tick();
+      } catch (thrown) {
+        this.logger.debug('leases cannot be read', { reason: messageOf(thrown) });
+      }
+    }, tickMs).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** @throws RaftctlError if this node cannot show that it leads; the caller may try again */
+  async check(checks: readonly LeaseCheck[], call?: CallOptions): Promise<LeaseTime[]> {
+    const { node } = this;
+    const countdowns = this.#countdowns();
+    if (countdowns === undefined) throw notLeader();
+    // Renewing first keeps a lease from expiring while a slow quorum answers.
+    const expiries = checks.map(({ id, renew }) => renew && countdowns.find(node.machineView(), id, true)?.expiry);
+    await Promise.all([node.query(barrier, Consistency.LINEARIZABLE, call), ...expiries]);
+    if (this.#countdowns() !== countdowns) throw notLeader();
+    return checks.map(({ id, renew }) => {
+      const found = countdowns.find(node.machineView(), id, renew);
+      if (found === undefined) return { ttlSeconds: 0, remainingMs: 0 };
+      if (renew && found.expiry !== undefined) {
+        throw new RaftctlError('E_CONN_TIMEOUT', `the expiry of lease ${id} is not decided yet`, { retryable: true });
+      }
+      return { ttlSeconds: found.ttlSeconds, remainingMs: Math.max(0, Math.floor(found.endMs - this.clock())) };
+    });
+  }
+
+  /** Starts the time of new leases, and proposes the expiries that are due. @throws RaftctlError E_STOPPED */
+  tick(): void {
+    const countdowns = this.#countdowns();
+    if (countdowns === undefined) return;
+    const view = this.node.machineView();
+    countdowns.follow(view);
+    if (this.#expiries > 0) return;
+    let keys = 0;
+    for (const due of countdowns.due(expiriesMax)) {
+      const lease = countdowns.verify(view, due);
+      if (lease === undefined) continue;
+      due.expiry = this.#expire(due);
+      keys += lease.keys;
+      if (keys >= expiringKeysMax) return;
+    }
+  }
+
+  /** Undefined unless this node leads. Each term starts afresh, because another leader may have renewed leases. */
+  #countdowns(): Countdowns | undefined {
+    const term = this.node.term();
+    if (!this.node.isLeader()) this.#current = undefined;
+    else if (this.#current?.term !== term) this.#current = new Countdowns(term, this.clock);
+    return this.#current;
+  }
+
+  /** It does not use the relay, which would carry this leader's decision to the next one. */
+  async #expire(due: Countdown): Promise<void> {
+    const payload = KvCommand.encode({ op: { $case: 'revoke', value: due } }).finish();
+    const isFirstAttempt = due.expiry === undefined;
+    this.#expiries++;
+    try {
+      await this.node.propose({ kind: CommandKind.MACHINE, payload });
+      this.expired++;
+    } catch (thrown) {
+      if (isFirstAttempt && thrown instanceof RaftctlError && thrown.changed === 'no') due.expiry = undefined;
+      this.logger.debug('the expiry of a lease is postponed', { lease: due.id, reason: messageOf(thrown) });
+    } finally {
+      this.#expiries--;
+    }
+  }
+}
+
+function notLeader(): RaftctlError {
+  return new RaftctlError('E_NOT_LEADER', 'only the leader counts the time of leases', { retryable: true });
+}
+
+/** The countdowns of one term. Each starts when the leader first sees its lease. */
+class Countdowns {
+  readonly #bySerial = new Map<number, Countdown>();
+  /** Goes round the countdowns, to find those of revoked leases. */
+  #patrol = this.#bySerial.values();
+  /** The grants and revocations up to this number have been followed. */
+  #followed = 0;
+
+  constructor(
+    readonly term: number,
+    private readonly clock: MonotonicClock,
+  ) {}
+
+  /** Undefined if the lease does not exist. A lease whose expiry is proposed is not renewed. */
+  find(view: StateView, id: string, renew: boolean): Countdown | undefined {
+    const lease = readLease(view, id);
+    const found = lease && this.#start(lease);
+    if (renew && found !== undefined && found.expiry === undefined) found.endMs = this.#fullTime(found.ttlSeconds);
+    return found;
+  }
+
+  /** Reads new leases. For each one it verifies two old countdowns, so that those of revoked leases cannot pile up. */
+  follow(view: StateView): void {
+    const { leaseChanges } = readRevisions(view);
+    if (leaseChanges === this.#followed) return;
+    const changes = Math.min(leaseChanges - this.#followed, readsMax);
+    for (let left = 2 * changes; left > 0; left--) {
+      const { value } = this.#patrol.next();
+      if (value === undefined) this.#patrol = this.#bySerial.values();
+      else this.verify(view, value);
+    }
+    let reads = 0;
+    for (const lease of readLeases(view, this.#followed)) {
+      this.#followed = this.#start(lease).serial;
+      if (++reads === readsMax) return;
+    }
+    this.#followed = leaseChanges;
+  }
+
+  /** Returns the lease of a countdown. If that has ended, the countdown is dropped. */
+  verify(view: StateView, { id, serial }: Countdown): KvLease | undefined {
+    const lease = readLease(view, id);
+    if (lease?.serial === serial) return lease;
+    this.#bySerial.delete(serial);
+    return undefined;
+  }
+
+  due(countMax: number): Countdown[] {
+    const nowMs = this.clock();
+    const due: Countdown[] = [];
+    for (const one of this.#bySerial.values()) if (one.endMs <= nowMs && due.push(one) === countMax) break;
+    return due;
+  }
+
+  #start({ id, serial, ttlSeconds }: KvLease): Countdown {
+    const known = this.#bySerial.get(serial);
+    if (known !== undefined) return known;
+    const started = { id, serial, ttlSeconds, endMs: this.#fullTime(ttlSeconds), expiry: undefined };
+    this.#bySerial.set(serial, started);
+    return started;
+  }
+
+  #fullTime(ttlSeconds: number): number {
+    return this.clock() + ttlSeconds * 1000;
+  }
+}

@@ -1,0 +1,95 @@
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
+import { type LeaderHint, messageOf, RaftctlError } from '../../base/errors.js';
+import type { Call } from '../../control/server/call.js';
+import type { LeaseCheck, LeaseTime } from '../../gen/raftctl/v1/lease.js';
+import type { EtcdContext, LeaseLine } from '../context.js';
+import type { LeaseClock } from './lease-clock.js';
+
+/** Checks in one request to the leader. */
+export const checksMax = 1024;
+const waitingMax = 64 * checksMax;
+const retryMs = 50;
+/** How long a check waits for a leader: this many election timeouts, and at least `patienceMsMin`. */
+const patienceElections = 10;
+const patienceMsMin = 10_000;
+
+interface Waiting extends LeaseCheck {
+  readonly call: Pick<Call, 'isFinished'>;
+  readonly untilMs: number;
+  resolve(time: LeaseTime): void;
+  reject(error: RaftctlError): void;
+}
+
+/** Takes checks of leases to the leader's clock, one batch at a time. It retries, so a change of leader is a pause. */
+export class LeaseRouter {
+  #waiting: Waiting[] = [];
+  #isRunning = false;
+  #route: { readonly leader: LeaderHint; readonly line: LeaseLine } | undefined;
+
+  constructor(
+    private readonly context: EtcdContext,
+    private readonly clock: LeaseClock,
+  ) {
+    const { node } = context;
+    // A leader that hangs must not hold up the checks after its successor is known.
+    node.onStatusChange(() => {
+      if (this.#route !== undefined && this.#route.leader.term !== node.leader()?.term) this.disconnect();
+    });
+  }
+
+  /** Checks resolve in order. @throws RaftctlError E_CONN_TIMEOUT, E_OVERLOADED */
+  check({ id, renew }: LeaseCheck, call: Waiting['call']): Promise<LeaseTime> {
+    const { electionTicks, tickMs } = this.context.config;
+    const untilMs = performance.now() + Math.max(patienceMsMin, patienceElections * electionTicks * tickMs);
+    return new Promise((resolve, reject) => {
+      if (this.#waiting.length >= waitingMax) {
+        throw new RaftctlError('E_OVERLOADED', `${waitingMax} renewals are waiting already`, { retryable: true });
+      }
+      this.#waiting.push({ id, renew, call, untilMs, resolve, reject });
+      if (!this.#isRunning) void this.#run();
+    });
+  }
+
+  /** Fails the attempt in flight. */
+  disconnect(): void {
+    this.#route?.line.close();
+    this.#route = undefined;
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    await nextTurn();
+    while (this.#waiting.length > 0) {
+      try {
+        const times = await this.#line().check(this.#waiting.slice(0, checksMax));
+        for (const time of times) this.#waiting.shift()?.resolve(time);
+      } catch (thrown) {
+        this.disconnect();
+        await pause(retryMs);
+        this.#dropLate(messageOf(thrown));
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  #dropLate(reason: string): void {
+    const nowMs = performance.now();
+    const error = new RaftctlError('E_CONN_TIMEOUT', `the leader did not answer: ${reason}`, { retryable: true });
+    const isLate = ({ call, untilMs }: Waiting) => call.isFinished || untilMs <= nowMs;
+    for (const { reject } of this.#waiting.filter(isLate)) reject(error);
+    this.#waiting = this.#waiting.filter((one) => !isLate(one));
+  }
+
+  #line(): LeaseLine {
+    const { node, dialLeases } = this.context;
+    const leader = node.leader();
+    if (leader === undefined) throw new RaftctlError('E_NO_LEADER', 'there is no leader');
+    this.#route ??= { leader, line: leader.id === node.id ? this.#localLine() : dialLeases(leader) };
+    return this.#route.line;
+  }
+
+  #localLine(): LeaseLine {
+    const closed = new AbortController();
+    return { check: (checks) => this.clock.check(checks, closed), close: () => closed.abort() };
+  }
+}

@@ -1,0 +1,220 @@
+import type { RaftctlError } from '../../base/errors.js';
+import type { Logger } from '../../base/logger.js';
+import { callerError } from '../../control/error-status.js';
+import type { NodeApi } from '../../node/api.js';
+import { readRevisions } from '../../state-machine/index.js';
+import { type Batch, readBatch, type SharedEvent } from './events.js';
+import { type KeySpan, WatchIndex } from './watch-index.js';
+
+export const defaultWatchLimits = {
+  watchesMax: 100_000,
+  /** Watches of one name at one host. */
+  callerWatchesMax: 50_000,
+  /** No events are sent while a stream, or all streams together, have this many unsent bytes. */
+  streamUnsentBytesMax: 256 * 1024,
+  unsentBytesMax: 64 * 1024 * 1024,
+  /** Bytes of events in one read, for the watches that are up to date and for those that lag. */
+  liveReadBytes: 8 * 1024 * 1024,
+  laggingReadBytes: 256 * 1024,
+  /** Time for sending, after which the node's loop runs again. */
+  sliceMs: 10,
+};
+
+/** A watch is a position in the history. It holds no events. */
+export interface Watch extends KeySpan {
+  readonly stream: Subscriber;
+  /** The watch needs no revision below this one. A live watch has also had all up to the hub's revision. */
+  next: number;
+  /** Sends those of the events that the watch wants. Returns the first revision that did not fit, if any. */
+  send(events: readonly SharedEvent[]): number | undefined;
+  /** Must remove the watch. */
+  onCompacted(compacted: number): void;
+}
+
+/** A stream of watches, as the hub sees it. */
+export interface Subscriber {
+  /** Identifies the caller, for its limit. */
+  readonly owner: string;
+  readonly isBlocked: boolean;
+  /** Called when its last lagging watch has caught up or ended. */
+  onCaughtUp(): void;
+  abort(error: RaftctlError): void;
+}
+
+/**
+ * Sends the events of a node's store to its watches.
+ *
+ * A watch is *live* or *lagging*. After each apply, one read serves all live watches. A watch lags if it starts in the
+ * past, or if its events could not be sent at once. The lagging watches of a stream share their own reads of the
+ * history, at the pace of their client, until they are live again.
+ */
+export class WatchHub {
+  /** The store's revision at the last `advance`. */
+  revision = 0;
+  /** For the metrics. */
+  readonly counts = { watches: 0, events: 0, compacted: 0 };
+  readonly #live = new WatchIndex<Watch>();
+  /** In the order of their next turns. */
+  readonly #lagging = new Map<Subscriber, WatchIndex<Watch>>();
+  readonly #countByOwner = new Map<string, number>();
+  #unsentBytes = 0;
+  #isScheduled = false;
+
+  constructor(
+    private readonly node: Pick<NodeApi, 'machineView' | 'onApplied'>,
+    private readonly logger: Logger,
+    readonly limits = defaultWatchLimits,
+  ) {
+    node.onApplied((cause) => {
+      if (cause === 'snapshot') this.#demoteAll(this.revision + 1);
+      if (this.counts.watches > 0) this.#schedule();
+    });
+  }
+
+  get isFull(): boolean {
+    return this.#unsentBytes >= this.limits.unsentBytesMax;
+  }
+
+  get laggingStreams(): number {
+    return this.#lagging.size;
+  }
+
+  isLagging(stream: Subscriber): boolean {
+    return this.#lagging.has(stream);
+  }
+
+  /** Why a stream cannot have one more watch. */
+  refusalOf({ owner }: Subscriber): string | undefined {
+    const { watchesMax, callerWatchesMax } = this.limits;
+    if (this.counts.watches >= watchesMax) return `this node is at its limit of ${watchesMax} watches`;
+    if ((this.#countByOwner.get(owner) ?? 0) < callerWatchesMax) return undefined;
+    return `this caller is at its limit of ${callerWatchesMax} watches on this node`;
+  }
+
+  /** Call `advance` first. */
+  add(watch: Watch): void {
+    this.#count(watch.stream, 1);
+    if (watch.next > this.revision) this.#live.add(watch);
+    else this.#demote(watch, watch.next);
+  }
+
+  remove(watch: Watch): void {
+    this.#count(watch.stream, -1);
+    this.#live.delete(watch);
+    this.#lagging.get(watch.stream)?.delete(watch);
+  }
+
+  /** Call it after a stream has ended, and its watches are removed. */
+  forget(stream: Subscriber): void {
+    this.#lagging.delete(stream);
+  }
+
+  /** @param bytes negative after they have left */
+  addUnsent(bytes: number): void {
+    this.#unsentBytes += bytes;
+    if (bytes < 0 && this.#lagging.size > 0) this.#schedule();
+  }
+
+  /** Brings `revision` and the live watches up to the store. @throws RaftctlError E_STOPPED */
+  advance(): void {
+    const view = this.node.machineView();
+    const { revision, swept } = readRevisions(view);
+    const from = this.revision + 1;
+    this.revision = revision;
+    if (from > revision || this.#live.isEmpty) return;
+    // Compacted events exist until they are swept. So a compaction right after a write ends no live watch.
+    if (from < swept) {
+      this.#demoteAll(from);
+      return;
+    }
+    const batch = readBatch(view, from, revision, this.limits.liveReadBytes);
+    for (const [watch, next] of this.#deliver(this.#live, batch)) this.#demote(watch, next);
+    if (batch.to < revision) this.#demoteAll(batch.to + 1);
+  }
+
+  #count({ owner }: Subscriber, added: number): void {
+    this.counts.watches += added;
+    const count = (this.#countByOwner.get(owner) ?? 0) + added;
+    if (count === 0) this.#countByOwner.delete(owner);
+    else this.#countByOwner.set(owner, count);
+  }
+
+  #demoteAll(next: number): void {
+    for (const watch of this.#live.all()) this.#demote(watch, next);
+  }
+
+  #demote(watch: Watch, next: number): void {
+    watch.next = Math.max(watch.next, next);
+    this.#live.delete(watch);
+    const index = this.#lagging.get(watch.stream) ?? new WatchIndex();
+    index.add(watch);
+    this.#lagging.set(watch.stream, index);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      try {
+        this.advance();
+        this.#serveLagging();
+      } catch (thrown) {
+        const error = callerError(thrown, this.logger);
+        for (const { stream } of this.#live.all()) stream.abort(error);
+        for (const stream of this.#lagging.keys()) stream.abort(error);
+      }
+    });
+  }
+
+  #serveLagging(): void {
+    const untilMs = performance.now() + this.limits.sliceMs;
+    for (const [stream, index] of this.#lagging) {
+      if (stream.isBlocked) continue;
+      this.#catchUp(index);
+      this.#lagging.delete(stream);
+      if (index.isEmpty) stream.onCaughtUp();
+      else this.#lagging.set(stream, index);
+      if (performance.now() < untilMs) continue;
+      this.#schedule();
+      return;
+    }
+  }
+
+  /** One read, from the position of the watch that lags most. */
+  #catchUp(index: WatchIndex<Watch>): void {
+    const view = this.node.machineView();
+    const { compacted } = readRevisions(view);
+    let from = Infinity;
+    for (const watch of index.all()) {
+      if (watch.next < compacted) watch.onCompacted(compacted);
+      else from = Math.min(from, watch.next);
+    }
+    const batch = readBatch(view, from, this.revision, this.limits.laggingReadBytes);
+    const unserved = this.#deliver(index, batch);
+    for (const watch of index.all()) {
+      watch.next = Math.max(watch.next, unserved.get(watch) ?? batch.to + 1);
+      if (watch.next <= this.revision) continue;
+      index.delete(watch);
+      this.#live.add(watch);
+    }
+  }
+
+  /** Returns the watches that did not get the whole batch, each with the revision at which it must continue. */
+  #deliver(index: WatchIndex<Watch>, batch: Batch): Map<Watch, number> {
+    const unserved = new Map<Watch, number>();
+    const untilMs = performance.now() + this.limits.sliceMs;
+    let isLate = false;
+    for (const [watches, events] of index.match(batch.events)) {
+      const first = events[0]?.stored.revision;
+      for (const watch of watches) {
+        if (watch.next > batch.to) continue;
+        const next = isLate || watch.stream.isBlocked ? first : watch.send(events);
+        if (next !== undefined) unserved.set(watch, next);
+        isLate ||= performance.now() >= untilMs;
+      }
+    }
+    return unserved;
+  }
+}
