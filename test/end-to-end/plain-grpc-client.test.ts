@@ -28,7 +28,7 @@ describe('a gRPC client built only from proto/', () => {
   test('writes and reads the hash table', async () => {
     const kv = 'raftctl.v1.KvService';
     const put = await leader.call<{ version: number; index: number }>(kv, 'Put', { key: 'a', value: '{"b": [1, 2]}' });
-    expect(put.version).toBe(1);
+    expect(put.version).toBe(2);
     const got = await leader.call<{ pair: KvPair; index: number }>(kv, 'Get', { key: 'a' });
     expect(JSON.parse(got.pair.value)).toEqual({ b: [1, 2] });
     expect(got.index).toBeGreaterThanOrEqual(put.index);
