@@ -10,7 +10,7 @@ export type MachineRecord =
   | ({ readonly type: 'kv-key' } & Found)
   | ({ readonly type: 'kv-change' } & Change)
   | ({ readonly type: 'kv-lease' } & KvLease)
-  // It only helps to find other records.
+  // An index only helps to find other records.
   | { readonly type: 'kv-index' }
   | ({ readonly type: 'register' } & RegisterValue)
   | ({ readonly type: 'machine' } & StateRecord);

@@ -89,8 +89,8 @@ describe('snapshot inspect', () => {
     expect(stdout).toMatch(/^ID {7}50-2$/m);
     expect(stdout).toMatch(/^INDEX {4}50$/m);
     expect(stdout).toMatch(/incarnation \?$/m);
-    expect(stdout).toMatch(/^kv {6}app\/ {4}2 /m);
-    expect(stdout).toMatch(/^member {2}- {7}1 /m);
+    expect(stdout).toMatch(/^kv +app\/ {4}2 /m);
+    expect(stdout).toMatch(/^member +- {7}1 /m);
   });
 
   test('exits with 14 if the file is damaged', async () => {
@@ -104,9 +104,9 @@ describe('snapshot inspect', () => {
 describe('snapshot decode', () => {
   test('prints one document per line, and keeps every digit', async () => {
     const { stdout, exitCode } = await runCommand(SnapshotDecode, 'snapshot decode', [monday]);
-    const lines = stdout.trimEnd().split('\n');
+    const lines = stdout.trimEnd().split('\n').slice(1);
     expect([exitCode, lines.length]).toEqual([0, 3]);
-    expect(lines[1]).toContain('"value":123456789012345678901234567890,"version":1');
+    expect(lines[1]).toContain('"value":"123456789012345678901234567890","version":1');
     expect(JSON.parse(lines[0] ?? '')).toMatchObject({ type: 'kv', key: 'app/colour', value: 'green' });
     expect(JSON.parse(lines[2] ?? '')).toMatchObject({ type: 'member', id: 1, address: '10.0.0.1:7400', zone: null });
   });

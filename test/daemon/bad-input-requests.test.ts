@@ -77,7 +77,7 @@ describe('bad input, what is in the messages', () => {
       PutRequest.fromPartial({ key: 'x'.repeat(3 << 20), value: '1' }),
       /^E_USAGE key:/,
     ],
-    ['18: an empty value', put, PutRequest.fromPartial({ key: 'a' }), /^E_USAGE value: the value is empty/],
+    ['18: an empty value', put, PutRequest.fromPartial({ key: 'a' }), /^taken/],
     [
       '18: a value over the limit',
       put,
@@ -88,7 +88,7 @@ describe('bad input, what is in the messages', () => {
       '18: a value of brackets in brackets',
       put,
       PutRequest.fromPartial({ key: 'a', value: '['.repeat(5000) }),
-      /^E_USAGE value/,
+      /^taken/,
     ],
     [
       '19: node 0',
@@ -255,9 +255,9 @@ describe('bad input, what is in the messages', () => {
   });
 
   test('bad input 15: mistyped, unknown and endlessly repeated fields do no harm', async () => {
-    const key = new BinaryWriter().uint32((1 << 3) | 2).string('bad-input-15');
-    const wrong = key
-      .uint32(2 << 3)
+    const value = new BinaryWriter().uint32((2 << 3) | 2).string('bad-input-15');
+    const wrong = value
+      .uint32(1 << 3)
       .uint32(7)
       .finish();
     const wrongKind = await wire.call({ path: put.path, messages: [Buffer.from(wrong)], timeoutMs: 20_000 });

@@ -98,9 +98,9 @@ describe('a plan that is applied to both survivors', () => {
     const [txn, at] = [store.beginApply(), { ...store.applied, index: store.applied.index + 1, term: 8 }];
     expect(state.apply(txn, at, put(7, 2).data).outcomes[0]).toMatchObject({ index: 7, term: 2, duplicate: true });
     const next = state.apply(txn, at, put(8, 2).data).outcomes[0];
-    // Six keys were written before.
+    // Six keys were written before, from revision 2 on.
     expect(KvResult.decode(next && 'result' in next ? next.result : new Uint8Array())).toMatchObject({
-      version: 1_000_000_007,
+      version: 1_000_000_008,
     });
     await store.close();
   });

@@ -61,7 +61,9 @@ describe('inspecting a snapshot file', () => {
 describe('counting keys', () => {
   const prefixesAt = async (keys: readonly string[], depth: number) => {
     const { groups } = await inspectSnapshot(fileOf(keys.map((key) => [key, '1'])), depth);
-    return Object.fromEntries(groups.map(({ prefix, keys: count }) => [prefix, count]));
+    return Object.fromEntries(
+      groups.filter(({ type }) => type === 'kv').map(({ prefix, keys: count }) => [prefix, count]),
+    );
   };
 
   test('groups kv keys by prefixes of the given depth', async () => {

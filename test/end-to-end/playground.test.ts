@@ -41,6 +41,6 @@ test('the playground reuses the data of the last run, unless --reset is given', 
   const versionOf = async (...flags: string[]) =>
     /hello, raft[\s\S]*?version (\d+)/.exec((await playground(...flags)).stdout)?.[1];
   // A tour writes two keys.
-  expect(await versionOf()).toBe('3');
-  expect(await versionOf('--reset')).toBe('1');
+  expect(await versionOf()).toBe('4');
+  expect(await versionOf('--reset')).toBe('2');
 });

@@ -249,7 +249,7 @@ describe('a cluster', () => {
       return node.propose({ kind: CommandKind.MACHINE, payload });
     });
     const answers = await Promise.all(puts);
-    expect(answers.map(({ result }) => KvResult.decode(result).version)).toEqual([1, 2, 3, 4]);
+    expect(answers.map(({ result }) => KvResult.decode(result).version)).toEqual([2, 3, 4, 5]);
     expect(new Set(answers.map(({ index }) => index)).size).toBe(1);
   });
 

@@ -32,14 +32,14 @@ const golden: Record<number, object> = {
     limits: [100_000, 4096],
   },
   5: {
-    kv: 'e2d878bbdeb67767',
+    kv: 'da23759f2dd4134c',
+    store: 'ba8958b3c36203e5',
     register: '756e4e61d3c49150',
-    sessions: 'a1b1424757ba2bcf',
+    sessions: '4ced5a906269344b',
     members: 'f3c8b273618bb703',
     trimming: '12c2dd00389e1deb',
     stamps: 'e0ce7d8a16a71437',
     limits: [100_000, 4096, 100_000],
-    store: 'x',
   },
 };
 

@@ -154,7 +154,7 @@ describe('whatever is in the log', () => {
     const kv = new Kv();
     const payload = new TextEncoder().encode('x=1');
     const command = { index: 1, term: 1, revision: 1, timeMs: 0, kind: 'raw' as const, payload, resultBytesMax: 1024 };
-    expect(kv.machine.apply(kv.keyspace, command)).toEqual(new Uint8Array());
+    expect(kv.machine.apply(kv.keyspace, command)).toHaveLength(0);
     expect(kv.keyspace.size).toBe(0);
   });
 

@@ -31,7 +31,7 @@ export function inspectionOutput(path: string, sha256: string, file: InspectedSn
     ['CLUSTER', `${clusterName ?? '-'}  ${clusterId}   incarnation ${orUnknown(incarnation)}`],
     ['MACHINE', stateMachine],
     ['CONFIG', configText(config)],
-    ['KEYS', String(keys)],
+    ['RECORDS', String(keys)],
     ['SHA256', sha256],
   ]);
   const rows = groups.map((group) => {

@@ -34,13 +34,15 @@ export type InspectedSnapshot = SnapshotSummary & { readonly groups: readonly Ke
  */
 export async function inspectSnapshot(path: string, depth: number): Promise<InspectedSnapshot> {
   const groups = new Map<string, KeyGroup>();
+  const prefixes = new Set<string>();
   const groupKey = (type: string, prefix: string | null) => JSON.stringify([type, prefix]);
   const markCurrent = currentPairs();
   const summary = await verifySnapshotFile(path, (record, header) => {
     const { name, bytes, content } = markCurrent(readableRecord(header, record));
     const { type } = content;
     const named = type === 'kv' ? prefixOf(name, depth) : '';
-    const prefix = groups.has(groupKey(type, named)) || groups.size < PREFIXES_MAX ? named : null;
+    if (named !== '' && prefixes.size < PREFIXES_MAX) prefixes.add(named);
+    const prefix = named === '' || prefixes.has(named) ? named : null;
     const group = groups.get(groupKey(type, prefix)) ?? { type, prefix, keys: 0, bytes: 0 };
     groups.set(groupKey(type, prefix), { ...group, keys: group.keys + 1, bytes: group.bytes + bytes });
   });

@@ -26,7 +26,7 @@ export const Table = {
   changes: 7,
 } as const;
 
-/** The lease id of a key that has none. */
+/** The lease id of a key without a lease. */
 export const NO_LEASE = '0';
 export const NO_BYTES = Buffer.alloc(0);
 const REVISIONS_KEY = Buffer.of(Table.revisions);
