@@ -3,13 +3,13 @@ import { checkKey } from '../../src/base/kv-limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { kvWriteOutput, notSwapped, toExpectation } from '../../src/cli/kv/kv.js';
-import { readValue, stringFlag, valueArg } from '../../src/cli/kv/values.js';
+import { readValue, ttlFlag, valueArg } from '../../src/cli/kv/values.js';
 
 export default class KvCas extends ClusterCommand<typeof KvCas> {
   static override summary = 'write a key if it matches an expectation';
   static override description = 'Exits with 10 if it does not match. The output then shows the current version.';
   static override examples = [
-    'raftctl kv cas lock me --expect-absent',
+    'raftctl kv cas lock me --expect-absent --ttl 30s',
     'raftctl kv cas counter 8 --expect-version 7',
     'raftctl kv cas counter 8 --expect-value 7',
   ];
@@ -20,8 +20,8 @@ export default class KvCas extends ClusterCommand<typeof KvCas> {
   static override flags = {
     'expect-absent': Flags.boolean({ description: 'only if the key does not exist' }),
     'expect-version': numberFlag({ description: 'only if it has this version; 0: it does not exist' }),
-    'expect-value': Flags.string({ description: 'only if it has this value', helpValue: 'VALUE' }),
-    string: stringFlag,
+    'expect-value': Flags.string({ description: 'only if it has exactly this value', helpValue: 'VALUE' }),
+    ttl: ttlFlag,
     'request-id': proposalIdFlag,
   };
   static override kind = 'KvWrite';
@@ -31,9 +31,9 @@ export default class KvCas extends ClusterCommand<typeof KvCas> {
     const expect = toExpectation(this.flags);
     const { key } = this.args;
     checkKey(key);
-    const value = await readValue(this.args.value, this.flags.string);
+    const value = await readValue(this.args.value);
     const client = await this.session();
-    const response = await client.kv.compareAndSet(key, expect, value);
+    const response = await client.kv.compareAndSet(key, expect, value, this.flags.ttl);
     if (!response.swapped) this.fail(notSwapped(`key "${key}"`, response.version));
     return kvWriteOutput(key, response, client.clientId, response.swapped);
   }

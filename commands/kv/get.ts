@@ -1,29 +1,37 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { consistencyFlag } from '../../src/cli/command/flags.js';
+import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { noSuchKey, toKvValueData } from '../../src/cli/kv/kv.js';
-import { fromJson, printable, rawFlag } from '../../src/cli/kv/values.js';
+import { printable, rawFlag } from '../../src/cli/kv/values.js';
 
 export default class KvGet extends ClusterCommand<typeof KvGet> {
   static override summary = 'read a key';
   static override description =
-    'Prints text without quotes, and other JSON exactly as it was stored. Exits with 1 if the key does not exist.';
+    'Prints the value as it was stored. Exits with 1 if the key does not exist. --json shows a JSON value parsed, and binary data in base64; valueEncoding says which.';
   static override examples = [
     'raftctl kv get greeting',
     'raftctl kv get greeting --consistency local --node 2',
     "raftctl kv get ships/1 | jq '.crew'",
   ];
   static override args = { key: Args.string({ description: 'the key', required: true }) };
-  static override flags = { raw: rawFlag, consistency: consistencyFlag };
+  static override flags = {
+    rev: numberFlag({ description: 'read the key as it was at this revision', min: 1 }),
+    raw: rawFlag,
+    consistency: consistencyFlag,
+  };
   static override kind = 'KvValue';
 
   async execute() {
     const { key } = this.args;
-    const { pair } = await (await this.connect()).kv.get(key, this.flags.consistency);
-    if (pair === undefined) this.fail(noSuchKey(key));
+    const { rev, consistency } = this.flags;
+    const client = await this.connect();
+    const pair = rev
+      ? await (await client.store()).getAt(key, rev, consistency)
+      : (await client.kv.get(key, consistency)).pair;
+    if (pair === undefined) this.fail(noSuchKey(key, rev));
     const data = toKvValueData(key, pair);
     if (pair === undefined) return { data, text: '' };
-    const value = fromJson(pair.value);
+    const value = pair.valueBytes ?? pair.value;
     return { data, text: '', content: this.flags.raw ? value : printable(value), names: [`key/${key}`] };
   }
 }

@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { toKvValueData } from '../../src/cli/kv/kv.js';
+import { afterFlagFor, hexFlag, keyText, valueText } from '../../src/cli/kv/values.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
 
 export default class KvList extends ClusterCommand<typeof KvList> {
@@ -14,18 +15,20 @@ export default class KvList extends ClusterCommand<typeof KvList> {
   static override flags = {
     prefix: Flags.string({ description: 'only keys with this prefix', default: '', helpValue: 'TEXT' }),
     limit: numberFlag({ description: 'show at most N keys', min: 1, max: 1000, default: 1000 }),
-    after: Flags.string({ description: 'start after this key', default: '', helpValue: 'KEY' }),
+    after: Flags.string({ description: 'start after this key', helpValue: 'KEY' }),
+    'after-hex': hexFlag({ description: 'start after this binary key', exclusive: ['after'] }),
     consistency: consistencyFlag,
   };
   static override kind = 'KvList';
 
   async execute() {
-    const { prefix, limit, after, consistency } = this.flags;
-    const { pairs, more } = await (await this.connect()).kv.list({ prefix, limit, after, consistency });
-    if (more) this.caution({ code: 'W_MORE', message: `there are more keys: --after ${pairs.at(-1)?.key}` });
-    const data = { pairs: pairs.map((pair) => toKvValueData(pair.key, pair)), more };
-    const rows = data.pairs.map(({ key, version, value }) => [key, String(version), value?.line ?? '']);
+    const { prefix, limit, 'after-hex': afterBytes, after = afterBytes ?? '', consistency } = this.flags;
+    const { pairs, more, revision } = await (await this.connect()).kv.list({ prefix, limit, after, consistency });
+    const last = pairs.at(-1);
+    if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
+    const data = { pairs: pairs.map((pair) => toKvValueData(pair.key, pair)), more, revision };
+    const rows = pairs.map((pair) => [keyText(pair), String(pair.version), valueText(pair)]);
     const text = () => renderTable(['KEY', 'VERSION', 'VALUE'], rows, this.tableOptions);
-    return { data, text, names: pairs.map(({ key }) => `key/${key}`) };
+    return { data, text, names: pairs.map((pair) => `key/${keyText(pair)}`) };
   }
 }

@@ -2,8 +2,6 @@ import { RaftctlError } from './errors.js';
 
 /** Maximum length of a key, in UTF-8 bytes. */
 export const KV_KEY_BYTES_MAX = 1024;
-/** Maximum nesting of a value. It bounds the stack that a replica needs to compare two values. */
-export const KV_JSON_DEPTH_MAX = 128;
 /** Maximum number of pairs in one page of a listing. */
 export const KV_LIST_LIMIT_MAX = 1000;
 /** A page ends when its keys and values reach this size. It always has at least one pair. */
@@ -27,20 +25,6 @@ export function keyPartProblem(part: string): string | undefined {
   return undefined;
 }
 
-/** Why a value is invalid; undefined if it is valid. */
-export function jsonProblem(text: string): string | undefined {
-  if (text === '') return 'the value is empty, which is not JSON';
-  if (!text.isWellFormed()) return 'the value is not well-formed text: it has half of a surrogate pair';
-  const depth = nestingDepth(text);
-  if (depth > KV_JSON_DEPTH_MAX) return `the value is nested ${depth} deep, more than ${KV_JSON_DEPTH_MAX}`;
-  try {
-    JSON.parse(text);
-    return undefined;
-  } catch {
-    return 'the value is not JSON';
-  }
-}
-
 /** @throws RaftctlError E_USAGE for an invalid key */
 export function checkKey(key: string): void {
   refuse(keyProblem(key));
@@ -51,41 +35,6 @@ export function checkKeyPart(part: string): void {
   refuse(keyPartProblem(part));
 }
 
-/** @throws RaftctlError E_USAGE for an invalid value */
-export function checkJson(text: string): void {
-  refuse(jsonProblem(text));
-}
-
 function refuse(problem: string | undefined): void {
   if (problem !== undefined) throw new RaftctlError('E_USAGE', problem);
-}
-
-/** The deepest nesting of a JSON text, or 0 if it has too few brackets to exceed the limit. */
-function nestingDepth(text: string): number {
-  if (!hasManyBrackets(text)) return 0;
-  let depth = 0;
-  let deepest = 0;
-  let quoted = false;
-  for (let at = 0; at < text.length; at += 1) {
-    const char = text[at];
-    if (quoted && char === '\\') at += 1;
-    else if (char === '"') quoted = !quoted;
-    else if (quoted) continue;
-    else if (char === '[' || char === '{') {
-      depth += 1;
-      deepest = Math.max(deepest, depth);
-    } else if (char === ']' || char === '}') depth -= 1;
-  }
-  return deepest;
-}
-
-/** Fast path for large values: `indexOf` is many times faster than a loop over the characters. */
-function hasManyBrackets(text: string): boolean {
-  let count = 0;
-  for (const bracket of ['[', '{']) {
-    for (let at = text.indexOf(bracket); at >= 0; at = text.indexOf(bracket, at + 1)) {
-      if (++count > KV_JSON_DEPTH_MAX) return true;
-    }
-  }
-  return false;
 }

@@ -58,6 +58,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
     Delete: 'operator',
     CompareAndSet: 'operator',
     List: 'viewer',
+    Transact: 'operator',
   },
   'raftctl.v1.RegisterService': { Read: 'viewer', Write: 'operator', CompareAndWrite: 'operator' },
   'raftctl.v1.LeaseClockService': { CheckLeases: 'node' },

@@ -20,6 +20,7 @@ import { ClientContext, type UnansweredChange } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
 import { type ClientOptions, toSettings } from './routing/options.js';
 import { getStatus } from './routing/survey.js';
+import type { StoreClient } from './store/store-client.js';
 
 /** The leader and its own status. */
 export interface LeaderSight {
@@ -57,6 +58,12 @@ export class Client {
   /** The writes in flight. If the program ends now, their outcome is unknown. */
   get unanswered(): readonly UnansweredChange[] {
     return [...this.#context.unanswered];
+  }
+
+  /** History, transactions, watches and leases. They are loaded on demand, because most commands do not need them. */
+  async store(): Promise<StoreClient> {
+    const { StoreClient } = await import('./store/store-client.js');
+    return new StoreClient(this.#context);
   }
 
   /** Creates a cluster from the fresh nodes of the plan. The endpoints are not used. */

@@ -3,7 +3,7 @@
  *
  * The files in this folder take and return the messages of the protocol, which the command line shows in full. Start at
  * `client.ts`. `library/` is the entry `raftctl/client`: it checks a program's arguments, calls this client, and returns
- * plain data. `routing/` delivers each call:
+ * plain data. `store/` has the calls that use etcd's messages. `routing/` delivers each call:
  *
  *     calls.ts ─► survey.ts, no-leader.ts          find the leader, or explain its absence
  *        └──────► connection.ts, status-error.ts   send the request, and convert its error
@@ -50,3 +50,13 @@ export { Client, createClient, type LeaderSight } from './client.js';
 export type { ClusterSight, ClusterView, NodeView, Stranger } from './cluster-view.js';
 export type { BatchItem, BatchOutcome } from './propose-stream.js';
 export type { ClientOptions, TlsOptions } from './routing/options.js';
+export type {
+  KvComparison,
+  KvEvent,
+  KvKeys,
+  KvOperation,
+  KvOperationResult,
+  KvPair as PlainPair,
+  KvTxn,
+  KvTxnResult,
+} from './store/types.js';

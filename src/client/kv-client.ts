@@ -16,7 +16,7 @@ export interface KvListOptions {
   /** 0: the node's limit. */
   readonly limit?: number;
   /** List only keys after this one. */
-  readonly after?: string;
+  readonly after?: string | Uint8Array;
   readonly consistency?: ReadConsistency;
 }
 
@@ -24,9 +24,11 @@ export interface KvListOptions {
 export interface KvPutOptions {
   /** Omit the previous value (`prev`) from the response, which is faster. */
   readonly omitPrev?: boolean;
+  /** Delete the key after this time. */
+  readonly ttlSeconds?: number | undefined;
 }
 
-/** The replicated hash table. Keys are strings, and values are JSON text. */
+/** The basic calls to the key-value store. `Client.store` has the others. */
 export class KvClient {
   constructor(private readonly context: ClientContext) {}
 
@@ -35,9 +37,9 @@ export class KvClient {
     return read(this.context, Kv.get, { key }, consistency);
   }
 
-  /** Sets a key unconditionally. @param value JSON text */
-  put(key: string, value: string, { omitPrev }: KvPutOptions = {}): Promise<kv.PutResponse> {
-    return proposeOnce(this.context, Kv.put, { key, value, omitPrev });
+  /** Sets a key unconditionally. */
+  put(key: string, value: string | Uint8Array, { omitPrev, ttlSeconds }: KvPutOptions = {}): Promise<kv.PutResponse> {
+    return proposeOnce(this.context, Kv.put, { key, ...valueFields(value), omitPrev, ttlSeconds });
   }
 
   /** Deletes a key if it exists. */
@@ -46,14 +48,24 @@ export class KvClient {
   }
 
   /** Sets a key if it matches `expect`. A mismatch is not an error: `swapped` is false. */
-  compareAndSet(key: string, expect: kv.KvExpectation, value: string): Promise<kv.CompareAndSetResponse> {
-    return proposeOnce(this.context, Kv.compareAndSet, { key, expect, value });
+  compareAndSet(
+    key: string,
+    expect: kv.KvExpectation,
+    value: string | Uint8Array,
+    ttlSeconds?: number,
+  ): Promise<kv.CompareAndSetResponse> {
+    return proposeOnce(this.context, Kv.compareAndSet, { key, expect, ...valueFields(value), ttlSeconds });
   }
 
   /** Returns one page, in key order. */
   list({ prefix = '', limit = 0, after = '', consistency = 'quorum' }: KvListOptions = {}): Promise<kv.ListResponse> {
-    return read(this.context, Kv.list, { prefix, limit, after }, consistency);
+    const cursor: Pick<kv.ListRequest, 'after' | 'afterBytes'> = typeof after === 'string' ? { after } : { after: '', afterBytes: after };
+    return read(this.context, Kv.list, { prefix, limit, ...cursor }, consistency);
   }
+}
+
+function valueFields(value: string | Uint8Array) {
+  return typeof value === 'string' ? { value } : { value: '', valueBytes: value };
 }
 
 /** The replicated register: a single byte string. */

@@ -107,32 +107,22 @@ describe('control characters in a key are escaped', () => {
   });
 });
 
-test.each([
-  ['green', '"green"'],
-  ['', '""'],
-  ['007', '"007"'],
-  ['1e3', '1e3'],
-  ['-5', '-5'],
-  ['null', 'null'],
-  ['12345678901234567890', '12345678901234567890'],
-  [' a\\b\n"c" ', '" a\\\\b\\n\\"c\\" "'],
-  ['[INFO] raftctl status', '"[INFO] raftctl status"'],
-  ['42', '"42"', '--string'],
-  ['"a"', '"\\"a\\""', '--string'],
-  ['{"a":', '"{\\"a\\":"', '--string'],
-])('%j is stored as %s, and comes back unchanged', async (typed, value, ...flags) => {
-  nodes[0].on('put', () => ({ index: 6, term: 1, version: 1 }));
-  await runCommand(KvPut, 'kv:put', ['k', typed, ...flags, ...at]);
-  expect(nodes[0].requests('put')).toMatchObject([{ value }]);
-  nodes[0].on('get', () => ({ pair: { key: 'k', value, version: 1, modifiedIndex: 6 }, index: 6 }));
-  const get = async (...more: string[]) => (await runCommand(KvGet, 'kv:get', ['k', ...more, ...at])).stdout;
-  expect([await get(), await get('-q'), await get('--raw')]).toEqual([`${typed}\n`, `${typed}\n`, typed]);
-});
+test.each(['green', '', '007', '-5', 'null', ' a\\b\n"c" ', '[INFO] raftctl status', '"a"', '{"a":'])(
+  '%j is stored as it is, and comes back unchanged',
+  async (value) => {
+    nodes[0].on('put', () => ({ index: 6, term: 1, version: 1 }));
+    await runCommand(KvPut, 'kv:put', ['k', value, ...at]);
+    expect(nodes[0].requests('put')).toMatchObject([{ value }]);
+    nodes[0].on('get', () => ({ pair: { key: 'k', value, version: 1, modifiedIndex: 6 }, index: 6 }));
+    const get = async (...more: string[]) => (await runCommand(KvGet, 'kv:get', ['k', ...more, ...at])).stdout;
+    expect([await get(), await get('-q'), await get('--raw')]).toEqual([`${value}\n`, `${value}\n`, value]);
+  },
+);
 
 test('kv cas takes text as the new and as the expected value', async () => {
   nodes[0].on('compareAndSet', () => ({ index: 6, term: 1, version: 2, swapped: true }));
   await runCommand(KvCas, 'kv:cas', ['k', 'red', '--expect-value', 'green', ...at]);
-  const sent = { value: '"red"', expect: { condition: { value: '"green"' } } };
+  const sent = { value: 'red', expect: { condition: { value: 'green' } } };
   expect(nodes[0].requests('compareAndSet')).toMatchObject([sent]);
 });
 
@@ -140,4 +130,5 @@ test('a stored text cannot control a terminal, and passes through a pipe unchang
   const text = '\u001b[2J\ta\r\nb\u202e\n';
   expect(printable(text, true)).toBe('\\u{1b}[2J\ta\\u{d}\nb\\u{202e}\n');
   expect(printable(text, false)).toBe(text);
+  expect(printable(Uint8Array.of(0x9b, 0x41), true)).toBe('\\x9bA\n');
 });

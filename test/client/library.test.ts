@@ -90,6 +90,9 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   expect(await client.changes.list()).toMatchObject([{ id, result: 'done', endedAt: expect.any(Date) }]);
   expect(await client.changeMembers({ voters })).toMatchObject({ phase: 'done', unchanged: true, voters });
   expect(await client.updateMember(2, { zone: 'b' })).toMatchObject({ id: 2, zone: 'b' });
+  expect(await client.preferZone('b')).toMatchObject({ previous: '' });
+  await expect.poll(() => client.leader()).toMatchObject({ id: 2 });
+  expect(await client.preferZone(null)).toMatchObject({ previous: 'b' });
   expect(new Set((await client.listEvents({ types: ['config'] })).map(({ type }) => type))).toEqual(
     new Set(['config']),
   );
@@ -141,11 +144,24 @@ describe('from plain JavaScript', () => {
       () => createClient({ endpoints, tls: { ca: 'ca.pem' } }),
     ],
     ['key must be a string, not 1', ({ kv }) => kv.get(1 as never)],
-    ['value must be a string, not an object', ({ kv }) => kv.put('a', {} as never)],
+    ['value must be a string or a Uint8Array, not an object', ({ kv }) => kv.put('a', {} as never)],
     [
       'condition must have exactly one of version, value, absent',
       ({ kv }) => kv.cas('a', { version: undefined } as never, ''),
     ],
+    [
+      'txn.compare[0].version must be an integer of 0 or more, not undefined',
+      ({ kv }) => kv.txn({ compare: [{ key: 'a', version: undefined as never }] }),
+    ],
+    [
+      'txn.success[0] must have exactly one of key, prefix',
+      ({ kv }) => kv.txn({ success: [{ op: 'delete' } as never] }),
+    ],
+    [
+      'options.lease must be the decimal id of a lease, not a string',
+      ({ kv }) => kv.put('a', '', { lease: '9'.repeat(19) }),
+    ],
+    ['prefix must not be empty; use txn to delete all keys', ({ kv }) => kv.deletePrefix('')],
     ['options.timeout is unknown; use signal, timeoutMs', (client) => client.leader({ timeout: 1 } as never)],
     [
       'options must be an object, not an AbortSignal',

@@ -31,7 +31,7 @@ describe('bad input is refused: a clear error, the right exit code, nothing chan
     ['an address without a port', ['member', 'change', '--learners', '4', '--peer', '4=localhost'], 2, 'localhost'],
     ['a duration without a unit', ['wait', 'leader', '--timeout', '5'], 2, '5'],
     ['a transfer to an unknown node', ['leader', 'transfer', '9'], 1, '9'],
-    ['a value that is not JSON', ['kv', 'put', 'key', '{"a":'], 2, 'JSON'],
+    ['a time to live below a second', ['kv', 'put', 'key', 'a', '--ttl', '5ms'], 2, 'whole seconds'],
   ])('%s', async (_, args, exitCode, named) => {
     const result = await cluster.run(args);
     const text = await cluster.runText(args);

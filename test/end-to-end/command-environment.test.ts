@@ -20,7 +20,7 @@ describe('bad input 48: standard input', () => {
     ['that is empty', `raftctl propose - ${deadEndpoint} </dev/null`, 2],
     ['of a gigabyte without a line end', `head -c 1100M /dev/zero | raftctl propose --batch - ${deadEndpoint}`, 2],
     ['that never ends', `raftctl kv put key - ${deadEndpoint} </dev/zero`, 2],
-    ['that is not UTF-8', `printf '"\\xff"' | raftctl kv put key - ${deadEndpoint}`, 2],
+    ['that is not UTF-8', `printf '"\\xff"' | raftctl kv txn ${deadEndpoint}`, 2],
     ['with a NUL', `printf '"\\0"' | raftctl kv put key - ${deadEndpoint}`, 3],
     [
       'with a byte order mark and the line ends of Windows',

@@ -14,10 +14,10 @@ import { InProcessCluster } from '../end-to-end/in-process-cluster.js';
 const commands = [...(await allCommands())].sort(([a], [b]) => b.length - a.length);
 
 /** Matches commands that run until Ctrl-C. */
-export const endless = /raftctl (watch|top|audit tail|node start|(status|progress) .*--watch)/;
+export const endless = /raftctl (watch|kv watch|top|audit tail|node start|(status|progress) .*--watch)/;
 
 /** Matches commands that need the built package, or their own stdin and stdout. */
-const needsProcess = /^raftctl (help|completion|playground)| -( |$)/;
+const needsProcess = /^raftctl (help|completion|playground|kv txn)| -( |$)/;
 
 /** Programs on the PATH of the examples. `raftctl` sends its arguments to the test, which saves a process start. */
 const programs = {

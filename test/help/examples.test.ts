@@ -94,7 +94,7 @@ async function expectOutput(script: string): Promise<void> {
   const wanted = script.includes('--exec') ? /logged/ : /\S/;
   const isDone = () => !running.isRunning() || wanted.test(running.stdout());
   // The command does not tell when it starts to listen, so the events are repeated.
-  if (/raftctl (watch|audit tail)/.test(script)) while (!isDone()) await causeEvents(script);
+  if (/raftctl (watch|kv watch|audit tail)/.test(script)) while (!isDone()) await causeEvents(script);
   await expect.poll(isDone).toBe(true);
   const wasRunning = running.isRunning();
   const { stdout, stderr } = await running.stop();
@@ -102,6 +102,7 @@ async function expectOutput(script: string): Promise<void> {
 }
 
 async function causeEvents(script: string): Promise<unknown> {
+  if (script.includes('kv watch')) return shell.run('raftctl kv put ships/1 Kon-Tiki');
   if (script.includes('audit tail')) return shell.run('raftctl member update 3 --zone "z$RANDOM"');
   if (!/watch --types? health/.test(script)) return shell.run('raftctl leader transfer');
   const history = () => shell.run('raftctl history --type health');

@@ -151,7 +151,7 @@ export class RawJson {
 
   /** The value on one line. In JSON, a newline is always insignificant whitespace. */
   get line(): string {
-    return this.text.replace(/\s*[\r\n]\s*/g, ' ').trim();
+    return this.text.replace(/\s+/g, (space) => (/[\r\n]/.test(space) ? ' ' : space)).trim();
   }
 }
 

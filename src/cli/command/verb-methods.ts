@@ -46,6 +46,8 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'kv get': 'KvService/Get',
   'kv list': 'KvService/List',
   'kv put': 'KvService/Put',
+  'kv txn': 'KvService/Transact',
+  'kv watch': 'etcdserverpb.Watch/Watch',
   'leader show': 'ClusterService/GetStatus',
   'leader prefer': 'LeaderService/PreferZone',
   'leader step-down': 'LeaderService/StepDown',
@@ -116,7 +118,10 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
 
 /** All commands. */
 export function allVerbs(): Verb[] {
-  return Object.entries(verbMethods).map(([verb, method]) => ({ verb, method: method && `raftctl.v1.${method}` }));
+  return Object.entries(verbMethods).map(([verb, method]) => ({
+    verb,
+    method: method === undefined || method.includes('.') ? method : `raftctl.v1.${method}`,
+  }));
 }
 
 /** @throws RaftctlError E_USAGE for an unknown command */

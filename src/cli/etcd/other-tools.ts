@@ -19,6 +19,8 @@ const otherTools: Readonly<Record<string, string>> = {
   'kv get': 'etcdctl get KEY',
   'kv list': 'etcdctl get --prefix PREFIX',
   'kv put': 'etcdctl put KEY VALUE',
+  'kv txn': 'etcdctl txn',
+  'kv watch': 'etcdctl watch --prefix PREFIX',
   'leader prefer': 'raftctl leader transfer',
   'leader step-down': 'raftctl leader transfer',
   log: 'etcd-dump-logs DATA-DIR',

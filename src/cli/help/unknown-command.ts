@@ -16,7 +16,6 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   'cluster verify': ['endpoint hashkv'],
   doctor: ['debug', 'diagnose'],
   'help contexts': ['config', 'context', 'use-context'],
-  'kv cas': ['txn'],
   'kv delete': ['del', 'rm', 'kv del', 'kv rm', 'kv remove'],
   'kv get': ['read', 'kv read'],
   'kv list': ['ls', 'keys', 'kv ls', 'kv export'],

@@ -1,10 +1,21 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
-import type { Client, KvExpectation, KvPair, ProposeResponse, RegisterExpectation } from '../../client/index.js';
+import type {
+  Client,
+  KvEvent,
+  KvExpectation,
+  KvOperationResult,
+  KvPair,
+  KvTxnResult,
+  PlainPair,
+  ProposeResponse,
+  RegisterExpectation,
+} from '../../client/index.js';
 import type { Output } from '../command/base-command.js';
-import { RawJson } from '../command/documents.js';
+import { stringifyWithRaw } from '../command/documents.js';
+import type { OutputFormat } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';
 import { encodeBytes, type Proposals, readPayload } from './payload.js';
-import { toJson } from './values.js';
+import { keyData, keyText, valueData, valueText } from './values.js';
 
 /** Marks a write that was recognised by its request id. */
 const APPLIED_BEFORE = ' (applied before)';
@@ -18,11 +29,11 @@ interface WriteResponse {
 }
 
 /** `data` of `kv get`. `valueOmitted` marks a previous value that was too large for the response to a write. */
-export function toKvValueData(key: string, pair: KvPair | undefined) {
+export function toKvValueData(key: string, pair: (PlainPair & Partial<KvPair>) | undefined) {
   if (pair === undefined) return { key, value: null, found: false, version: 0, modifiedIndex: null };
-  const { version, modifiedIndex } = pair;
+  const { version, modifiedIndex = null } = pair;
   if (pair.valueOmitted) return { key, value: null, found: true, version, modifiedIndex, valueOmitted: true };
-  return { key, value: new RawJson(pair.value), found: true, version, modifiedIndex };
+  return { ...keyData(pair), ...valueData(pair), found: true, version, modifiedIndex };
 }
 
 /** Output of `kv put`, `kv delete` and `kv cas`: `greeting version 3 index 42`. */
@@ -40,8 +51,52 @@ export function kvWriteOutput(
   return applied ? { data, text, names: [`key/${key}`] } : { data, text: '' };
 }
 
+/** Output of `kv delete --prefix`. */
+export function prefixDeletedOutput(
+  prefix: string,
+  result: { deleted: number; revision: number; duplicate: boolean },
+  requestId: string,
+): Output {
+  const text = `${keyCount(result.deleted)} deleted, revision ${result.revision}${result.duplicate ? APPLIED_BEFORE : ''}`;
+  return { data: { prefix, ...result, requestId }, text, value: String(result.deleted) };
+}
+
+export function keyCount(count: number): string {
+  return count === 1 ? '1 key' : `${count} keys`;
+}
+
+/** Output of `kv txn`. The text is laid out like that of etcdctl. */
+export function txnOutput(txn: KvTxnResult, requestId: string): Output {
+  const results = txn.results.map((result) =>
+    result.op === 'get' ? { ...result, pairs: result.pairs.map((pair) => toKvValueData(pair.key, pair)) } : result,
+  );
+  const verdict = `${txn.succeeded ? 'SUCCESS' : 'FAILURE'}${txn.duplicate ? APPLIED_BEFORE : ''}`;
+  const text = [verdict, ...txn.results.flatMap((result) => ['', ...resultLines(result)])].join('\n');
+  return { data: { ...txn, results, requestId }, text, value: String(txn.revision) };
+}
+
+function resultLines(result: KvOperationResult): string[] {
+  if (result.op === 'get') return result.pairs.flatMap((pair) => [keyText(pair), valueText(pair)]);
+  return [result.op === 'put' ? 'OK' : String(result.deleted)];
+}
+
+/** The error of a transaction whose operations for failure have run. */
+export function comparisonFailed({ results }: KvTxnResult): RaftctlError {
+  const hasWritten = results.some((result) => result.op === 'put' || (result.op === 'delete' && result.deleted > 0));
+  return new RaftctlError('E_CONFLICT', 'a comparison failed', { changed: hasWritten ? 'yes' : 'no' });
+}
+
+/** A line of `kv watch`: `7 put ships/1 Kon-Tiki`. */
+export function kvEventLine(event: KvEvent, format: OutputFormat): string {
+  const { type, version } = event;
+  if (format === 'quiet') return keyText(event);
+  if (format === 'name') return `key/${keyText(event)}`;
+  if (format !== 'ndjson') return `${version} ${type} ${keyText(event)}${type === 'put' ? ` ${valueText(event)}` : ''}`;
+  const value = type === 'put' ? valueData(event) : { value: null };
+  return stringifyWithRaw({ type, ...keyData(event), ...value, version }, JSON.stringify);
+}
+
 interface ExpectFlags {
-  readonly string: boolean;
   readonly 'expect-absent': boolean;
   readonly 'expect-version': number | undefined;
   readonly 'expect-value': string | undefined;
@@ -55,7 +110,7 @@ export function toExpectation(flags: ExpectFlags): KvExpectation {
   }
   if (version !== undefined) return { condition: { $case: 'version', value: version } };
   if (value === undefined) return { condition: { $case: 'absent', value: true } };
-  return { condition: { $case: 'value', value: toJson(value, flags.string) } };
+  return { condition: { $case: 'value', value } };
 }
 
 /** The error of a failed compare-and-set. */
@@ -65,7 +120,8 @@ export function notSwapped(what: string, version: number): RaftctlError {
 }
 
 /** The error for a missing key. */
-export function noSuchKey(key: string): RaftctlError {
+export function noSuchKey(key: string, revision?: number): RaftctlError {
+  if (revision) return new RaftctlError('E_NOT_FOUND', `there was no key "${key}" at revision ${revision}`);
   return new RaftctlError('E_NOT_FOUND', `there is no key "${key}"`, { hint: 'raftctl kv list' });
 }
 

@@ -1,51 +1,92 @@
+import { isUtf8 } from 'node:buffer';
 import * as Args from '@oclif/core/args';
 import * as Flags from '@oclif/core/flags';
 import { usageError } from '../../base/errors.js';
-import { checkJson } from '../../base/kv-limits.js';
-import { decodeText } from '../files/read-file.js';
+import type { PlainPair } from '../../client/index.js';
+import { RawJson } from '../command/documents.js';
+import { parseDuration } from '../command/flag-values.js';
+import { flagType } from '../command/flags.js';
+import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { isJson, readPayload, standardInput } from './payload.js';
 
-export const valueArg = Args.string({ description: 'text, JSON, @FILE, or - for standard input', required: true });
-export const stringFlag = Flags.boolean({ description: 'treat values as text, even if they look like JSON' });
+export const valueArg = Args.string({ description: 'text, @FILE, or - for standard input', required: true });
 export const rawFlag = Flags.boolean({ description: 'print the exact value: add no newline, escape nothing' });
+/** The value is in seconds. */
+export const ttlFlag = flagType('DURATION', parseTtl)({ description: 'delete the key after this time' });
 
-/** The start of a JSON document: `{"`, `["` or `[{`. A text such as `[INFO] started` does not match. */
-const documentStart = /^\s*(?:\{\s*"|\[\s*["{])/;
-
-/**
- * The JSON to store for a typed value. Valid JSON is kept as typed, with every digit. Other text becomes a string.
- * @throws RaftctlError E_USAGE for a broken JSON document, which is more likely a mistake than a text
- */
-export function toJson(text: string, isString: boolean): string {
-  if (isString) return JSON.stringify(text);
-  if (isJson(text)) {
-    checkJson(text);
-    return text;
-  }
-  if (!documentStart.test(text)) return JSON.stringify(text);
-  throw usageError('the value starts like JSON, but is not JSON', 'correct it, or add --string to treat it as text');
+function parseTtl(text: string): number {
+  const seconds = parseDuration(text) / 1000;
+  if (Number.isInteger(seconds) && seconds > 0) return seconds;
+  throw usageError(`"${text}" is not a time in whole seconds, such as 30s`);
 }
 
-/** Like `toJson`, for an argument that may be `@FILE` or `-`. @throws RaftctlError E_USAGE, E_TOO_LARGE */
-export async function readValue(argument: string, isString: boolean): Promise<string> {
-  if (argument !== '-' && !argument.startsWith('@')) return toJson(argument, isString);
-  const name = argument === '-' ? standardInput : argument.slice(1);
+export const hexFlag = flagType('HEX', (text) => {
+  if (!/^(?:[\da-f]{2})+$/i.test(text)) throw usageError(`"${text}" is not bytes in hexadecimal, such as 6bff`);
+  return Buffer.from(text, 'hex');
+});
+
+/** The flag of `kv list` that continues after a pair, in a form that can be typed. */
+export function afterFlagFor(pair: PlainPair): string {
+  if (keyText(pair) === pair.key && !pair.key.startsWith('-')) return `--after ${shellWord(pair.key)}`;
+  return `--after-hex ${Buffer.from(pair.keyBytes ?? pair.key).toString('hex')}`;
+}
+
+/** Reads text, `@FILE` or `-`. Returns bytes if they are not UTF-8. @throws RaftctlError E_USAGE, E_TOO_LARGE */
+export async function readValue(argument: string): Promise<string | Uint8Array> {
   const bytes = await readPayload(argument);
   // A command that fails in front of a pipe must not wipe the value.
-  if (bytes.length === 0 && !isString) throw usageError(`${name} is empty`, 'to store an empty text, add --string');
-  // A byte order mark and a final newline are part of a text, but not of a JSON value.
-  const trimmed = decodeText(bytes, name).replace(/\r?\n$/, '');
-  return toJson(!isString && isJson(trimmed) ? trimmed : Buffer.from(bytes).toString(), isString);
+  if (bytes.length === 0 && argument !== '') {
+    const name = argument === '-' ? standardInput : argument.slice(1);
+    throw usageError(`${name} is empty`, "to store an empty value, give '' as the argument");
+  }
+  return isUtf8(bytes) ? Buffer.from(bytes).toString() : bytes;
 }
 
-/** The reverse of `toJson`: a string without its quotes, and other JSON as it is stored. */
-export function fromJson(json: string): string {
-  return json.trimStart().startsWith('"') ? JSON.parse(json) : json;
+/** The key of a pair in a document. */
+export function keyData({ key, keyBytes }: PlainPair) {
+  return keyBytes
+    ? { key: Buffer.from(keyBytes).toString('base64'), keyEncoding: 'base64' }
+    : { key, keyEncoding: 'utf8' };
 }
 
-/** A stored text that ends with a newline. On a terminal, control characters except newlines and tabs are escaped. */
-export function printable(text: string, isTerminal = process.stdout.isTTY): string {
-  const shown = isTerminal ? text.replace(/[^\n\t]+/g, escapeControl) : text;
+/** The value of a pair in a document. JSON is embedded, with every digit. */
+export function valueData({ value, valueBytes }: PlainPair) {
+  if (valueBytes) return { value: Buffer.from(valueBytes).toString('base64'), valueEncoding: 'base64' };
+  if (isJson(value) && isShallow(JSON.parse(value))) return { value: new RawJson(value), valueEncoding: 'json' };
+  return { value, valueEncoding: 'utf8' };
+}
+
+/** Parsers such as jq limit the nesting. One deep value must not make a whole listing unreadable. */
+function isShallow(json: unknown, depthMax = 100): boolean {
+  if (typeof json !== 'object' || json === null) return true;
+  return depthMax > 0 && Object.values(json).every((inner) => isShallow(inner, depthMax - 1));
+}
+
+/** The key of a pair, on one line that is safe to show. */
+export function keyText({ key, keyBytes }: PlainPair): string {
+  return keyBytes ? escapeBytes(keyBytes) : escapeControl(key);
+}
+
+/** The value of a pair, on one line that is safe to show. */
+export function valueText({ value, valueBytes }: PlainPair): string {
+  return valueBytes ? escapeBytes(valueBytes) : escapeControl(value);
+}
+
+/** Writes `\xff` for each byte that is not plain ASCII. `kv txn` reads this form in double quotes. */
+function escapeBytes(bytes: Uint8Array): string {
+  const toHex = (character: string) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+  return Buffer.from(bytes)
+    .toString('latin1')
+    .replace(/[^ -~]|["\\]/g, toHex);
+}
+
+/**
+ * A stored value for stdout. Text ends with a newline. On a terminal, binary data and control characters except
+ * newlines and tabs are escaped.
+ */
+export function printable(value: string | Uint8Array, isTerminal = process.stdout.isTTY): string | Uint8Array {
+  if (typeof value !== 'string') return isTerminal ? `${escapeBytes(value)}\n` : value;
+  const shown = isTerminal ? value.replace(/[^\n\t]+/g, escapeControl) : value;
   return shown.endsWith('\n') ? shown : `${shown}\n`;
 }

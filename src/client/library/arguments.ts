@@ -44,6 +44,10 @@ export const milliseconds = rule(
   `a number above 0 and up to ${int32Max}`,
   (value) => typeof value === 'number' && value > 0 && value <= int32Max,
 );
+export const leaseId = rule(
+  'the decimal id of a lease',
+  (value) => typeof value === 'string' && /^-?\d{1,19}$/.test(value) && `${BigInt.asIntN(64, BigInt(value))}` === value,
+);
 export const iterable = rule(
   'an array or another iterable',
   (value) => typeof value === 'object' && value !== null && (Symbol.iterator in value || Symbol.asyncIterator in value),
@@ -99,3 +103,43 @@ export function toBytes(value: string | Uint8Array, name: string): Uint8Array {
   textOrBytes(value, name);
   return typeof value === 'string' ? Buffer.from(value) : value;
 }
+
+/** An object that has exactly one of `choices`, the fields `required`, and any other of `fields`. */
+function variant(choices: Fields, fields: Fields, required: readonly string[] = []): Check {
+  return (value, name) => {
+    record(value, name);
+    const chosen = Object.keys(choices).filter((key) => key in (value as object));
+    object({ ...choices, ...fields }, [...chosen, ...required])(value, name);
+    if (chosen.length !== 1) throw usageError(`${name} must have exactly one of ${Object.keys(choices).join(', ')}`);
+  };
+}
+
+/** The check of `KvKeys` with these other fields. */
+export function keys(fields: Fields = {}): Check {
+  return (value, name) => {
+    record(value, name);
+    const end = 'key' in (value as object) ? { end: textOrBytes } : {};
+    variant({ key: textOrBytes, prefix: textOrBytes }, { ...fields, ...end })(value, name);
+  };
+}
+
+const operationChecks = {
+  get: keys({ op: text, limit: count, revision: integer(1) }),
+  put: object({ op: text, key: textOrBytes, value: textOrBytes, lease: leaseId }, ['key', 'value']),
+  delete: keys({ op: text }),
+};
+
+const operations = listOf((value, name) => {
+  record(value, name);
+  const { op } = value as { op: keyof typeof operationChecks };
+  oneOf(...Object.keys(operationChecks))(op, `${name}.op`);
+  operationChecks[op](value, name);
+});
+
+const comparison = variant(
+  { version: integer(0), value: textOrBytes, createRevision: integer(0), writeCount: integer(0), lease: leaseId },
+  { key: textOrBytes, operator: oneOf('=', '!=', '<', '>') },
+  ['key'],
+);
+
+export const txn = object({ compare: listOf(comparison), success: operations, failure: operations });

@@ -16,8 +16,10 @@ import type {
   Identity,
   LeaderChange,
   NodeStatus,
+  PreferZoneOptions,
   SnapshotOptions,
   StepDownOptions,
+  ZonePreference,
 } from './cluster-types.js';
 import type {
   CallOptions,
@@ -28,6 +30,7 @@ import type {
   ReadOptions,
 } from './data-types.js';
 import { Kv, Register } from './kv.js';
+import { Leases } from './leases.js';
 import type {
   ChangeOptions,
   ChangePlan,
@@ -58,6 +61,8 @@ export function createClient(options: ClientOptions): Client {
 export class Client {
   /** The key-value store, which is the default state machine. */
   readonly kv: Kv;
+  /** Leases for the keys of the key-value store. */
+  readonly leases: Leases;
   /** For nodes that run the state machine `register`. */
   readonly register: Register;
   /** Running and past membership changes. */
@@ -68,6 +73,7 @@ export class Client {
   constructor(runner: Runner) {
     this.#runner = runner;
     this.kv = new Kv(runner);
+    this.leases = new Leases(runner);
     this.register = new Register(runner);
     this.changes = new Changes(runner);
   }
@@ -176,6 +182,15 @@ export class Client {
     if (target !== undefined) check.id(target, 'target');
     const { from, to, term, elapsedMs } = await this.#runner.call(options, {}, (wire) => wire.transferLeader(target));
     return { from, to, term, elapsedMs };
+  }
+
+  /** Keeps the leader in a zone, and moves the leadership there if a voter can take it. Null ends the preference. */
+  preferZone(zone: string | null, options: PreferZoneOptions = {}): Promise<ZonePreference> {
+    return this.#runner.call(options, { reason: check.text }, (wire) => {
+      if (zone !== null) check.text(zone, 'zone');
+      if (zone === '') throw usageError('zone must not be empty; null ends the preference');
+      return wire.preferZone({ zone: zone ?? '', reason: options.reason ?? '' });
+    });
   }
 
   /** Makes the leader a follower, by a transfer if possible. */

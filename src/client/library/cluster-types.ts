@@ -104,6 +104,21 @@ export interface EventOptions extends CallOptions {
   readonly types?: readonly Exclude<EventType, 'unknown'>[] | undefined;
 }
 
+/** The options of `preferZone`. */
+export interface PreferZoneOptions extends CallOptions {
+  /** For the audit trail. */
+  readonly reason?: string | undefined;
+}
+
+/** The result of `preferZone`. */
+export interface ZonePreference {
+  /** The zone that was preferred before, or empty. */
+  readonly previous: string;
+  /** The leader after the call; 0 during an election. */
+  readonly leader: number;
+  readonly leaderZone: string;
+}
+
 /** The options of `saveSnapshot`. */
 export interface SnapshotOptions extends CallOptions {
   /** The id of the node to read. Default: the leader. */

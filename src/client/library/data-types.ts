@@ -1,5 +1,6 @@
 import type { RaftctlError } from '../../base/errors.js';
 import type { ReadConsistency } from '../kv-client.js';
+import type { KvPair } from '../store/types.js';
 
 /** The last argument of every call. */
 export interface CallOptions {
@@ -22,27 +23,41 @@ export interface ReadOptions extends CallOptions {
 export interface KvListOptions extends ReadOptions {
   readonly prefix?: string | undefined;
   /** List only keys after this one. */
-  readonly after?: string | undefined;
+  readonly after?: string | Uint8Array | undefined;
   /** Default and maximum: 1000. */
   readonly limit?: number | undefined;
 }
 
-/** A key and its value. */
-export interface KvPair {
-  readonly key: string;
-  readonly value: string;
-  /** The store's revision at the last write of this key. It only grows, so it can serve as a fencing token. */
-  readonly version: number;
+/** The options of `kv.get`. */
+export interface KvGetOptions extends ReadOptions {
+  /** Read the key as it was at this revision. */
+  readonly revision?: number | undefined;
+}
+
+/** The lifetime of a key. Give at most one. A write without either makes the key permanent. */
+export interface KvWriteOptions extends CallOptions {
+  /** Delete the key after this time. A new leader starts the time again. */
+  readonly ttlSeconds?: number | undefined;
+  /** Delete the key when the lease with this id ends. */
+  readonly lease?: string | undefined;
+}
+
+/** The options of `kv.watch`. */
+export interface KvWatchOptions extends CallOptions {
+  /** Inclusive. Default: the changes after a node has accepted the watch. */
+  readonly fromRevision?: number | undefined;
 }
 
 /** One page of keys, in order. */
 export interface KvPage {
   readonly pairs: KvPair[];
-  /** If true, pass the last key as `after` for the next page. */
+  /** If true, pass the last pair's `keyBytes ?? key` as `after` for the next page. */
   readonly more: boolean;
+  /** The store's revision at the time of the read. A watch from the next one misses no change. */
+  readonly revision: number;
 }
 
-/** The condition of a compare-and-set. Version 0 means absent. Two JSON values are compared as JSON. */
+/** The condition of a compare-and-set. Version 0 means absent. Values are compared byte by byte. */
 export type KvCondition = { readonly version: number } | { readonly value: string } | { readonly absent: true };
 
 /** The result of a write. */
@@ -61,6 +76,14 @@ export interface CasResult extends WriteResult {
 export interface DeleteResult {
   /** Whether the key existed. */
   readonly deleted: boolean;
+}
+
+/** The result of `kv.deletePrefix`. */
+export interface DeletePrefixResult {
+  /** The number of keys. */
+  readonly deleted: number;
+  /** The store's revision afterwards. */
+  readonly revision: number;
 }
 
 /** The content of the register. */

@@ -16,9 +16,11 @@ export type { BootstrapNode, BootstrapPlan, BootstrapResult } from '../bootstrap
 export type { ReadConsistency } from '../kv-client.js';
 export type { KnownLeader } from '../routing/directory.js';
 export type { ClientOptions, TlsOptions } from '../routing/options.js';
+export type * from '../store/types.js';
 export type { Changes } from './changes.js';
 export { type Client, createClient } from './client.js';
 export type * from './cluster-types.js';
 export type * from './data-types.js';
 export type { Kv, Register } from './kv.js';
+export type { HeldLease, Leases } from './leases.js';
 export type * from './member-types.js';

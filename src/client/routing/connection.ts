@@ -184,7 +184,7 @@ export class Connection {
     if (signal?.aborted) return;
     const options = { deadline: toWallClock(deadlineMs) };
     const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
-    yield* this.#responses(this.#track(call), method.path, signal);
+    yield* this.responses(this.#track(call), method.path, signal);
   }
 
   /** As `serverStream`, for much data. It has no deadline, and its own connection, so that it delays no other call. */
@@ -199,7 +199,7 @@ export class Connection {
       await this.settle(performance.now() + this.settings.timeoutMs, client);
       if (signal?.aborted) return;
       const call = client.makeServerStreamRequest(...codecOf(method), request, this.#metadata);
-      yield* this.#responses(call, method.path, signal);
+      yield* this.responses(call, method.path, signal);
     } finally {
       client.close();
     }
@@ -210,7 +210,8 @@ export class Connection {
     return stream.once('status', () => this.#waits.delete(stream));
   }
 
-  async *#responses<Response>(call: ClientReadableStream<Response>, path: string, signal?: AbortSignal) {
+  /** Reads a stream, and cancels it at the end. Ends without an error if the signal is aborted. */
+  async *responses<Response>(call: ClientReadableStream<Response>, path: string, signal?: AbortSignal) {
     const cancel = () => call.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     try {
@@ -223,9 +224,14 @@ export class Connection {
     }
   }
 
-  /** The caller converts the stream's `error` events with `failure`. */
-  duplex<Request, Response>(method: Method<Request, Response>): ClientDuplexStream<Request, Response> {
-    return this.#track(this.#current().makeBidiStreamRequest(...codecOf(method), this.#metadata, {}));
+  /** The caller converts the stream's `error` events with `failure`, or reads it with `responses`. */
+  duplex<Request, Response>(
+    method: Method<Request, Response>,
+    headers: Readonly<Record<string, string>> = {},
+  ): ClientDuplexStream<Request, Response> {
+    const metadata = this.#metadata.clone();
+    for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
+    return this.#track(this.#current().makeBidiStreamRequest(...codecOf(method), metadata, {}));
   }
 
   failure(error: ServiceError, path: string): RaftctlError {

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { keyPartProblem, keyProblem } from '../../base/kv-limits.js';
+import { TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
 import {
   GetRequest,
   GetResponse,
@@ -11,6 +12,8 @@ import {
   KvServiceService,
   PutRequest,
   PutResponse,
+  type TransactRequest,
+  type TransactResponse,
 } from '../../gen/raftctl/v1/kv.js';
 import { CommandKind, type Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
 import {
@@ -21,7 +24,8 @@ import {
 } from '../../gen/raftctl/v1/register.js';
 import type { NodeApi } from '../../node/api.js';
 import { decode, encode, type MessageCodec } from '../../wire/index.js';
-import { badField, checkSession, readConsistency } from '../request-checks.js';
+import { KvStore } from '../kv-store.js';
+import { badField, checkSession, decodeRequest, readConsistency } from '../request-checks.js';
 import type { Call } from '../server/call.js';
 import { type Handlers, unary } from '../server/handler.js';
 
@@ -57,10 +61,10 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
       const { index, answer } = await query({ $case: 'get', value: { key } }, consistency, call);
       return { pair: answer.pairs[0], index };
     }),
-    put: unary('changes', async ({ key, value, valueBytes, session, omitPrev }) => {
+    put: unary('changes', async ({ key, value, valueBytes, session, omitPrev, ttlSeconds }) => {
       check('key', keyProblem(key));
       checkValue(value, valueBytes);
-      const put = { key, value, valueBytes, omitPrev };
+      const put = { key, value, valueBytes, omitPrev, ttlSeconds };
       const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
       return { index, term, version: result.version, prev: result.prev, duplicate };
     }),
@@ -69,11 +73,11 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
       const { index, term, duplicate, result } = await command({ $case: 'delete', value: { key } }, session);
       return { index, term, deleted: result.prev !== undefined, prev: result.prev, duplicate };
     }),
-    compareAndSet: unary('changes', async ({ key, expect, value, valueBytes, session }) => {
+    compareAndSet: unary('changes', async ({ key, expect, value, valueBytes, session, ttlSeconds }) => {
       check('key', keyProblem(key));
       checkValue(value, valueBytes);
       checkExpectation(expect);
-      const op = { $case: 'compareAndSet' as const, value: { key, expect, value, valueBytes } };
+      const op = { $case: 'compareAndSet' as const, value: { key, expect, value, valueBytes, ttlSeconds } };
       const { index, term, duplicate, result } = await command(op, session);
       return { index, term, swapped: result.applied, version: result.version, prev: result.prev, duplicate };
     }),
@@ -85,9 +89,31 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
         consistency,
         call,
       );
-      return { pairs: answer.pairs, more: answer.more, index };
+      return { pairs: answer.pairs, more: answer.more, index, revision: answer.revision };
     }),
+    transact: unary('changes', (request, call) => transact(node, request, call)),
   };
+}
+
+/** Below the client's limit for a message. Its own error could not say that the transaction was applied. */
+const txnResponseBytesMax = 15 * 1024 * 1024;
+
+async function transact(node: NodeApi, { request, session }: TransactRequest, call: Call): Promise<TransactResponse> {
+  let duplicate = false;
+  const store = new KvStore(node, {
+    async propose(payload) {
+      const result = await propose(node, 'kv', payload, session);
+      duplicate = result.duplicate;
+      return result;
+    },
+    // A read does not enter the log, so it would not open the caller's session.
+    query: () => Promise.reject(badField('request', 'must have a put or a deletion')),
+  });
+  const txn = decodeRequest((bytes) => decode(TxnRequest, bytes), Buffer.from(request));
+  const response = encode(TxnResponse, await store.txn(txn, call));
+  if (response.length <= txnResponseBytesMax) return { response, duplicate };
+  const message = `the transaction was applied, but its response of ${response.length} bytes is too large`;
+  throw new RaftctlError('E_TOO_LARGE', message, { changed: 'yes', hint: 'read fewer keys in a transaction' });
 }
 
 function check(field: string, problem: string | undefined): void {

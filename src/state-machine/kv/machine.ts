@@ -115,7 +115,8 @@ function runOnKey(writer: Writer, op: KeyOperation, resultBytesMax: number): KvR
   if (op.$case === 'compareAndSet' && !matches(writer.txn, op.value.expect, at)) {
     return { applied: false, prev, version: at?.revision ?? 0 };
   }
-  writer.put(key, op.value.valueBytes ?? Buffer.from(op.value.value), NO_LEASE, at);
+  const { value, valueBytes, ttlSeconds } = op.value;
+  writer.put(key, valueBytes ?? Buffer.from(value), ttlSeconds ? writer.grantUnused(ttlSeconds) : NO_LEASE, at);
   return { applied: true, prev, version: writer.revision };
 }
 

@@ -5,7 +5,7 @@ import { type KvAnswer, type KvListQuery, type KvPair, KvQuery } from '../../gen
 import type { StateView } from '../../node/ports.js';
 import { tryDecode } from '../../wire/index.js';
 import { type Found, type KeyRange, liveKeys } from './history.js';
-import { NO_BYTES, readChange, readVersion } from './records.js';
+import { NO_BYTES, readChange, readRevisions, readVersion } from './records.js';
 
 const text = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -42,7 +42,7 @@ export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
       return { pairs: at === undefined ? [] : [readPair(view, { key, at })], more: false };
     }
     case 'list':
-      return list(view, op.value);
+      return { ...list(view, op.value), revision: readRevisions(view).revision };
     case 'barrier':
       return { pairs: [], more: false };
     case undefined:

@@ -25,6 +25,8 @@ import { KvError } from './refusals.js';
 const LINKS_MAX = 32;
 /** etcd's limit. */
 const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
+/** Far from the small ids that people choose, and exact in JavaScript. */
+const CHOSEN_LEASE_ID_MIN = 2 ** 52;
 
 /** Whether a change that makes this version gets a record in `Table.ended`. A deletion makes version 0. */
 export function isEntryPoint({ version }: KvVersion): boolean {
@@ -77,6 +79,14 @@ export class Writer {
     const serial = ++this.#leaseChanges;
     writeLease(this.txn, { id, ttlSeconds, serial, keys: 0 });
     this.txn.put(grantKey(serial), Buffer.from(id));
+  }
+
+  /** Grants a lease under an unused id, and returns the id. */
+  grantUnused(ttlSeconds: number): string {
+    let id = CHOSEN_LEASE_ID_MIN + this.revision;
+    while (readLease(this.txn, String(id)) !== undefined) id++;
+    this.grant({ id: String(id), ttlSeconds });
+    return String(id);
   }
 
   /** Deletes a lease and its keys. @throws KvError before any write */

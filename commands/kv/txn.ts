@@ -1,0 +1,34 @@
+import { Args } from '@oclif/core';
+import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
+import { proposalIdFlag } from '../../src/cli/command/flags.js';
+import { decodeText } from '../../src/cli/files/read-file.js';
+import { comparisonFailed, txnOutput } from '../../src/cli/kv/kv.js';
+import { readPayload } from '../../src/cli/kv/payload.js';
+import { parseTxn } from '../../src/cli/kv/txn-input.js';
+
+export default class KvTxn extends ClusterCommand<typeof KvTxn> {
+  static override summary = 'compare and change several keys at once';
+  static override description =
+    'Reads the format of etcdctl txn: comparisons, an empty line, operations for success, an empty line, operations for failure. Exits with 10 if a comparison fails. Compare value, mod, create, version or lease with =, !=, < or >. mod is the version that raftctl shows, and 0 for a missing key; version counts the writes of a key. Operations are put KEY VALUE [--lease HEX], get KEY [--limit N] [--rev N], and del KEY. get and del also take an end key, --prefix or --from-key.';
+  static override examples = [
+    String.raw`printf '\nput a 1\nput b 2\n' | raftctl kv txn`,
+    String.raw`printf 'mod("c") = "0"\n\nput c 1\n\nget c\n' | raftctl kv txn`,
+    'raftctl kv txn move.txt --request-id job-42',
+  ];
+  static override args = {
+    file: Args.string({ description: 'the transaction, or - for standard input', default: '-' }),
+  };
+  static override flags = { 'request-id': proposalIdFlag };
+  static override kind = 'KvTxn';
+  static override mutating = true;
+
+  async execute() {
+    const { file } = this.args;
+    if (file === '-' && process.stdin.isTTY) this.progress('type the transaction, and end it with Ctrl-D');
+    const txn = parseTxn(decodeText(await readPayload(file === '-' ? file : `@${file}`), 'the transaction'));
+    const client = await this.session();
+    const result = await (await client.store()).txn(txn);
+    if (!result.succeeded) this.answer(comparisonFailed(result));
+    return txnOutput(result, client.clientId);
+  }
+}

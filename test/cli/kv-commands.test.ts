@@ -1,0 +1,106 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { parseTxn } from '../../src/cli/kv/txn-input.js';
+import type { Daemon } from '../../src/daemon/index.js';
+import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
+import { unary } from '../control/control-server.js';
+import { RunningDaemons } from '../daemon/running-daemons.js';
+import { allCommands } from './all-commands.js';
+import { bareEnvironment } from './bare-environment.js';
+import { runCommand } from './run-command.js';
+
+const commands = await allCommands();
+const running = new RunningDaemons();
+let node: Daemon;
+
+beforeAll(async () => {
+  node = await running.start(1);
+  await running.bootstrap([node]);
+});
+afterAll(() => running.close());
+beforeEach(() => void bareEnvironment());
+afterEach(() => vi.unstubAllEnvs());
+
+function kv(verb: string, ...args: string[]) {
+  return runCommand(commands.get(`kv:${verb}`)!, `kv:${verb}`, [...args, '-e', node.address, '--timeout', '1m']);
+}
+
+async function dataOf(verb: string, ...args: string[]) {
+  return JSON.parse((await kv(verb, ...args, '--json')).stdout).data;
+}
+
+function fileWith(content: string | Uint8Array): string {
+  const file = join(running.folder, 'input');
+  writeFileSync(file, content);
+  return file;
+}
+
+test('a transaction runs one branch, and its retry is not applied again', async () => {
+  const file = fileWith(`mod("t/a") = "0"\n\nput t/a "one two"\nput t/b '{"n":1}'\n\nget t/ --prefix\ndel t/b`);
+  expect(await kv('txn', file, '--request-id', 'a')).toMatchObject({ exitCode: 0, stdout: 'SUCCESS\n\nOK\n\nOK\n' });
+  expect(await dataOf('txn', file, '--request-id', 'a')).toMatchObject({ succeeded: true, duplicate: true });
+  const stdout = 'FAILURE\n\nt/a\none two\nt/b\n{"n":1}\n\n1\n';
+  expect(await kv('txn', file)).toEqual({ exitCode: 10, stdout, stderr: '' });
+  const holding = 'ver("t/a") = "1"\nc("t/a") > "1"\nval("t/a") < "p"\nlease("t/a") != "ff"';
+  expect(await kv('txn', fileWith(holding))).toMatchObject({ exitCode: 0 });
+  expect(await kv('txn', fileWith('\nput a 1\nput a 2'))).toMatchObject({ exitCode: 2 });
+});
+
+test.each([
+  ['\n\n', 'the transaction is empty'],
+  ['put a 1', 'line 1: expected a comparison'],
+  ['size("a") = "1"', '"size" is not one of'],
+  ['mod("a") = ""', 'line 1'],
+  ['\nput a one two', 'line 2: expected put KEY VALUE'],
+  ['\nput a "one', 'quotes must enclose'],
+  ['\nput a "\\q"', 'not an escape'],
+  ['\ndel a --prefix=false', 'takes no value'],
+  ['\ndel a b --prefix', 'at most one of'],
+  ['\nput a 1 --lease', 'lease id'],
+  ['\n\n\nput a 1', 'line 4: the transaction has ended'],
+])('the transaction %j is refused', (text, message) => {
+  expect(() => parseTxn(text)).toThrow(message);
+});
+
+test('binary keys and values are escaped in text, and exact in documents and pipes', async () => {
+  await kv('txn', fileWith('\nput "b/\\xfe" "\\x9b\\033"\nput "b/\\xff" "\\u00e4\\n"'));
+  const page = await kv('list', '--prefix', 'b/', '--limit', '1');
+  expect(page.stdout).toMatch(/b\/\\xfe +\d+ +\\x9b\\x1b\n/);
+  expect(page.stderr).toContain('--after-hex 622ffe');
+  expect((await dataOf('list', '--prefix', 'b/', '--after-hex', '622ffe')).pairs).toMatchObject([
+    { key: 'Yi//', keyEncoding: 'base64', value: 'ä\n', valueEncoding: 'utf8' },
+  ]);
+  await kv('put', 'bytes', `@${fileWith(Uint8Array.of(0xff, 0))}`);
+  expect((await kv('get', 'bytes')).stdout).toBe('\xff\0');
+  expect(await dataOf('get', 'bytes')).toMatchObject({ value: '/wA=', valueEncoding: 'base64' });
+});
+
+test('JSON that is too deep for other parsers is shown as text', async () => {
+  const value = '['.repeat(20_000) + ']'.repeat(20_000);
+  await kv('put', 'deep', value);
+  expect(await dataOf('get', 'deep')).toMatchObject({ value, valueEncoding: 'utf8' });
+});
+
+test('a prefix is deleted only after a confirmation, and only once', async () => {
+  for (const key of ['p/1', 'p/2', 'p0']) await kv('put', key, 'x');
+  expect(await kv('delete', '--prefix', 'p/')).toMatchObject({ exitCode: 11 });
+  expect(await kv('delete', '--prefix', '', '--yes')).toMatchObject({ exitCode: 2 });
+  const remove = () => dataOf('delete', '--prefix', 'p/', '--yes', '--request-id', 'b');
+  expect(await remove()).toMatchObject({ deleted: 2, duplicate: false });
+  await kv('put', 'p/3', 'x');
+  expect(await remove()).toMatchObject({ deleted: 2, duplicate: true });
+  expect((await kv('list', '--prefix', 'p', '-q')).stdout).toBe('p/3\np0\n');
+});
+
+test('an old revision can be read until it is compacted', async () => {
+  const { version } = await dataOf('put', 'old', 'one');
+  await kv('put', 'old', 'two');
+  const get = (offset: number) => kv('get', 'old', '--rev', String(version + offset));
+  expect((await get(0)).stdout).toBe('one\n');
+  expect((await get(-1)).stderr).toContain('there was no key "old"');
+  expect((await get(9)).stderr).toContain(`there is no revision ${version + 9} yet`);
+  await unary(running.clientOf(KVClient, node), KVService.compact, { revision: String(version + 1), physical: false });
+  const compacted = { exitCode: 1, stderr: expect.stringContaining(`revision ${version} has been compacted`) };
+  expect(await get(0)).toMatchObject(compacted);
+});
