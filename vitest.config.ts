@@ -35,13 +35,14 @@ const long = [
   'test/embedding/file-storage.test.ts',
   'test/maelstrom/router-run.test.ts',
   'test/node/regions.test.ts',
+  'test/client/store.test.ts',
   'test/docs/{client,pages,tour}.test.ts',
   'test/embed/{cluster,programs}.test.ts',
   'test/torture/torture.test.ts',
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
   'test/end-to-end/{benchmarks,check-commands,large-reads,overload,overload-burst}.test.ts',
   'test/end-to-end/{change-survives-kills,joint-phase,member-replace,membership-abort,voter-never-arrives}.test.ts',
-  'test/end-to-end/{draining-rolling-restart,full-disk,recipes,support-bundle,watch}.test.ts',
+  'test/end-to-end/{draining-rolling-restart,full-disk,kv-watch,recipes,support-bundle,watch}.test.ts',
 ];
 
 const endToEnd = ['test/end-to-end/*.test.ts'];

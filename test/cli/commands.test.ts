@@ -63,7 +63,7 @@ describe('every command that fails ends the same in text and in JSON', () => {
       'E_USAGE',
     ],
     ['ids that are missing', MemberPromote, 'member:promote', nobody, 2, 'E_USAGE'],
-    ['a value that is not JSON', KvPut, 'kv:put', ['key', '{"a":', ...nobody], 2, 'E_USAGE'],
+    ['a time to live of zero', KvPut, 'kv:put', ['key', 'a', '--ttl', '0s'], 2, 'E_USAGE'],
     ['a duration without a unit', Wait, 'wait', ['leader', '--timeout', '5'], 2, 'E_USAGE'],
     ['a condition that there is not', Wait, 'wait', ['world-peace', '-e', '127.0.0.1:1'], 2, 'E_USAGE'],
     ['nobody there', KvGet, 'kv:get', ['key', ...nobody], 3, 'E_CONN_REFUSED'],
@@ -188,7 +188,15 @@ describe('a command that succeeds', () => {
     nodes[0].on('get', () => ({ pair, index: 9 }));
     expect((await runCommand(KvGet, 'kv:get', ['key', ...at])).stdout).toBe('{"b":1}\n');
     const { data } = documentOf(await runCommand(KvGet, 'kv:get', ['key', ...at, '--json']));
-    expect(data).toEqual({ key: 'key', value: { b: 1 }, found: true, version: 3, modifiedIndex: 9 });
+    expect(data).toEqual({
+      key: 'key',
+      keyEncoding: 'utf8',
+      value: { b: 1 },
+      valueEncoding: 'json',
+      found: true,
+      version: 3,
+      modifiedIndex: 9,
+    });
   });
 
   test('wait returns at once if the condition is already met', async () => {

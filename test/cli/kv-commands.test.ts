@@ -103,4 +103,5 @@ test('an old revision can be read until it is compacted', async () => {
   await unary(running.clientOf(KVClient, node), KVService.compact, { revision: String(version + 1), physical: false });
   const compacted = { exitCode: 1, stderr: expect.stringContaining(`revision ${version} has been compacted`) };
   expect(await get(0)).toMatchObject(compacted);
+  expect(await kv('watch', 'old', '--rev', String(version))).toMatchObject({ ...compacted, stdout: '' });
 });

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
+import { createClient } from '../../src/client/library/index.js';
 import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { afterThisTest } from '../clean-up.js';
 import { FakeNode } from '../client/fake-node.js';
@@ -15,18 +16,36 @@ function run(program: string, address: string) {
   return running;
 }
 
-test('the program of the page prints what the page says', async () => {
-  const page = readFileSync('docs/client.md', 'utf8');
-  const program = readFileSync('docs/examples/client/counter.ts', 'utf8');
-  expect(page).toContain(program);
+async function startCluster() {
   const running = new RunningDaemons();
   afterThisTest(() => running.close());
   const start = (id: number) => running.start(id, { config: {} });
   const nodes = await Promise.all([start(1), start(2), start(3)]);
   await running.bootstrap(nodes);
+  return nodes;
+}
+
+test('the program of the page prints what the page says', async () => {
+  const page = readFileSync('docs/client.md', 'utf8');
+  const program = readFileSync('docs/examples/client/counter.ts', 'utf8');
+  expect(page).toContain(program);
+  const nodes = await startCluster();
   const { stdout, stderr } = await run(program, nodes[0].address);
   expect(page).toContain(`It prints \`${stdout.trim()}\``);
   expect(stderr).toBe('');
+});
+
+test.each(['locks', 'locks-etcd3'])('the program of %s.md prints what the page says', async (name) => {
+  const page = readFileSync(`docs/${name}.md`, 'utf8');
+  const program = page.match(/(?<=```ts\n).*?(?=```)/gs)!.join('\n');
+  expect(program).toBe(readFileSync(`docs/examples/client/${name}.ts`, 'utf8').replace(/^\/\/ .*\n/gm, ''));
+  const [node] = await startCluster();
+  const client = createClient({ endpoints: [node.address], timeoutMs: 60_000 });
+  afterThisTest(() => client.close());
+  // A dead process still has the lock, and a claim on a job.
+  await client.kv.put('locks/account', 'dead', { ttlSeconds: 2 });
+  await client.kv.put('queue/claims/1', 'dead', { ttlSeconds: 4 });
+  expect(await run(program, node.address)).toEqual({ stdout: /```text\n(.*?)```/s.exec(page)![1], stderr: '' });
 });
 
 test('a call has its own timeout, and the process exits after close although the leader never answers', async () => {

@@ -28,7 +28,13 @@ const sparesJoined = 'eventually raftctl member change --learners 4,5 --dry-run'
 export const settings: Readonly<Record<string, Setting>> = {
   'README.md': {
     follows: null,
-    before: { bootstrap: 'listening 127.0.0.1:750{1,2,3}', '--dry-run': sparesJoined, 'kill ': members('1 2 3') },
+    before: {
+      bootstrap: 'listening 127.0.0.1:750{1,2,3}',
+      '--dry-run': sparesJoined,
+      'kill ': members('1 2 3'),
+      'ENDPOINTS=127.0.0.1:7401': `raftctl node start --id 1 --data-dir one --listen 127.0.0.1:7401 &
+        eventually raftctl cluster bootstrap --peer 1=127.0.0.1:7401; raftctl kv put colour green -e 127.0.0.1:7401`,
+    },
     excused: {
       'etcdctl ': 'it needs etcd',
       ETCDCTL_: 'docs/etcd.md runs it on etcd',
@@ -62,6 +68,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     },
     check: "prints 'answer 43' etcdctl get answer",
   },
+  'docs/etcd-api.md': { needsEtcd: true, check: 'prints red raftctl kv get colour' },
   'docs/members.md': { given: `spares 4 5; ${sparesJoined}`, check: members('1 3 4 5') },
   'docs/replace-a-node.md': {
     given: `${write}; raftctl leader transfer 1; crash n3; machines n4`,

@@ -6,8 +6,17 @@ import { type CommandRun, runCommand } from '../cli/run-command.js';
 import { Chance } from './chance.js';
 import { type Budget, FuzzFailure, Outcomes, type TargetReport } from './fuzzing.js';
 
-/** Commands that start something, take over the terminal, or run until they are interrupted. */
-const leftOut = new Set(['node:start', 'playground', 'top', 'completion', 'watch', 'audit:tail', 'certs:create']);
+/** Commands that start something, take over the terminal or stdin, or run until they are interrupted. */
+const leftOut = new Set([
+  'node:start',
+  'playground',
+  'top',
+  'completion',
+  'watch',
+  'audit:tail',
+  'certs:create',
+  'kv:txn',
+]);
 /** A command that runs longer counts as hung. This is 100 times its `--timeout`. */
 const commandMsMax = 20_000;
 

@@ -122,7 +122,7 @@ describe('a listing', () => {
     expect(kv.list('p/', { after: 'p/1' }).pairs.map(({ key }) => key)).toEqual(['p/1\0', 'p/2']);
     expect(kv.list('p/', { after: 'p/15' })).toMatchObject({ pairs: [{ key: 'p/2' }], more: false });
     expect(kv.list('p/', { after: 'a' }).pairs).toHaveLength(3);
-    expect(kv.list('p/', { after: 'z' })).toEqual({ pairs: [], more: false });
+    expect(kv.list('p/', { after: 'z' })).toEqual({ pairs: [], more: false, revision: 5 });
   });
 
   it('is limited in pairs and in bytes', () => {

@@ -253,7 +253,7 @@ export const areas: readonly Area[] = [
   { path: 'bench', areas: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
   { path: 'test', areas: everything(), packages: ['*'], forbiddenGlobals: ['console'] },
   // Examples import the package by its name, as users do.
-  { path: 'docs/examples/client', areas: {}, packages: ['raftctl'], forbiddenGlobals: [] },
+  { path: 'docs/examples/client', areas: {}, packages: ['raftctl', 'etcd3', 'node:events'], forbiddenGlobals: [] },
   { path: 'docs/examples', areas: {}, packages: ['raftctl'], forbiddenGlobals: [...timeAndChance, ...outside] },
   { path: 'docs/examples/node', areas: {}, packages: ['raftctl', 'node:*'], forbiddenGlobals: [] },
 ];

@@ -12,6 +12,9 @@ import { disconnectError, timeoutError } from '../routing/status-error.js';
 import { toPair, toRange } from './messages.js';
 import type { KvEvent, KvKeys } from './types.js';
 
+/** The limit of Node's timers. */
+export const timerMaxMs = 2 ** 31 - 1;
+
 export interface KeyWatchOptions {
   /** Inclusive. Default: only future changes. */
   readonly fromRevision?: number | undefined;
@@ -20,9 +23,6 @@ export interface KeyWatchOptions {
   /** Called when the watch has lost its node. */
   readonly onLoss?: (reason: RaftctlError) => void;
 }
-
-/** A watch of quiet keys asks for the revision this often. Otherwise it would resume from a compacted one. */
-const progressIntervalMs = 5000;
 
 /**
  * Yields each change once and in order, until the signal is aborted. Revisions are the same on all nodes, so the watch
@@ -35,10 +35,12 @@ export async function* watchKeys(
   { fromRevision = 0, onStart, onLoss }: KeyWatchOptions,
   signal: AbortSignal,
 ): AsyncGenerator<KvEvent> {
+  // Without progress notices, a watch of quiet keys would resume from a compacted revision.
+  const wanted = WatchCreateRequest.create({ ...toRange(keys), fragment: true, progressNotify: true });
   let next = fromRevision;
   let state: 'new' | 'running' | 'lost' = 'new';
   for (let attempt = 1; !signal.aborted; attempt++) {
-    const request = WatchCreateRequest.create({ ...toRange(keys), startRevision: String(next), fragment: true });
+    const request = { ...wanted, startRevision: String(next) };
     try {
       const stream = await callAny(context, (node, deadlineMs) => open(node, request, deadlineMs, signal));
       next ||= stream.revision + 1;
@@ -63,7 +65,7 @@ export async function* watchKeys(
 
 /** Whether an error can be part of an outage. The name of a stopped container does not resolve. */
 export function mayPass(thrown: unknown): thrown is RaftctlError {
-  return thrown instanceof RaftctlError && (isTransient(thrown) || thrown.code === 'E_DNS');
+  return thrown instanceof RaftctlError && (isTransient(thrown) || ['E_CONN_TIMEOUT', 'E_DNS'].includes(thrown.code));
 }
 
 /** With `hasleader`, a node that is cut off ends the stream. The pings of the connection detect a silent node. */
@@ -72,13 +74,7 @@ async function open(node: Connection, request: WatchCreateRequest, deadlineMs: n
   const call = node.duplex(WatchService.watch, { hasleader: 'true' });
   const responses = node.responses(call, WatchService.watch.path, signal);
   call.write({ requestUnion: { $case: 'createRequest', value: request } });
-  const askProgress = () => {
-    if (call.readableLength === 0) call.write({ requestUnion: { $case: 'progressRequest', value: {} } });
-  };
-  const progress = setInterval(askProgress, progressIntervalMs).unref();
-  call.once('status', () => clearInterval(progress));
-
-  const timeout = setTimeout(() => call.cancel(), Math.min(Math.max(0, deadlineMs - performance.now()), 2 ** 31 - 1));
+  const timeout = setTimeout(() => call.cancel(), Math.min(Math.max(0, deadlineMs - performance.now()), timerMaxMs));
   const first = await responses.next().finally(() => clearTimeout(timeout));
   if (first.done) throw timeoutError(node.address, 'no');
   if (!first.value.canceled) return { address: node.address, revision: first.value.header?.revision ?? 0, responses };
