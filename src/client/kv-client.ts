@@ -59,7 +59,8 @@ export class KvClient {
 
   /** Returns one page, in key order. */
   list({ prefix = '', limit = 0, after = '', consistency = 'quorum' }: KvListOptions = {}): Promise<kv.ListResponse> {
-    const cursor: Pick<kv.ListRequest, 'after' | 'afterBytes'> = typeof after === 'string' ? { after } : { after: '', afterBytes: after };
+    const cursor: Pick<kv.ListRequest, 'after' | 'afterBytes'> =
+      typeof after === 'string' ? { after } : { after: '', afterBytes: after };
     return read(this.context, Kv.list, { prefix, limit, ...cursor }, consistency);
   }
 }

@@ -63,7 +63,7 @@ describe('every command that fails ends the same in text and in JSON', () => {
       'E_USAGE',
     ],
     ['ids that are missing', MemberPromote, 'member:promote', nobody, 2, 'E_USAGE'],
-    ['a time to live of zero', KvPut, 'kv:put', ['key', 'a', '--ttl', '0s'], 2, 'E_USAGE'],
+    ['a time to live of zero', KvPut, 'kv:put', ['key', 'a', '--ttl', '0s', ...nobody], 2, 'E_USAGE'],
     ['a duration without a unit', Wait, 'wait', ['leader', '--timeout', '5'], 2, 'E_USAGE'],
     ['a condition that there is not', Wait, 'wait', ['world-peace', '-e', '127.0.0.1:1'], 2, 'E_USAGE'],
     ['nobody there', KvGet, 'kv:get', ['key', ...nobody], 3, 'E_CONN_REFUSED'],

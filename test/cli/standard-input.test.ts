@@ -21,7 +21,9 @@ afterEach(() => {
 });
 
 // The argument of `kv txn` is a file, and standard input is its default.
-const withArguments = [...(await allCommands())].filter(([id, { args }]) => id !== 'kv:txn' && Object.keys(args).length > 0);
+const withArguments = [...(await allCommands())].filter(
+  ([id, { args }]) => id !== 'kv:txn' && Object.keys(args).length > 0,
+);
 
 test.each(withArguments)('%s takes no argument from standard input', async (id, command) => {
   const { exitCode } = await runCommand(command, id, []);
