@@ -34,6 +34,7 @@ const long = [
   'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
   'test/embedding/file-storage.test.ts',
   'test/maelstrom/router-run.test.ts',
+  'test/etcd-api/streams.test.ts',
   'test/node/regions.test.ts',
   'test/client/store.test.ts',
   'test/docs/{client,pages,tour}.test.ts',

@@ -11,6 +11,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   'start-up': 'the start-up time of commands and of a node',
   idle: 'the CPU and memory use of an idle cluster',
   membership: 'how long writes stall while the members change',
+  watches: 'memory and processor time with 100,000 keys and 10,000 watches',
   copies: 'copies and allocations per written value',
   core: 'the consensus core alone, in memory',
   all: 'all benchmarks, with the tables of README.md',

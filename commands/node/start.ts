@@ -52,6 +52,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
         snapshotEntries: flags['snapshot-entries'],
         snapshotLogBytes: flags['snapshot-log-size'],
         snapshotBytesPerSecondMax: flags['snapshot-rate-max'],
+        historyMs: flags.history,
         keepEntries: flags['keep-entries'],
         proposalBytesMax: flags['proposal-size-max'],
         inboxItemsMax: flags['inbox-max'],

@@ -3,8 +3,10 @@ import type { Logger } from '../base/logger.js';
 import { KvCommand } from '../gen/raftctl/v1/kv.js';
 import { CommandKind } from '../gen/raftctl/v1/proposal.js';
 import type { NodeApi } from '../node/api.js';
-import { isSwept, readRevisions } from '../state-machine/index.js';
+import { isRetainDue, isSwept, MARKS_PER_HISTORY, readRevisions } from '../state-machine/index.js';
 import { encode } from '../wire/index.js';
+
+type Node = Pick<NodeApi, 'isLeader' | 'machineView' | 'propose'>;
 
 /** Compacted records stay at least this long, for reads that have begun and for the responses to retried writes. */
 const graceMs = 15_000;
@@ -20,7 +22,7 @@ export class KvSweeper {
   #isRunning = false;
 
   constructor(
-    private readonly node: Pick<NodeApi, 'isLeader' | 'machineView' | 'propose'>,
+    private readonly node: Node,
     private readonly logger: Logger,
   ) {}
 
@@ -46,4 +48,27 @@ export class KvSweeper {
       this.#isRunning = false;
     }
   }
+}
+
+/** The interval at which the age of the history is checked. */
+const retainMsMin = 100;
+const retainMsMax = 60_000;
+
+/**
+ * Compacts the revisions that are older than `historyMs`, whenever this node leads. Returns a function that stops it.
+ * @param historyMs 0 keeps all revisions
+ */
+export function limitHistory(node: Node, historyMs: number, logger: Logger): () => void {
+  const check = async () => {
+    const value = { timeMs: Date.now(), historyMs };
+    try {
+      if (!node.isLeader() || !isRetainDue(node.machineView(), value)) return;
+      await node.propose({ kind: CommandKind.MACHINE, payload: encode(KvCommand, { op: { $case: 'retain', value } }) });
+    } catch (thrown) {
+      logger.debug('the compaction of old revisions is postponed', { reason: messageOf(thrown) });
+    }
+  };
+  const intervalMs = Math.max(retainMsMin, Math.min(historyMs / MARKS_PER_HISTORY / 2, retainMsMax));
+  const timer = historyMs === 0 ? undefined : setInterval(check, intervalMs).unref();
+  return () => clearInterval(timer);
 }

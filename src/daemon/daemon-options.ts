@@ -125,7 +125,7 @@ function checkTokens({ clientTokens, tls, listen, advertise }: DaemonOptions): v
   });
 }
 
-const mayBeZero = new Set(['keepEntries', 'spaceReserveBytes', 'appendReserveBytes']);
+const mayBeZero = new Set(['historyMs', 'keepEntries', 'spaceReserveBytes', 'appendReserveBytes']);
 
 function checkConfig(config: NodeConfig): NodeConfig {
   for (const [name, value] of Object.entries(config)) {

@@ -26,6 +26,7 @@ import { IntervalTicker, monotonicClock, processMemoryBytes, processorTimeMs } f
 import { loadStateMachine } from './load-state-machine.js';
 import { openTraceFile, type TraceFile } from './log.js';
 import { monitoringServer } from './monitoring/http-server.js';
+import { addKvMetrics } from './monitoring/kv-metrics.js';
 import { PrometheusMetrics } from './monitoring/metrics.js';
 import { Announcer, dialLeases, forwardAudit, peerTls } from './peers.js';
 import { ForwardStream } from './relay/forward-stream.js';
@@ -200,6 +201,7 @@ class RunningDaemon implements Daemon {
       clusterId: () => this.store.identity.clusterId,
     });
     this.#etcd = addEtcdServices(this.#server.dispatcher, context);
+    if (this.#prometheus && node.stateMachine === 'kv') addKvMetrics(this.#prometheus.registry, node, this.#etcd);
   }
 
   #listen(): Promise<number> {

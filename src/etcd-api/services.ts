@@ -1,5 +1,6 @@
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { RaftctlError } from '../base/errors.js';
+import { limitHistory } from '../control/kv-sweeper.js';
 import type { Call } from '../control/server/call.js';
 import type { Dispatcher } from '../control/server/dispatcher.js';
 import type { Effect, Handler, Handlers } from '../control/server/handler.js';
@@ -58,7 +59,13 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
   add(LeaseService, leaseService(context, router));
   dispatcher.add(LeaseClockServiceService, leaseClockService(context, leases));
   if (stateMachine === 'kv') leases.start();
+  const stopCompacting = limitHistory(
+    context.node,
+    stateMachine === 'kv' ? context.config.historyMs : 0,
+    context.logger,
+  );
   const stop = () => {
+    stopCompacting();
     leases.stop();
     router.disconnect();
   };

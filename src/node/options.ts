@@ -84,6 +84,8 @@ export interface NodeConfig {
   readonly appendReserveBytes: number;
   /** How long a membership change waits for a new voter that makes no progress. */
   readonly catchUpStallMs: number;
+  /** How long the key-value store keeps old revisions; 0 for no limit. The leader's setting counts. */
+  readonly historyMs: number;
 }
 
 /** The settings that make up the election timeout. */
@@ -114,6 +116,7 @@ export const defaultNodeConfig: NodeConfig = {
   maxLagEntries: 1000,
   spaceReserveBytes: 256 * 1024 * 1024,
   appendReserveBytes: 64 * 1024 * 1024,
+  historyMs: 3_600_000,
   catchUpStallMs: 30_000,
 };
 

@@ -21,10 +21,11 @@
 export { CustomMachine, codecOf } from './custom-machine.js';
 export { answerRange, answerReadOnlyTxn, answerTxn, hashPairs, type Sliced } from './kv/answers.js';
 export { isSwept, skipKvRevisions } from './kv/compaction.js';
-export { inRange, readEvents, type StoredEvent } from './kv/history.js';
+export { readEvents, type StoredEvent } from './kv/history.js';
 export { KvMachine } from './kv/machine.js';
 export { leaseKeys, readLease, readLeases, readRevisions } from './kv/records.js';
 export { KvError } from './kv/refusals.js';
 export { checkRange, checkTxn, hasOperation } from './kv/requests.js';
+export { isRetainDue, MARKS_PER_HISTORY } from './kv/retention.js';
 export { decodeMachineRecord, type MachineRecord } from './machine-records.js';
 export { RegisterMachine } from './register-machine.js';

@@ -40,6 +40,7 @@ function decodeKvRecord({ key, value }: StateRecord): MachineRecord {
     case Table.ended:
     case Table.grants:
     case Table.leased:
+    case Table.marks:
       return { type: 'kv-index' };
     default:
       return { type: 'machine', key, value };

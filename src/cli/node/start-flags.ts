@@ -60,6 +60,7 @@ const tuning = inGroup('TUNING', {
     range: { least: '1MiB', most: '1TiB' },
   }),
   'keep-entries': numberFlag({ description: 'entries kept after a snapshot for lagging nodes [default: 10000]' }),
+  history: durationFlag({ description: 'how long to keep old revisions of keys; 0 keeps all [default: 1h]' }),
   'proposal-size-max': sizeFlag({ description: 'largest proposal, less than 4MiB [default: 1MiB]' }),
   'inbox-max': count('most queued proposals and peer messages [default: 16384]'),
   'inbox-size-max': sizeFlag({ description: 'most bytes of queued proposals and peer messages [default: 64MiB]' }),

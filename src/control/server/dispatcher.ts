@@ -9,6 +9,7 @@ import {
 import { assert } from '../../base/assert.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
+import { permissionOf } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { authorize, type Denial } from '../callers/authorization.js';
 import type { Callers } from '../callers/callers.js';
@@ -27,10 +28,10 @@ export const defaultCallLimits = {
   /** How long the caller of a stream may read nothing. */
   streamStallMs: 60_000,
   /** Open streams: watches, snapshot downloads, proposal streams. */
-  streamsMax: 1024,
+  streamsMax: 4096,
 };
 
-/** Further streams for admins, so that watchers cannot block a membership change or a backup. */
+/** Further streams for admins and members, so that watchers cannot block a change, a backup or forwarded writes. */
 const adminStreams = 64;
 
 const notOneMessage = { code: status.UNIMPLEMENTED, details: 'the call must carry one whole request message' };
@@ -190,7 +191,8 @@ export class Dispatcher {
       this.options.admission.release(call);
       return;
     }
-    const streamsMax = this.limits.streamsMax + (call.rank === 'admin' && !handler.isWatch ? adminStreams : 0);
+    const isPrivileged = call.rank === 'admin' || permissionOf(call.stream.getPath()) === 'node';
+    const streamsMax = this.limits.streamsMax + (isPrivileged && !handler.isWatch ? adminStreams : 0);
     if (this.#streams.size >= streamsMax) throw overloaded(`this node is at its limit of ${streamsMax} open streams`);
     this.#streams.set(call, handler);
   }

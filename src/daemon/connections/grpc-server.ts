@@ -4,6 +4,7 @@ import { hostOf, networkOf } from '../../base/address.js';
 import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.js';
+import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
 import { transportServerOptions, windowLimits } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
@@ -103,6 +104,8 @@ export class GrpcServer {
     const isSnapshot = path === TransportServiceService.sendSnapshot.path;
     if (rank === 'peer') this.#windows.widen(from, isSnapshot ? windowLimits.snapshot : windowLimits.peer);
     else if (rank !== 'stranger') this.#windows.widen(from, windowLimits.client);
+    const isLasting = path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path;
+    if (isLasting) this.#windows.allowLastingStreams(from);
     return this.listener.connections.refusalOf(from, rank);
   }
 }

@@ -8,6 +8,8 @@ import { nameOf } from './read-pacer.js';
 export const strangerStreamsMax = 16;
 /** Open calls on a connection after its first authenticated call. */
 export const streamsPerConnectionMax = 128;
+/** After its first watch or keep-alive. These never end, so a client at the limit would wait for ever. */
+const lastingStreamsMax = 8192;
 
 /**
  * Lets authenticated connections have more bytes and calls in flight.
@@ -19,6 +21,8 @@ export const streamsPerConnectionMax = 128;
 export class ReceiveWindows {
   /** Sessions that are not widened yet, by the HOST:PORT of the remote end. */
   readonly #narrow = new Map<string, ServerHttp2Session>();
+  /** Widened sessions that still have the limit `streamsPerConnectionMax`. */
+  readonly #limited = new Map<string, ServerHttp2Session>();
   readonly #widened = new Set<FlowWindow>();
   #sampler: NodeJS.Timeout | undefined;
 
@@ -35,9 +39,17 @@ export class ReceiveWindows {
     this.#narrow.delete(from);
     const window = new FlowWindow(session, limits);
     session.settings({ maxConcurrentStreams: streamsPerConnectionMax });
+    this.#limited.set(from, session);
     this.#widened.add(window);
     session.once('close', () => this.#widened.delete(window));
     this.#sampler ??= setInterval(() => this.#adjustAll(), windowSampleMs).unref();
+  }
+
+  /** Leaves it to the node's limits how many calls a widened connection has. Those refuse a call with an error. */
+  allowLastingStreams(from: string): void {
+    const session = this.#limited.get(from);
+    this.#limited.delete(from);
+    if (session?.closed === false && !session.destroyed) session.settings({ maxConcurrentStreams: lastingStreamsMax });
   }
 
   #adjustAll(): void {
@@ -54,6 +66,7 @@ export class ReceiveWindows {
     session.on('stream', superviseStream);
     session.once('close', () => {
       if (this.#narrow.get(from) === session) this.#narrow.delete(from);
+      if (this.#limited.get(from) === session) this.#limited.delete(from);
     });
   }
 }

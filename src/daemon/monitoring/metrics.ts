@@ -16,7 +16,7 @@ const misnamed = ['handles', 'requests', 'resources'].map((kind) => `nodejs_acti
 
 /** The metrics of a node. They never contain client names or keys. */
 export class PrometheusMetrics implements Metrics {
-  private readonly registry = new Registry();
+  readonly registry = new Registry();
   readonly calls = new CallMetrics(this.registry);
   #proposalsPending = 0;
   readonly #proposalSeconds = this.#histogram('proposal_seconds', 'Time from receiving a proposal to applying it.');

@@ -1,15 +1,16 @@
 import type { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import { callerError } from '../../control/error-status.js';
+import { callerError, overloaded } from '../../control/error-status.js';
 import type { NodeApi } from '../../node/api.js';
 import { readRevisions } from '../../state-machine/index.js';
 import { type Batch, readBatch, type SharedEvent } from './events.js';
 import { type KeySpan, WatchIndex } from './watch-index.js';
 
 export const defaultWatchLimits = {
-  watchesMax: 100_000,
-  /** Watches of one name at one host. */
-  callerWatchesMax: 50_000,
+  /** A caller is one name at one host. */
+  watches: { nodeMax: 100_000, callerMax: 50_000 },
+  /** Fewer than the node's limit for all streams, so that watchers cannot keep leases from being renewed. */
+  streams: { nodeMax: 3072, callerMax: 2048 },
   /** No events are sent while a stream, or all streams together, have this many unsent bytes. */
   streamUnsentBytesMax: 256 * 1024,
   unsentBytesMax: 64 * 1024 * 1024,
@@ -51,12 +52,13 @@ export interface Subscriber {
 export class WatchHub {
   /** The store's revision at the last `advance`. */
   revision = 0;
+  readonly watches: Quota;
+  readonly streams: Quota;
   /** For the metrics. */
-  readonly counts = { watches: 0, events: 0, compacted: 0 };
+  readonly counts = { events: 0, compacted: 0 };
   readonly #live = new WatchIndex<Watch>();
   /** In the order of their next turns. */
   readonly #lagging = new Map<Subscriber, WatchIndex<Watch>>();
-  readonly #countByOwner = new Map<string, number>();
   #unsentBytes = 0;
   #isScheduled = false;
 
@@ -65,9 +67,11 @@ export class WatchHub {
     private readonly logger: Logger,
     readonly limits = defaultWatchLimits,
   ) {
+    this.watches = new Quota('watches', limits.watches);
+    this.streams = new Quota('watch streams', limits.streams);
     node.onApplied((cause) => {
       if (cause === 'snapshot') this.#demoteAll(this.revision + 1);
-      if (this.counts.watches > 0) this.#schedule();
+      if (this.watches.total > 0) this.#schedule();
     });
   }
 
@@ -83,29 +87,29 @@ export class WatchHub {
     return this.#lagging.has(stream);
   }
 
-  /** Why a stream cannot have one more watch. */
-  refusalOf({ owner }: Subscriber): string | undefined {
-    const { watchesMax, callerWatchesMax } = this.limits;
-    if (this.counts.watches >= watchesMax) return `this node is at its limit of ${watchesMax} watches`;
-    if ((this.#countByOwner.get(owner) ?? 0) < callerWatchesMax) return undefined;
-    return `this caller is at its limit of ${callerWatchesMax} watches on this node`;
-  }
-
   /** Call `advance` first. */
   add(watch: Watch): void {
-    this.#count(watch.stream, 1);
+    this.watches.add(watch.stream, 1);
     if (watch.next > this.revision) this.#live.add(watch);
     else this.#demote(watch, watch.next);
   }
 
   remove(watch: Watch): void {
-    this.#count(watch.stream, -1);
+    this.watches.add(watch.stream, -1);
     this.#live.delete(watch);
     this.#lagging.get(watch.stream)?.delete(watch);
   }
 
+  /** @throws RaftctlError E_OVERLOADED */
+  open(stream: Subscriber): void {
+    const refusal = this.streams.refusalOf(stream);
+    if (refusal !== undefined) throw overloaded(refusal);
+    this.streams.add(stream, 1);
+  }
+
   /** Call it after a stream has ended, and its watches are removed. */
-  forget(stream: Subscriber): void {
+  close(stream: Subscriber): void {
+    this.streams.add(stream, -1);
     this.#lagging.delete(stream);
   }
 
@@ -130,13 +134,6 @@ export class WatchHub {
     const batch = readBatch(view, from, revision, this.limits.liveReadBytes);
     for (const [watch, next] of this.#deliver(this.#live, batch)) this.#demote(watch, next);
     if (batch.to < revision) this.#demoteAll(batch.to + 1);
-  }
-
-  #count({ owner }: Subscriber, added: number): void {
-    this.counts.watches += added;
-    const count = (this.#countByOwner.get(owner) ?? 0) + added;
-    if (count === 0) this.#countByOwner.delete(owner);
-    else this.#countByOwner.set(owner, count);
   }
 
   #demoteAll(next: number): void {
@@ -216,5 +213,31 @@ export class WatchHub {
       }
     }
     return unserved;
+  }
+}
+
+/** Counts a resource, for the node and for each caller. */
+class Quota {
+  total = 0;
+  readonly #byOwner = new Map<string, number>();
+
+  constructor(
+    private readonly name: string,
+    private readonly limits: { readonly nodeMax: number; readonly callerMax: number },
+  ) {}
+
+  /** Why a caller cannot have one more. */
+  refusalOf({ owner }: Subscriber): string | undefined {
+    const { nodeMax, callerMax } = this.limits;
+    if (this.total >= nodeMax) return `this node is at its limit of ${nodeMax} ${this.name}`;
+    if ((this.#byOwner.get(owner) ?? 0) < callerMax) return undefined;
+    return `this caller is at its limit of ${callerMax} ${this.name} on this node`;
+  }
+
+  add({ owner }: Subscriber, added: number): void {
+    this.total += added;
+    const count = (this.#byOwner.get(owner) ?? 0) + added;
+    if (count === 0) this.#byOwner.delete(owner);
+    else this.#byOwner.set(owner, count);
   }
 }

@@ -67,6 +67,7 @@ class WatchStream implements Subscriber {
 
   async run(): Promise<void> {
     const { call, hub } = this;
+    hub.open(this);
     const timer = setInterval(() => this.#onTick(), tickMs).unref();
     try {
       await serveRequests(call, WatchRequest.decode, (request) => this.#answer(request));
@@ -75,7 +76,7 @@ class WatchStream implements Subscriber {
     } finally {
       clearInterval(timer);
       for (const one of this.#watches.values()) hub.remove(one);
-      hub.forget(this);
+      hub.close(this);
     }
   }
 
@@ -139,7 +140,7 @@ class WatchStream implements Subscriber {
     if (Number(startRevision) < 0) return 'etcdserver: mvcc: required revision has been compacted';
     if (end !== undefined && start >= end) return 'mvcc: watcher range is empty';
     if (watchId !== '0' && this.#watches.has(watchId)) return 'mvcc: duplicate watch ID provided on the WatchStream';
-    const overLimit = this.hub.refusalOf(this);
+    const overLimit = this.hub.watches.refusalOf(this);
     return overLimit && `raftctl: ${overLimit}`;
   }
 

@@ -10,6 +10,7 @@ import { answerQuery, readPair, withoutValue } from './pairs.js';
 import { NO_BYTES, NO_LEASE, readChange, readVersion } from './records.js';
 import { KvError } from './refusals.js';
 import { checkTxn, hasOperation } from './requests.js';
+import { retain } from './retention.js';
 import { TxnPlan } from './txn.js';
 import { Writer } from './writer.js';
 
@@ -40,7 +41,7 @@ export class KvMachine implements StateMachine {
 
   freesSpace(payload: Uint8Array): boolean {
     const op = tryDecode(KvCommand, payload)?.op;
-    if (op?.$case !== 'txn') return ['delete', 'revoke', 'compact', 'sweep'].includes(op?.$case ?? '');
+    if (op?.$case !== 'txn') return ['delete', 'revoke', 'compact', 'retain', 'sweep'].includes(op?.$case ?? '');
     const request = validTxn(op.value);
     return request !== undefined && !hasOperation(request, 'requestPut');
   }
@@ -73,6 +74,9 @@ function run(writer: Writer, op: Operation, resultBytesMax: number): KvResult {
       break;
     case 'compact':
       compact(writer.txn, op.value);
+      break;
+    case 'retain':
+      retain(writer.txn, op.value);
       break;
     case 'sweep':
       sweep(writer.txn, op.value);
@@ -152,6 +156,8 @@ function describeCommand(op: Operation): string | undefined {
       return `grant lease ${op.value.id} for ${op.value.ttlSeconds}s`;
     case 'revoke':
       return `${op.value.serial === 0 ? 'revoke' : 'expire'} lease ${op.value.id}`;
+    case 'retain':
+      return `keep ${op.value.historyMs / 1000}s of history`;
     case 'compact':
     case 'sweep':
       return `${op.$case} below revision ${op.value}`;

@@ -24,6 +24,8 @@ export const Table = {
   leased: 6,
   /** Position → `KvChange`. */
   changes: 7,
+  /** One `KvMarks`. */
+  marks: 8,
 } as const;
 
 /** The lease id of a key without a lease. */

@@ -1,0 +1,100 @@
+import { expect, test, vi } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
+import { silentLogger } from '../../src/base/logger.js';
+import { LeaseClock } from '../../src/etcd-api/lease/lease-clock.js';
+import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
+import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
+import { readLeases } from '../../src/state-machine/index.js';
+import { afterThisTest } from '../clean-up.js';
+import { MemoryCluster } from '../node/memory-cluster.js';
+
+/** The leader of three nodes, with lease 1 of ten seconds. The test sets the time of its lease clock. */
+async function leaderWithLease() {
+  const cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  afterThisTest(() => cluster.close());
+  const { node } = await cluster.leader();
+  const { propose } = node;
+  const apply = (op: KvCommand['op']) =>
+    propose({ kind: CommandKind.MACHINE, payload: KvCommand.encode({ op }).finish() });
+  const grant = (id: string) => apply({ $case: 'grant', value: { id, ttlSeconds: 10 } });
+  let nowMs = 0;
+  const clock = new LeaseClock(node, silentLogger, () => nowMs);
+  /** Ticks at that time, and counts the leases after the expiries are applied. */
+  const leasesAt = async (seconds: number) => {
+    nowMs = seconds * 1000;
+    clock.tick();
+    await apply({ $case: 'sweep', value: 0 });
+    return [...readLeases(node.machineView())].length;
+  };
+  /** Holds the next expiry back. Returns the function that releases it. */
+  const delayExpiry = () => {
+    const released = deferred<void>();
+    vi.spyOn(node, 'propose').mockImplementationOnce((proposal) => released.promise.then(() => propose(proposal)));
+    return released.resolve;
+  };
+  const check = async (renew: boolean) => (await clock.check([{ id: '1', renew }]))[0];
+  const others = [...cluster.nodes.values()].map((one) => one.node).filter((one) => one !== node);
+  await grant('1');
+  await leasesAt(0);
+  return { cluster, node, others, apply, grant, leasesAt, delayExpiry, check };
+}
+
+test('a lease lasts its TTL from the last renewal, and asking for its time does not renew it', async () => {
+  const { leasesAt, check } = await leaderWithLease();
+  await leasesAt(9);
+  expect(await check(true)).toEqual({ ttlSeconds: 10, remainingMs: 10_000 });
+  expect(await leasesAt(18)).toBe(1);
+  expect(await check(false)).toEqual({ ttlSeconds: 10, remainingMs: 1000 });
+  expect(await leasesAt(19)).toBe(0);
+  expect(await check(true)).toEqual({ ttlSeconds: 0, remainingMs: 0 });
+});
+
+test('a lease whose expiry is proposed is not renewed', async () => {
+  const { leasesAt, delayExpiry, check } = await leaderWithLease();
+  const release = delayExpiry();
+  expect(await leasesAt(10)).toBe(1);
+  const renewal = check(true);
+  expect(await check(false)).toEqual({ ttlSeconds: 10, remainingMs: 0 });
+  release();
+  expect(await renewal).toEqual({ ttlSeconds: 0, remainingMs: 0 });
+});
+
+test('a late expiry spares a new lease with the same id', async () => {
+  const { apply, grant, leasesAt, delayExpiry } = await leaderWithLease();
+  const release = delayExpiry();
+  await leasesAt(10);
+  await apply({ $case: 'revoke', value: { id: '1', serial: 0 } });
+  await grant('1');
+  release();
+  expect([await leasesAt(11), await leasesAt(20), await leasesAt(21)]).toEqual([1, 1, 0]);
+});
+
+test('a leader that is deposed without knowing it renews nothing', async () => {
+  const { cluster, node, others, check } = await leaderWithLease();
+  cluster.clock.tickerOf(node.id).stop();
+  for (const { id } of others) {
+    cluster.network.silence(node.id, id);
+    cluster.network.silence(id, node.id);
+  }
+  await cluster.until(() => others.find((one) => one.isLeader()));
+  expect(node.isLeader()).toBe(true);
+  const renewal = check(true).catch(() => 'refused');
+  await cluster.turns(others[0]!.id, 10);
+  cluster.network.heal();
+  await cluster.until(() => !node.isLeader() || undefined);
+  await node.stop();
+  expect(await renewal).toBe('refused');
+});
+
+test('a node that leads again gives every lease its full time', async () => {
+  const { cluster, node, others, leasesAt } = await leaderWithLease();
+  for (const { id } of [others[0]!, node]) await cluster.onLeader((leader) => leader.node.transferLeader(id, 100));
+  await cluster.leader();
+  expect([await leasesAt(50), await leasesAt(59), await leasesAt(60)]).toEqual([1, 1, 0]);
+});
+
+test('many leases expire in portions', async () => {
+  const { grant, leasesAt } = await leaderWithLease();
+  await Promise.all(Array.from({ length: 699 }, (_, at) => grant(String(at + 2))));
+  expect([await leasesAt(0), await leasesAt(10), await leasesAt(10)]).toEqual([700, 200, 0]);
+});

@@ -1,0 +1,128 @@
+import { on } from 'node:events';
+import type { ClientDuplexStream } from '@grpc/grpc-js';
+import { expect, test } from 'vitest';
+import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
+import {
+  KVClient,
+  KVService,
+  LeaseClient,
+  LeaseService,
+  PutRequest,
+  RangeRequest,
+  type RangeResponse,
+  TxnRequest,
+  WatchClient,
+  WatchCreateRequest,
+} from '../../src/gen/etcdserverpb/etcd.js';
+import { afterThisTest } from '../clean-up.js';
+import { unary } from '../control/control-server.js';
+import { RunningDaemons } from '../daemon/running-daemons.js';
+import { bytes, everything, put, text } from '../state-machine/kv-requests.js';
+import { waitUntil } from '../wait-until.js';
+
+async function start(ids: number[], options: Partial<DaemonOptions> = {}) {
+  const daemons = new RunningDaemons();
+  afterThisTest(() => daemons.close());
+  const nodes = await Promise.all(ids.map((id) => daemons.start(id, options)));
+  await daemons.bootstrap(nodes);
+  const leader = await daemons.writeOnLeader(nodes, 'first');
+  return { daemons, leader, follower: nodes.find((one) => one !== leader) as Daemon };
+}
+
+/** Returns a function that waits for the next response. */
+function reader<Request, Response>(stream: ClientDuplexStream<Request, Response>): () => Promise<Response> {
+  const responses = on(stream, 'data');
+  afterThisTest(() => stream.on('error', () => {}).cancel());
+  return async () => (await responses.next()).value[0];
+}
+
+async function watch(client: WatchClient, key: string) {
+  const stream = client.watch();
+  const next = reader(stream);
+  stream.write({ requestUnion: { $case: 'createRequest', value: WatchCreateRequest.create({ key: bytes(key) }) } });
+  expect(await next()).toMatchObject({ created: true });
+  return next;
+}
+
+test('a follower renews, reports and watches a lease through a change of the leader', async () => {
+  const { daemons, leader, follower } = await start([1, 2, 3]);
+  const [leases, kv] = [daemons.clientOf(LeaseClient, follower), daemons.clientOf(KVClient, follower)];
+  const ID = '-9223372036854775807';
+  const nextEvents = await watch(daemons.clientOf(WatchClient, follower), 'lock');
+  await unary(leases, LeaseService.leaseGrant, { ID, TTL: '600' });
+  await unary(kv, KVService.put, PutRequest.create({ key: bytes('lock'), lease: ID }));
+  const stream = leases.leaseKeepAlive();
+  const next = reader(stream);
+  let hasStopped = false;
+  const renew = async () => {
+    for (const id of [ID, '404']) stream.write({ ID: id });
+    expect([await next(), await next()]).toMatchObject([{ ID, TTL: 600 }, { TTL: 0 }]);
+    const time = await unary(leases, LeaseService.leaseTimeToLive, { ID, keys: true });
+    expect(time).toMatchObject({ grantedTTL: 600, keys: [bytes('lock')] });
+  };
+  await renew();
+  void leader.stop().then(() => {
+    hasStopped = true;
+  });
+  while (!hasStopped) await renew();
+  await renew();
+
+  expect(await unary(leases, LeaseService.leaseGrant, { ID: '0', TTL: '-5' })).toMatchObject({ TTL: 1 });
+  await expect.poll(() => unary(leases, LeaseService.leaseLeases, {})).toMatchObject({ leases: [{ ID }] });
+  await unary(leases, LeaseService.leaseRevoke, { ID });
+  expect([await nextEvents(), await nextEvents()]).toMatchObject([
+    { events: [{ type: 0 }] },
+    { events: [{ type: 1 }] },
+  ]);
+  expect(await unary(leases, LeaseService.leaseTimeToLive, { ID, keys: true })).toMatchObject({ TTL: -1 });
+  stream.end({ ID });
+  expect(await next()).toMatchObject({ ID, TTL: 0 });
+});
+
+test('one connection carries 300 watch streams and a write, and a stop tells each to go elsewhere', async () => {
+  const { daemons, leader } = await start([1]);
+  const client = daemons.clientOf(WatchClient, leader);
+  const watches = await Promise.all(Array.from({ length: 300 }, () => watch(client, 'a')));
+  await unary(client, KVService.put, PutRequest.create({ key: bytes('a') }));
+  for (const next of watches) expect((await next()).events).toHaveLength(1);
+  await leader.stop();
+  for (const next of watches) await expect(next()).rejects.toThrow('UNAVAILABLE: etcdserver: server stopped');
+});
+
+test('10,000 keys come at one revision while others write, whole or in pages with exact counts', async () => {
+  const { daemons, leader } = await start([1]);
+  const kv = daemons.clientOf(KVClient, leader);
+  const write = (keys: string[]) =>
+    unary(kv, KVService.txn, TxnRequest.create({ success: keys.map((key) => put(key)) }));
+  const list = (more: Partial<RangeRequest>): Promise<RangeResponse> =>
+    unary(kv, KVService.range, { ...everything, key: bytes('k'), ...more });
+  const keys = Array.from({ length: 10_000 }, (_, at) => `k${10_000 + at}`);
+  for (let at = 0; at < keys.length; at += 125) await write(keys.slice(at, at + 125));
+  let whole: RangeResponse | undefined;
+  await write(['k10000', 'k19999']);
+  void list({}).then((response) => {
+    whole = response;
+  });
+  while (whole === undefined) await write(['k10000', 'k19999']);
+  const revision = whole.header?.revision;
+  expect(whole.kvs.map(({ key }) => text(key))).toEqual(keys);
+  expect([whole.kvs[0]?.modRevision, whole.kvs.at(-1)?.modRevision]).toEqual([revision, revision]);
+  for (const at of [0, 5000]) {
+    await write([`k${at}new`]);
+    const { kvs, count, more } = await list({ key: bytes(keys[at]!), limit: '5000', revision: String(revision) });
+    expect([kvs.length, count, more]).toEqual([5000, 10_000 - at, at === 0]);
+  }
+});
+
+test('old revisions are compacted, although the leader keeps restarting', async () => {
+  const options = { config: { tickMs: 10, historyMs: 2000 }, keepsPort: true };
+  let { daemons, leader } = await start([1], options);
+  const request = RangeRequest.create({ key: bytes('first'), revision: '1' });
+  const readAndRestart = async () => {
+    const error = await unary(daemons.clientOf(KVClient, leader), KVService.range, request).then(() => '', String);
+    await leader.stop();
+    leader = await daemons.start(1, options);
+    return error;
+  };
+  expect(await waitUntil(readAndRestart, { interval: 600 })).toContain('required revision has been compacted');
+});
