@@ -14,7 +14,8 @@ import {
 } from '../gen/etcdserverpb/etcd.js';
 import { KvCommand, KvQuery, KvResult } from '../gen/raftctl/v1/kv.js';
 import { Consistency } from '../gen/raftctl/v1/proposal.js';
-import type { CallOptions, NodeApi, ProposalResult } from '../node/api.js';
+import { type CallOptions, type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
+import type { StateView } from '../node/ports.js';
 import {
   answerRange,
   answerReadOnlyTxn,
@@ -28,8 +29,10 @@ import {
 } from '../state-machine/index.js';
 import { decode, encode } from '../wire/index.js';
 
-/** `timeoutMs` is for the route. */
-type StoreCall = CallOptions & { readonly timeoutMs?: number | undefined };
+/** `timeoutMs` is for the route. `from` identifies the connection. */
+type StoreCall = CallOptions & { readonly timeoutMs?: number | undefined; readonly caller?: { readonly from: string } };
+
+type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse>;
 
 /** Takes commands to the leader, and queries to this node. */
 interface Route {
@@ -44,6 +47,9 @@ const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish
  * revision afterwards. Headers have only the revision. All calls throw `KvError`, and the errors of the route.
  */
 export class KvStore {
+  /** The end of the last long read of each connection. */
+  readonly #longReads = new Map<string | undefined, Promise<unknown>>();
+
   constructor(
     private readonly node: Pick<NodeApi, 'machineView' | 'untilApplied'>,
     private readonly route: Route,
@@ -57,7 +63,7 @@ export class KvStore {
   async range(request: RangeRequest, call?: StoreCall): Promise<RangeResponse> {
     checkRange(request);
     await this.#beforeRead(request.serializable, call);
-    return inSlices(answerRange(this.node.machineView(), request), call);
+    return this.#read((view) => answerRange(view, request), call);
   }
 
   async put(value: PutRequest, call?: StoreCall): Promise<PutResponse> {
@@ -77,12 +83,12 @@ export class KvStore {
     checkTxn(request);
     if (!hasOperation(request, 'requestPut') && !hasOperation(request, 'requestDeleteRange')) {
       await this.#beforeRead(isSerializable(request), call);
-      return inSlices(answerReadOnlyTxn(this.node.machineView(), request), call);
+      return this.#read((view) => answerReadOnlyTxn(view, request), call);
     }
     const { revision, txn } = await this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
     assert(txn !== undefined, 'a transaction has an outcome');
     try {
-      return await inSlices(answerTxn(this.node.machineView(), request, revision, txn), call);
+      return await this.#inSlices(answerTxn(this.node.machineView(), request, revision, txn), call);
     } catch (thrown) {
       throw unanswered(thrown);
     }
@@ -104,12 +110,42 @@ export class KvStore {
 
   /** A hash of this node's pairs at a revision; 0 for the current one. */
   async hash(revision: number, call?: StoreCall) {
-    return inSlices(hashPairs(this.node.machineView(), revision), call);
+    return this.#read((view) => hashPairs(view, revision), call);
   }
 
   /** A local query waits for nothing, but fails on a node that is not in a cluster. */
   #beforeRead(serializable: boolean, call: StoreCall | undefined): Promise<unknown> {
     return this.route.query(barrier, serializable ? Consistency.LOCAL : Consistency.LINEARIZABLE, call);
+  }
+
+  async #read<Result extends object>(begin: (view: StateView) => Sliced<Result>, call: StoreCall = {}): Promise<Result> {
+    const turn = turnOf(call);
+    if (turn !== undefined) await turn;
+    return this.#inSlices(begin(this.node.machineView()), call);
+  }
+
+  /** Runs the first slice at once. A connection continues one long read at a time, which limits its memory. */
+  #inSlices<Result extends object>(work: Sliced<Result>, call: StoreCall = {}): Result | Promise<Result> {
+    const first = nextSlice(work, call);
+    if (first !== undefined) return first;
+    const from = call.caller?.from;
+    const finish = () => this.#finish(work, call);
+    const read = (this.#longReads.get(from) ?? Promise.resolve()).then(finish, finish);
+    this.#longReads.set(from, read);
+    return read.finally(() => this.#longReads.get(from) === read && this.#longReads.delete(from));
+  }
+
+  /** Each slice waits for its turn among all reads, so that the node's loop keeps running. */
+  async #finish<Result extends object>(work: Sliced<Result>, call: StoreCall): Promise<Result> {
+    for (;;) {
+      await setImmediate();
+      if (call.signal?.aborted) throw new RaftctlError('E_CONN_TIMEOUT', 'the call ended before its answer was read');
+      await turnOf(call);
+      // This throws if the node has stopped meanwhile.
+      this.node.machineView();
+      const result = nextSlice(work, call);
+      if (result !== undefined) return result;
+    }
   }
 
   async #command(op: KvCommand['op'], call: StoreCall | undefined) {
@@ -139,13 +175,19 @@ function isSerializable({ success, failure }: TxnRequest): boolean {
   return all.length > 0 && all.every(({ request }) => request?.$case === 'requestRange' && request.value.serializable);
 }
 
-/** Lets the node's loop run between the slices. */
-async function inSlices<Result>(work: Sliced<Result>, call: StoreCall | undefined): Promise<Result> {
-  for (let step = work.next(); ; step = work.next()) {
-    if (step.done) return step.value;
-    await setImmediate();
-    if (call?.signal?.aborted) throw new RaftctlError('E_ABORTED', 'the call was aborted');
-  }
+/** Returns the result after the last slice. */
+function nextSlice<Result extends object>(work: Sliced<Result>, { permits }: StoreCall): Result | undefined {
+  const step = work.next();
+  permits?.found(step.done ? bytesOf(step.value) : 0);
+  return step.done ? step.value : undefined;
+}
+
+/** The approximate size of a response. */
+function bytesOf({ kvs, prevKv, prevKvs, responses = [] }: Answer): number {
+  let bytes = 0;
+  for (const { key, value } of kvs ?? prevKvs ?? (prevKv ? [prevKv] : [])) bytes += key.length + value.length;
+  for (const { response } of responses) bytes += response ? bytesOf(response.value) : 0;
+  return bytes;
 }
 
 /** After a write, an error must not look like a refusal: the caller would take the write for undone. */

@@ -1,4 +1,4 @@
-import { type ChannelOptions, Client, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { type ChannelOptions, Client, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { normalizeAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
@@ -11,6 +11,7 @@ import {
   tlsSecurity,
 } from '../client/routing/connection.js';
 import { MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import { HealthService } from '../gen/grpc/health/v1/health.js';
 import { fromEtcdStatus, isFromEtcd, orError } from './errors.js';
 
 /** The options of a connection to etcd. */
@@ -92,8 +93,28 @@ function metadataOf(token: string | undefined): Metadata {
   return metadata;
 }
 
+/**
+ * Whether the first endpoint that answers is a node of raftctl, which serves etcd's API too. Undefined if none answers.
+ * Only such a node knows the health of raftctl's services. No password is sent.
+ */
+export async function isRaftctl(options: EtcdOptions): Promise<boolean | undefined> {
+  const channels = options.endpoints.map((url) => new Channel(url, options));
+  const request = { service: 'raftctl.v1.ClusterService' };
+  const answers = channels.map(async (channel) => {
+    const result = await orError(channel.unary(HealthService.check, request, options.dialTimeoutMs));
+    if (!(result instanceof RaftctlError)) return true;
+    const { code } = result.cause as ServiceError;
+    if (code === status.NOT_FOUND || code === status.UNIMPLEMENTED || isFromEtcd(result.cause)) return false;
+    throw result;
+  });
+  const first = await Promise.any(answers).catch(() => undefined);
+  for (const channel of channels) channel.close();
+  return first;
+}
+
 /** Whether etcd answers at some endpoint, and nothing else at the others. No password is sent. */
 export async function isEtcd(options: EtcdOptions): Promise<boolean> {
+  if ((await isRaftctl(options)) !== false) return false;
   const channels = options.endpoints.map((url) => new Channel(url, options));
   const results = await Promise.all(
     channels.map((channel) => orError(channel.unary(MaintenanceService.status, {}, options.dialTimeoutMs))),

@@ -8,5 +8,5 @@
  *
  * Member ids are stand-ins (`../base/wide-ids.ts`) everywhere but in requests and responses.
  */
-export { type EtcdOptions, isEtcd } from './channel.js';
+export { type EtcdOptions, isEtcd, isRaftctl } from './channel.js';
 export { EtcdCluster } from './etcd-cluster.js';

@@ -15,7 +15,7 @@ import {
   chooseCluster,
   localUser,
   toClientOptions,
-  toEtcdOptions,
+  toEtcdOptions, withTrueKind,
 } from './connection.js';
 import { identityOf, sourceOf } from './documents.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
@@ -43,7 +43,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   protected async chosenCluster(): Promise<ChosenCluster> {
-    this.#cluster ??= await chooseCluster(this.#connectionFlags);
+    this.#cluster ??= await withTrueKind(this.#connectionFlags, await chooseCluster(this.#connectionFlags));
     return this.#cluster;
   }
 

@@ -46,6 +46,8 @@ export interface ChosenCluster {
   readonly kind: Context['kind'];
   /** Settings that only the variables of etcdctl have. */
   readonly etcd?: ReturnType<typeof readEtcdctlVariables>['etcd'];
+  /** Set if the variables of etcdctl name raftctl's own nodes. */
+  readonly asEtcdctl?: { readonly token: string | undefined; readonly isPlain: boolean };
   readonly context: Context | undefined;
   readonly credentials: Credentials;
   /** Whether a flag or a variable asks for TLS. That overrides `tls: off` in the context. */
@@ -245,19 +247,22 @@ export async function toClientOptions(
   cluster: ChosenCluster,
   readKey = readSecret,
 ): Promise<ClientOptions> {
-  const { endpoints, context, credentials, asksForTls } = cluster;
+  const { endpoints, context, credentials, asksForTls, asEtcdctl } = cluster;
   const contradiction = flags.insecure ? tlsFlags.find((name) => flags[name] !== undefined) : undefined;
   if (contradiction !== undefined) throw usageError(`--insecure says plain text, and --${contradiction} says TLS`);
   if (flags.insecure && context?.tls.mode === 'required') {
     throw new RaftctlError('E_TLS_REQUIRED', `context ${context.name} says tls: required, which forbids --insecure`);
   }
-  const insecure = flags.insecure || (context?.tls.mode === 'off' && !asksForTls);
-  const tls = insecure ? undefined : await readTls(credentials, context?.tls.mode === 'required', readKey);
   const tokenFile = credentials['token-file'];
+  const isTlsRequired = context?.tls.mode === 'required' || asEtcdctl?.isPlain === false;
+  const isPlainExported = asEtcdctl?.isPlain === true && tokenFile === undefined;
+  const insecure = flags.insecure || isPlainExported || (context?.tls.mode === 'off' && !asksForTls);
+  const tls = insecure ? undefined : await readTls(credentials, isTlsRequired, readKey);
   if (tokenFile !== undefined && insecure && !flags.insecure) {
     const message = `context ${context?.name} says tls: off, and no token is sent in plain text`;
     throw new RaftctlError('E_TLS_REQUIRED', message, { hint: 'for a node on this machine: --insecure' });
   }
+  const token = tokenFile === undefined ? asEtcdctl?.token : await readToken(tokenFile);
   return {
     endpoints,
     timeoutMs: flags.timeout,
@@ -265,7 +270,7 @@ export async function toClientOptions(
     discover: !flags['no-discover'],
     insecure,
     ...(tls === undefined ? {} : { tls }),
-    ...(tokenFile === undefined ? {} : { token: await readToken(tokenFile) }),
+    ...(token === undefined ? {} : { token }),
     ...(context?.clusterId === undefined ? {} : { clusterId: context.clusterId }),
     ...(flags.node === undefined ? {} : { node: flags.node }),
   };
@@ -305,6 +310,19 @@ export async function toEtcdOptions(
   const { timeout: timeoutMs, 'dial-timeout': dialTimeoutMs } = flags;
   const login = etcd?.login && { name: etcd.login.name, password: etcd.login.password ?? (await askPassword()) };
   return { ...etcd, login, endpoints, timeoutMs, dialTimeoutMs, discover: !flags['no-discover'], tls, clusterId };
+}
+
+/** The variables of etcdctl may name raftctl's own nodes. Their URLs then decide on TLS, and the password is a token. */
+export async function withTrueKind(flags: ConnectionFlags, cluster: ChosenCluster): Promise<ChosenCluster> {
+  const { etcd } = cluster;
+  if (etcd === undefined) return cluster;
+  const { isRaftctl } = await import('../../etcd/index.js');
+  const options = await toEtcdOptions(flags, { ...cluster, etcd: { ...etcd, login: undefined } }, () => {});
+  if (!(await isRaftctl(options))) return cluster;
+  const token = etcd.login && (etcd.login.password ?? (await askPassword()));
+  if (token !== undefined && !tokenPattern.test(token)) throw usageError('the password of ETCDCTL_USER is not a token');
+  const isPlain = !options.endpoints.some((url) => url.startsWith('https:'));
+  return { ...cluster, kind: 'raftctl', asEtcdctl: { token, isPlain } };
 }
 
 const bytesMax = credentialBytesMax;

@@ -73,7 +73,7 @@ export class ReadTurns {
 
   /** Charges the size of a result to this turn, and to the connection. Streams wait for each response themselves. */
   found(call: Reader, bytes: number): void {
-    this.#bytes += bytes;
+    if (this.#endsMs !== undefined) this.#bytes += bytes;
     if (bytes >= countedBytesMin && call.hasOneResponse && !call.stream.cancelled) this.#countUntilSent(call, bytes);
     this.#startNext();
   }

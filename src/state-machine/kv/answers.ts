@@ -155,12 +155,14 @@ class Answer {
   /** Counts a range, and finds its first `limit + 1` pairs. It reads values only to sort by them. */
   *#select(request: RangeRequest, position: KvPosition, limit: number): Sliced<{ pairs: Pair[]; count: number }> {
     const order = orderOf(request);
+    // Without an explicit order or a bound, etcd sorts only the first keys of the range.
+    const takesFirst = order === undefined || (request.sortOrder === Order.NONE && !hasBounds(request));
     const heldBefore = this.#bytes;
     const pairs: Pair[] = [];
     let count = 0;
     yield* this.#scan(request, position, ({ key, at }) => {
       count++;
-      if (request.countOnly || (order === undefined && pairs.length > limit) || !passes(request, at)) return;
+      if (request.countOnly || (takesFirst && pairs.length > limit) || !passes(request, at)) return;
       pairs.push(this.#hold({ key, at, value: request.sortTarget === Target.VALUE ? this.#read(at).value : NO_BYTES }));
       if (pairs.length <= 2 * (limit + 1)) return;
       for (const dropped of pairs.sort(order).splice(limit + 1)) this.#bytes -= bytesOf(dropped);
@@ -216,6 +218,10 @@ function bytesOf({ key, value }: Pair): number {
 
 function headerOf(revision: number): ResponseHeader {
   return { clusterId: '0', memberId: '0', revision, raftTerm: 0 };
+}
+
+function hasBounds({ minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeRequest): boolean {
+  return [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].some((bound) => bound !== '0');
 }
 
 function passes(request: RangeRequest, { revision, createRevision }: Found['at']): boolean {

@@ -46,21 +46,27 @@ export class TxnPlan {
     this.outcome.succeeded.push(succeeded);
     for (const { request } of succeeded ? success : failure) {
       if (request?.$case === 'requestTxn') this.#txn(request.value);
-      else if (request?.$case === 'requestRange') checkRevision(this.revisions, Number(request.value.revision));
+      else if (request?.$case === 'requestRange') this.#range(Number(request.value.revision));
       else if (request?.$case === 'requestPut') this.#put(request.value);
       else if (request?.$case === 'requestDeleteRange') this.#delete(request.value);
     }
   }
 
+  /** Only in a transaction does etcd compare a negative revision with the compacted one, which starts at -1. */
+  #range(revision: number): void {
+    if (revision < 0 && revision < (this.revisions.compacted || -1)) throw new KvError(KvRefusal.COMPACTED);
+    checkRevision(this.revisions, revision);
+  }
+
   #put({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): void {
     const prev = readVersion(this.view, key);
-    if (prev === undefined && (ignoreValue || ignoreLease)) throw new KvError(KvRefusal.KEY_NOT_FOUND);
     if (lease !== NO_LEASE && lease !== prev?.lease) {
       const keys = readLease(this.view, lease)?.keys;
       if (keys === undefined) throw new KvError(KvRefusal.LEASE_NOT_FOUND);
       // One command deletes all keys of a lease, and that command cannot be refused.
       if (keys >= KV_COMMAND_KEYS_MAX) throw new KvError(KvRefusal.TOO_MANY_KEYS);
     }
+    if (prev === undefined && (ignoreValue || ignoreLease)) throw new KvError(KvRefusal.KEY_NOT_FOUND);
     const stored = prev && ignoreValue ? this.#valueOf(prev) : value;
     this.#writes.push((writer) => writer.put(key, stored, prev && ignoreLease ? prev.lease : lease, prev));
     this.outcome.changes.push(1);
