@@ -30,7 +30,7 @@ import { addKvMetrics } from './monitoring/kv-metrics.js';
 import { PrometheusMetrics } from './monitoring/metrics.js';
 import { Announcer, dialLeases, forwardAudit, peerTls } from './peers.js';
 import { ForwardStream } from './relay/forward-stream.js';
-import { Relay } from './relay/relay.js';
+import { Relay, routeOfCalls } from './relay/relay.js';
 import type { TlsMaterial } from './tls-files.js';
 
 /** At shutdown: time for open calls to finish before the leadership is handed over. */
@@ -193,7 +193,7 @@ class RunningDaemon implements Daemon {
       scheme: this.credentials.tls === undefined ? 'http' : 'https',
       trail,
       node,
-      store: new KvStore(node, this.relay),
+      store: new KvStore(node, routeOfCalls(this.relay)),
       config: this.options.config,
       logger: this.logger,
       dialLeases: ({ id, address }) =>

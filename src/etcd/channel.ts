@@ -1,4 +1,4 @@
-import { type ChannelOptions, Client, Metadata, type ServiceError, status } from '@grpc/grpc-js';
+import { type ChannelOptions, Client, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { normalizeAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
@@ -103,9 +103,8 @@ export async function isRaftctl(options: EtcdOptions): Promise<boolean | undefin
   const answers = channels.map(async (channel) => {
     const result = await orError(channel.unary(HealthService.check, request, options.dialTimeoutMs));
     if (!(result instanceof RaftctlError)) return true;
-    const { code } = result.cause as ServiceError;
-    if (code === status.NOT_FOUND || code === status.UNIMPLEMENTED || isFromEtcd(result.cause)) return false;
-    throw result;
+    if (isUnreachable(result)) throw result;
+    return false;
   });
   const first = await Promise.any(answers).catch(() => undefined);
   for (const channel of channels) channel.close();
@@ -121,5 +120,9 @@ export async function isEtcd(options: EtcdOptions): Promise<boolean> {
   );
   for (const channel of channels) channel.close();
   const others = results.filter((result) => result instanceof RaftctlError).filter(({ cause }) => !isFromEtcd(cause));
-  return others.length < results.length && others.every(({ retryable, code }) => retryable || code === 'E_DNS');
+  return others.length < results.length && others.every(isUnreachable);
+}
+
+function isUnreachable({ retryable, code, cause }: RaftctlError): boolean {
+  return (retryable || code === 'E_DNS') && !isFromEtcd(cause);
 }

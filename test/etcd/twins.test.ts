@@ -25,8 +25,8 @@ async function raftctlTwin(): Promise<Twin> {
 }
 
 async function compareWithEtcd(other: Promise<Twin>, seed: number, count: number): Promise<string[]> {
-  const isOld = /Version: 3\.[45]\./.test(execFileSync('etcd', ['--version'], { encoding: 'utf8' }));
-  const twins = new Twins(...(await Promise.all([etcdTwin(), other])), new Requests(seed, isOld));
+  const minor = Number(/Version: 3\.(\d+)/.exec(execFileSync('etcd', ['--version'], { encoding: 'utf8' }))?.[1]);
+  const twins = new Twins(...(await Promise.all([etcdTwin(), other])), new Requests(seed, minor));
   await twins.run(count);
   return [...twins.seen];
 }

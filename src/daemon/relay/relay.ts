@@ -229,6 +229,18 @@ export class Relay {
   }
 }
 
+/**
+ * The relay for gRPC calls. Their signal is created on demand, which is costly. So it is used only without a leader,
+ * when a call may wait for long. Otherwise the timeout alone ends the wait.
+ */
+export function routeOfCalls(relay: Relay): Pick<Relay, 'propose' | 'query'> {
+  const limits = (call: CallOptions = {}) => (relay.leader && call.timeoutMs ? { timeoutMs: call.timeoutMs } : call);
+  return {
+    propose: (payload, call) => relay.propose(payload, limits(call)),
+    query: (query, consistency, call) => relay.query(query, consistency, limits(call)),
+  };
+}
+
 /** A stopped leader gets a successor, but this node does not start again. A fresh node may still become a member. */
 function mayRetry({ code, retryable }: RaftctlError, isLocal: boolean): boolean {
   if (code === 'E_STOPPED') return !isLocal;

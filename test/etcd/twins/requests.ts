@@ -19,8 +19,12 @@ export class Requests {
   compacted = 0;
   readonly #random: Random;
 
-  /** @param isOld leave out the requests that etcd got wrong before 3.6 */
-  constructor(seed: number, readonly isOld: boolean) {
+  /** Before 3.6, etcd got some requests wrong. They are left out. */
+  readonly isOld: boolean;
+
+  /** @param minor the 6 of etcd 3.6 */
+  constructor(seed: number, private readonly minor: number) {
+    this.isOld = minor < 6;
     this.#random = seededRandom(seed);
   }
 
@@ -52,14 +56,16 @@ export class Requests {
     const bound = () => (this.chance(0.08) ? this.someRevision() : '0');
     // An unknown sort target crashes the old etcd.
     const sort = (max: number) => (this.chance(0.01) && !this.isOld ? 9 : this.chance(0.5) ? this.#upTo(max) : 0);
+    const sortTarget = sort(4);
     return {
       ...this.#span(0.8),
       limit: this.chance(0.4) ? this.pick(['1', '1', '2', '3', '5', '-1', int64Max]) : '0',
       revision: this.chance(0.3) ? this.someRevision() : '0',
       sortOrder: sort(2),
-      sortTarget: sort(4),
+      sortTarget,
       serializable: this.chance(0.3),
-      keysOnly: this.chance(0.15),
+      // etcd 3.7 leaves out the lease too, unless it sorts by value. raftctl answers as 3.6.
+      keysOnly: this.chance(0.15) && (this.minor < 7 || sortTarget === 4),
       countOnly: this.chance(0.1),
       minModRevision: bound(),
       maxModRevision: bound(),

@@ -1,0 +1,107 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import KvGet from '../../commands/kv/get.js';
+import { codecOf, type Method } from '../../src/client/routing/connection.js';
+import { newToken, tokenLine } from '../../src/credentials/index.js';
+import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
+import { KVClient, KVService, PutRequest, RangeRequest, type RequestOp, TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
+import { afterThisTest } from '../clean-up.js';
+import { runCommand } from '../cli/run-command.js';
+import { RunningDaemons } from '../daemon/running-daemons.js';
+
+const put = (key: string, value = 'green') => PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
+const all = RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) });
+const txn = (...requests: RequestOp['request'][]) => TxnRequest.create({ success: requests.map((request) => ({ request })) });
+const tokens = { viewer: newToken(), operator: newToken() };
+const refusal = (call: Promise<unknown>) => call.catch(({ code, details }: ServiceError) => `${status[code]} ${details}`);
+
+function prepare() {
+  const daemons = new RunningDaemons();
+  afterThisTest(() => daemons.close());
+  const clientTokens = join(daemons.folder, 'tokens');
+  const lines = [tokenLine('viewer', 'v', tokens.viewer), tokenLine('operator', 'o', tokens.operator)];
+  writeFileSync(clientTokens, lines.join('\n'), { mode: 0o600 });
+  const dial = (daemon: Daemon, headers: Record<string, string> = {}) => {
+    const client = daemons.clientOf(KVClient, daemon);
+    return <Request, Response>(method: Method<Request, Response>, request: Request) =>
+      new Promise<Response>((resolve, reject) => {
+        const [metadata, deadline] = [Metadata.fromHttp2Headers(headers), Date.now() + 45_000];
+        client.makeUnaryRequest(...codecOf(method), request, metadata, { deadline }, (error, response) =>
+          error ? reject(error) : resolve(response as Response),
+        );
+      });
+  };
+  const startAlone = (options: Partial<DaemonOptions> = {}) => daemons.start(1, { bootstrap: true, ...options });
+  return { daemons, clientTokens, dial, startAlone };
+}
+
+test('each node takes writes, and a node without a leader says so to callers that require one', async () => {
+  const { daemons, dial } = prepare();
+  const nodes = await Promise.all([daemons.start(1), daemons.start(2)]);
+  await daemons.bootstrap(nodes, undefined, 'f'.repeat(32));
+  for (const [at, node] of nodes.entries()) {
+    const call = dial(node);
+    const header = { clusterId: '18446744073709551615', memberId: String(at + 1), revision: at + 2 };
+    expect(await call(KVService.put, put('colour'))).toMatchObject({ header });
+    expect(await call(KVService.range, { ...all, serializable: true })).toMatchObject({ header });
+  }
+  await nodes[1].stop();
+  const strict = dial(nodes[0], { hasleader: 'true' });
+  expect(await refusal(strict(KVService.range, all))).toBe('UNAVAILABLE etcdserver: no leader');
+  expect(await refusal(strict(KVService.put, put('colour')))).toBe('UNAVAILABLE etcdserver: no leader');
+  expect((await dial(nodes[0])(KVService.range, { ...all, serializable: true })).count).toBe(1);
+});
+
+test('long ranges see one revision each, while writes continue', async () => {
+  const { dial, startAlone } = prepare();
+  const call = dial(await startAlone());
+  const write = (keys: string[]) => call(KVService.txn, txn(...keys.map((key) => ({ $case: 'requestPut' as const, value: put(key) }))));
+  const upTo = (length: number) => Array.from({ length }, (_, at) => at);
+  await Promise.all(upTo(20).map((high) => write(upTo(100).map((low) => `k${high}/${low}`))));
+  await write(['a', 'z']);
+  let isReading = true;
+  const reads = Promise.all(upTo(4).map(() => call(KVService.range, all))).finally(() => {
+    isReading = false;
+  });
+  while (isReading) await write(['a', 'z']);
+  for (const { kvs, header } of await reads) {
+    expect([kvs.length, kvs[0]?.modRevision, kvs.at(-1)?.modRevision]).toEqual([2002, header?.revision, header?.revision]);
+  }
+});
+
+test('a viewer may read in a transaction, but not write', async () => {
+  const { clientTokens, dial, startAlone } = prepare();
+  const node = await startAlone({ clientTokens });
+  const as = (token: string) => dial(node, { authorization: `Bearer ${token}` });
+  const hidden = txn({ $case: 'requestTxn', value: txn({ $case: 'requestPut', value: put('colour') }) });
+  expect(await refusal(as(tokens.viewer)(KVService.txn, hidden))).toBe('PERMISSION_DENIED etcdserver: permission denied');
+  expect(await refusal(as(newToken())(KVService.range, all))).toBe('UNAUTHENTICATED etcdserver: invalid auth token');
+  expect(await refusal(dial(node)(KVService.range, all))).toBe('INVALID_ARGUMENT etcdserver: user name is empty');
+  await as(tokens.operator)(KVService.txn, hidden);
+  expect((await as(tokens.viewer)(KVService.txn, txn({ $case: 'requestRange', value: all }))).header?.revision).toBe(2);
+});
+
+test("raftctl finds its own node in etcdctl's variables, and takes the password as its token", async () => {
+  const { clientTokens, dial, startAlone } = prepare();
+  const node = await startAlone({ clientTokens });
+  await dial(node, { authorization: `Bearer ${tokens.operator}` })(KVService.put, put('colour', '7'));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('ETCDCTL_ENDPOINTS', `http://${node.address}`);
+  vi.stubEnv('ETCDCTL_USER', `v:${tokens.viewer}`);
+  expect(await runCommand(KvGet, 'kv:get', ['colour'])).toMatchObject({ stdout: '7\n', stderr: '' });
+});
+
+test("a limit has etcd's error if etcd has that limit, and its own message if not", async () => {
+  const { dial, startAlone } = prepare();
+  const call = dial(await startAlone());
+  expect(await refusal(call(KVService.put, put('a', 'x'.repeat(1_600_000))))).toBe('INVALID_ARGUMENT etcdserver: request is too large');
+  expect(await refusal(call(KVService.put, put('k'.repeat(1025))))).toBe('INVALID_ARGUMENT raftctl: the key has more than 1024 bytes');
+});
+
+test('a node with another state machine does not implement the API', async () => {
+  const { dial, startAlone } = prepare();
+  const call = dial(await startAlone({ stateMachine: 'register' }));
+  expect(await refusal(call(KVService.put, put('a')))).toMatch(/^UNIMPLEMENTED .*this cluster runs register$/);
+});
