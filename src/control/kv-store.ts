@@ -118,7 +118,10 @@ export class KvStore {
     return this.route.query(barrier, serializable ? Consistency.LOCAL : Consistency.LINEARIZABLE, call);
   }
 
-  async #read<Result extends object>(begin: (view: StateView) => Sliced<Result>, call: StoreCall = {}): Promise<Result> {
+  async #read<Result extends object>(
+    begin: (view: StateView) => Sliced<Result>,
+    call: StoreCall = {},
+  ): Promise<Result> {
     const turn = turnOf(call);
     if (turn !== undefined) await turn;
     return this.#inSlices(begin(this.node.machineView()), call);

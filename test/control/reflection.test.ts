@@ -42,7 +42,7 @@ test('a client that knows nothing can list the services and link one with all th
   control = await ControlServer.start(new FakeNode(), {}, addReflection);
   const [services, files] = await ask({ list_services: '*' }, { file_containing_symbol: 'raftctl.v1.ClusterService' });
   expect(services?.list_services_response?.service.map(({ name }) => name)).toEqual(
-    expect.arrayContaining(['raftctl.v1.KvService', 'grpc.health.v1.Health']),
+    expect.arrayContaining(['raftctl.v1.KvService', 'etcdserverpb.KV', 'grpc.health.v1.Health']),
   );
 
   const found = (files?.file_descriptor_response?.file_descriptor_proto ?? []).map((bytes) =>

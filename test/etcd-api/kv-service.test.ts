@@ -6,16 +6,25 @@ import KvGet from '../../commands/kv/get.js';
 import { codecOf, type Method } from '../../src/client/routing/connection.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
-import { KVClient, KVService, PutRequest, RangeRequest, type RequestOp, TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
+import {
+  KVClient,
+  KVService,
+  PutRequest,
+  RangeRequest,
+  type RequestOp,
+  TxnRequest,
+} from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
 import { runCommand } from '../cli/run-command.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
 
 const put = (key: string, value = 'green') => PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
 const all = RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) });
-const txn = (...requests: RequestOp['request'][]) => TxnRequest.create({ success: requests.map((request) => ({ request })) });
+const txn = (...requests: RequestOp['request'][]) =>
+  TxnRequest.create({ success: requests.map((request) => ({ request })) });
 const tokens = { viewer: newToken(), operator: newToken() };
-const refusal = (call: Promise<unknown>) => call.catch(({ code, details }: ServiceError) => `${status[code]} ${details}`);
+const refusal = (call: Promise<unknown>) =>
+  call.catch(({ code, details }: ServiceError) => `${status[code]} ${details}`);
 
 function prepare() {
   const daemons = new RunningDaemons();
@@ -57,7 +66,8 @@ test('each node takes writes, and a node without a leader says so to callers tha
 test('long ranges see one revision each, while writes continue', async () => {
   const { dial, startAlone } = prepare();
   const call = dial(await startAlone());
-  const write = (keys: string[]) => call(KVService.txn, txn(...keys.map((key) => ({ $case: 'requestPut' as const, value: put(key) }))));
+  const write = (keys: string[]) =>
+    call(KVService.txn, txn(...keys.map((key) => ({ $case: 'requestPut' as const, value: put(key) }))));
   const upTo = (length: number) => Array.from({ length }, (_, at) => at);
   await Promise.all(upTo(20).map((high) => write(upTo(100).map((low) => `k${high}/${low}`))));
   await write(['a', 'z']);
@@ -67,7 +77,11 @@ test('long ranges see one revision each, while writes continue', async () => {
   });
   while (isReading) await write(['a', 'z']);
   for (const { kvs, header } of await reads) {
-    expect([kvs.length, kvs[0]?.modRevision, kvs.at(-1)?.modRevision]).toEqual([2002, header?.revision, header?.revision]);
+    expect([kvs.length, kvs[0]?.modRevision, kvs.at(-1)?.modRevision]).toEqual([
+      2002,
+      header?.revision,
+      header?.revision,
+    ]);
   }
 });
 
@@ -76,7 +90,9 @@ test('a viewer may read in a transaction, but not write', async () => {
   const node = await startAlone({ clientTokens });
   const as = (token: string) => dial(node, { authorization: `Bearer ${token}` });
   const hidden = txn({ $case: 'requestTxn', value: txn({ $case: 'requestPut', value: put('colour') }) });
-  expect(await refusal(as(tokens.viewer)(KVService.txn, hidden))).toBe('PERMISSION_DENIED etcdserver: permission denied');
+  expect(await refusal(as(tokens.viewer)(KVService.txn, hidden))).toBe(
+    'PERMISSION_DENIED etcdserver: permission denied',
+  );
   expect(await refusal(as(newToken())(KVService.range, all))).toBe('UNAUTHENTICATED etcdserver: invalid auth token');
   expect(await refusal(dial(node)(KVService.range, all))).toBe('INVALID_ARGUMENT etcdserver: user name is empty');
   await as(tokens.operator)(KVService.txn, hidden);
@@ -96,8 +112,12 @@ test("raftctl finds its own node in etcdctl's variables, and takes the password 
 test("a limit has etcd's error if etcd has that limit, and its own message if not", async () => {
   const { dial, startAlone } = prepare();
   const call = dial(await startAlone());
-  expect(await refusal(call(KVService.put, put('a', 'x'.repeat(1_600_000))))).toBe('INVALID_ARGUMENT etcdserver: request is too large');
-  expect(await refusal(call(KVService.put, put('k'.repeat(1025))))).toBe('INVALID_ARGUMENT raftctl: the key has more than 1024 bytes');
+  expect(await refusal(call(KVService.put, put('a', 'x'.repeat(1_600_000))))).toBe(
+    'INVALID_ARGUMENT etcdserver: request is too large',
+  );
+  expect(await refusal(call(KVService.put, put('k'.repeat(1025))))).toBe(
+    'INVALID_ARGUMENT raftctl: the key has more than 1024 bytes',
+  );
 });
 
 test('a node with another state machine does not implement the API', async () => {

@@ -31,7 +31,9 @@ test("etcd's clients get no error if the leader is killed, and each of their wri
   }
 
   const followers = ids.filter((id) => id !== leader).map(dial);
-  await Promise.all(followers.flatMap((client, at) => Array.from({ length: 8 }, (_, writer) => write(client, Buffer.of(at, writer)))));
+  await Promise.all(
+    followers.flatMap((client, at) => Array.from({ length: 8 }, (_, writer) => write(client, Buffer.of(at, writer)))),
+  );
   await killed;
   expect(revisions.sort((a, b) => a - b)).toEqual(Array.from({ length: 480 }, (_, at) => at + 2));
 });

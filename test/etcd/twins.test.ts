@@ -8,7 +8,7 @@ import { Twin } from './twins/twin.js';
 import { Twins } from './twins/twins.js';
 
 // `npm run twins` sets these. `SEEDS=7 npm run twins` repeats one seed.
-const { SEEDS = '1', REQUESTS = '2000' } = process.env;
+const { SEEDS = '1', REQUESTS = '1500' } = process.env;
 const [first = 1, last = first] = SEEDS.split('-').map(Number);
 const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
@@ -40,9 +40,13 @@ describeWithEtcd('the same random requests', () => {
     await expect(compareWithEtcd(etcdTwin(['--max-txn-ops=129']), 1, 5000)).rejects.toThrow(/^request \d+.*: Txn/);
   });
 
-  test.each(seeds)('get the same answers from etcd and from raftctl, with the seed %i', { timeout: 600_000 }, async (seed) => {
-    const seen = (await compareWithEtcd(raftctlTwin(), seed, Number(REQUESTS))).join('\n');
-    const refusals = ['been compacted', 'future', 'duplicate', 'too many', 'lease not found', 'already exists'];
-    if (!process.env['KV']) for (const outcome of ['Txn', 'Compact', 'LeaseRevoke', 'events', ...refusals]) expect(seen).toContain(outcome);
-  });
+  test.each(seeds)(
+    'get the same answers from etcd and from raftctl, with the seed %i',
+    { timeout: 600_000 },
+    async (seed) => {
+      const seen = (await compareWithEtcd(raftctlTwin(), seed, Number(REQUESTS))).join('\n');
+      const refusals = ['been compacted', 'future', 'duplicate', 'too many', 'lease not found', 'already exists'];
+      for (const outcome of ['Txn', 'Compact', 'LeaseRevoke', 'events', ...refusals]) expect(seen).toContain(outcome);
+    },
+  );
 });

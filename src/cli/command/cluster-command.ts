@@ -15,7 +15,8 @@ import {
   chooseCluster,
   localUser,
   toClientOptions,
-  toEtcdOptions, withTrueKind,
+  toEtcdOptions,
+  withTrueKind,
 } from './connection.js';
 import { identityOf, sourceOf } from './documents.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';

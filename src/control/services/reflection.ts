@@ -16,7 +16,10 @@ import { ReflectionService } from '@grpc/reflection';
 export function addReflection(server: Pick<Server, 'addService'>): void {
   const root = join(dirname(createRequire(import.meta.url).resolve('raftctl/package.json')), 'proto');
   const files = readdirSync(join(root, 'raftctl/v1')).map((name) => `raftctl/v1/${name}`);
-  const definition = loadSync([...files, 'grpc/health/v1/health.proto'], { includeDirs: [root], keepCase: true });
+  const definition = loadSync([...files, 'etcdserverpb/etcd.proto', 'grpc/health/v1/health.proto'], {
+    includeDirs: [root],
+    keepCase: true,
+  });
   const services = Object.keys(definition).filter((name) => name !== 'raftctl.v1.TransportService');
   new ReflectionService(withLinkedDescriptors(definition), { services }).addToServer(server);
 }

@@ -1,12 +1,33 @@
 import { type Random, randomInt, seededRandom } from '../../../src/base/random.js';
-import { Compare, type DeleteRangeRequest, type PutRequest, RangeRequest, type RequestOp, TxnRequest, type WatchCreateRequest } from '../../../src/gen/etcdserverpb/etcd.js';
+import {
+  Compare,
+  type DeleteRangeRequest,
+  type PutRequest,
+  RangeRequest,
+  type RequestOp,
+  TxnRequest,
+  type WatchCreateRequest,
+} from '../../../src/gen/etcdserverpb/etcd.js';
 
 const bytes = (text: string) => Buffer.from(text, 'latin1');
 const none = bytes('');
 const [int64Min, int64Max] = [String(-(2n ** 63n)), String(2n ** 63n - 1n)];
 
 /** Go's sort is stable only up to 12 items. With more keys, etcd's order of equal items would be arbitrary. */
-const keys = ['\0', 'a', 'a\0', 'a\0\0', 'a\0\xff', 'a/1', 'a/2', 'a\xff', 'b', 'b'.repeat(1000), '\xff', '\xff\xff'].map(bytes);
+const keys = [
+  '\0',
+  'a',
+  'a\0',
+  'a\0\0',
+  'a\0\xff',
+  'a/1',
+  'a/2',
+  'a\xff',
+  'b',
+  'b'.repeat(1000),
+  '\xff',
+  '\xff\xff',
+].map(bytes);
 /** Bounds that are never written. */
 const gaps = ['\0\0', 'a\x01', 'a/', 'a0', 'b'.repeat(3000), 'c', '\xff\xff\xff'].map(bytes);
 const values = ['', '\0', '1', '1.0', 'green', '{ "a": 1 }', '\xc3\x28', 'v'.repeat(5000)].map(bytes);
@@ -23,7 +44,10 @@ export class Requests {
   readonly isOld: boolean;
 
   /** @param minor the 6 of etcd 3.6 */
-  constructor(seed: number, private readonly minor: number) {
+  constructor(
+    seed: number,
+    private readonly minor: number,
+  ) {
     this.isOld = minor < 6;
     this.#random = seededRandom(seed);
   }

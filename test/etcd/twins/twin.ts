@@ -2,7 +2,15 @@ import { once } from 'node:events';
 import { ChannelCredentials, Client, type ClientDuplexStream, type ServiceError, status } from '@grpc/grpc-js';
 import { expect } from 'vitest';
 import { codecOf, type Method } from '../../../src/client/routing/connection.js';
-import { type Event, KVService, RangeRequest, type ResponseHeader, type WatchRequest, type WatchResponse, WatchService } from '../../../src/gen/etcdserverpb/etcd.js';
+import {
+  type Event,
+  KVService,
+  RangeRequest,
+  type ResponseHeader,
+  type WatchRequest,
+  type WatchResponse,
+  WatchService,
+} from '../../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../../clean-up.js';
 
 const timeoutMs = 45_000;
@@ -33,7 +41,11 @@ export class Twin {
   }
 
   /** Returns the response, or the status and text of the error. */
-  call<Request, Response extends Headed>(method: Method<Request, Response>, request: Request, client = this.#clients[this.#current] as Client): Promise<Response | string> {
+  call<Request, Response extends Headed>(
+    method: Method<Request, Response>,
+    request: Request,
+    client = this.#clients[this.#current] as Client,
+  ): Promise<Response | string> {
     const options = { deadline: Date.now() + timeoutMs };
     return new Promise<Response>((resolve, reject) => {
       client.makeUnaryRequest(...codecOf(method), request, options, (error, response) =>

@@ -1,6 +1,14 @@
 import { expect } from 'vitest';
 import type { Method } from '../../../src/client/routing/connection.js';
-import { DeleteRangeRequest, KVService, LeaseService, PutRequest, RangeRequest, type WatchCreateRequest, WatchCreateRequest_FilterType } from '../../../src/gen/etcdserverpb/etcd.js';
+import {
+  DeleteRangeRequest,
+  KVService,
+  LeaseService,
+  PutRequest,
+  RangeRequest,
+  type WatchCreateRequest,
+  WatchCreateRequest_FilterType,
+} from '../../../src/gen/etcdserverpb/etcd.js';
 import type { Requests } from './requests.js';
 import type { Headed, Twin } from './twin.js';
 
@@ -37,7 +45,7 @@ export class Twins {
       [2, () => this.#readLeases()],
       [3, () => (this.#watches.size < watchesMax ? this.#createWatch() : this.#cancelWatch())],
     ];
-    const steps = weighted.slice(0, process.env['KV'] ? 6 : 99).flatMap(([weight, step]) => Array<typeof step>(weight).fill(step));
+    const steps = weighted.flatMap(([weight, step]) => Array<typeof step>(weight).fill(step));
     while (this.#count < count) await requests.pick(steps)();
     while (this.#watches.size > 0) await this.#cancelWatch();
     await this.#moveOn();
@@ -79,7 +87,10 @@ export class Twins {
     if (start === 0 || start >= this.requests.compacted) this.#watches.set(watchId, value);
     else {
       // etcd sends the revision 0 here. It also keeps the id in use, until the client cancels the watch.
-      await this.#same('compacted watch', value, async (twin) => ({ ...(await twin.nextOfWatch(watchId)), header: {} }));
+      await this.#same('compacted watch', value, async (twin) => ({
+        ...(await twin.nextOfWatch(watchId)),
+        header: {},
+      }));
       await this.etcd.sendToWatches({ $case: 'cancelRequest', value: { watchId } });
       await this.etcd.nextOfWatch(watchId);
     }
@@ -107,7 +118,11 @@ export class Twins {
   }
 
   /** Returns whether the call succeeded. @param normalize removes from a response what may differ */
-  async #call<Request, Response extends Headed>(method: Method<Request, Response>, request: Request, normalize?: (response: Response) => void): Promise<boolean> {
+  async #call<Request, Response extends Headed>(
+    method: Method<Request, Response>,
+    request: Request,
+    normalize?: (response: Response) => void,
+  ): Promise<boolean> {
     const answer = await this.#same(method.path.replace(/.*\//, ''), request, async (twin) => {
       const own = await twin.call(method, request);
       if (typeof own !== 'string') normalize?.(own);
@@ -134,7 +149,9 @@ export class Twins {
 /** Shows bytes as text, with long runs counted, and leaves out the fields that have their default. */
 function readable(value: unknown): unknown {
   if (value instanceof Uint8Array) {
-    return Buffer.from(value).toString('latin1').replace(/([a-z])\1{9,}/g, (run, letter) => `${letter}{${run.length}}`);
+    return Buffer.from(value)
+      .toString('latin1')
+      .replace(/([a-z])\1{9,}/g, (run, letter) => `${letter}{${run.length}}`);
   }
   if (Array.isArray(value)) return value.map(readable);
   if (typeof value !== 'object' || value === null) return value;
