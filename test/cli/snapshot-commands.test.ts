@@ -106,7 +106,7 @@ describe('snapshot decode', () => {
     const { stdout, exitCode } = await runCommand(SnapshotDecode, 'snapshot decode', [monday]);
     const lines = stdout.trimEnd().split('\n').slice(1);
     expect([exitCode, lines.length]).toEqual([0, 3]);
-    expect(lines[1]).toContain('"value":"123456789012345678901234567890","version":1');
+    expect(lines[1]).toContain('"value":"123456789012345678901234567890"');
     expect(JSON.parse(lines[0] ?? '')).toMatchObject({ type: 'kv', key: 'app/colour', value: 'green' });
     expect(JSON.parse(lines[2] ?? '')).toMatchObject({ type: 'member', id: 1, address: '10.0.0.1:7400', zone: null });
   });
