@@ -137,7 +137,7 @@ export const nodeMutants: readonly Mutant[] = [
       {
         file: 'node/calls/proposing',
         from: "import { sessionProblem } from '../state/sessions.js';",
-        to: "import { sessionProblem } from '../state/sessions.js';\nimport { KvAnswer, KvCommand, KvQuery } from '../../gen/raftctl/v1/kv.js';\nimport { KeyspacePrefix, scopedView } from '../state/keyspace.js';",
+        to: "import { sessionProblem } from '../state/sessions.js';\nimport { CommandKind } from '../../gen/raftctl/v1/proposal.js';\nimport { KvAnswer, KvCommand, KvQuery } from '../../gen/raftctl/v1/kv.js';\nimport { KeyspacePrefix, scopedView } from '../state/keyspace.js';",
       },
     ],
   },
