@@ -40,6 +40,7 @@ const long = [
   'test/docs/{client,pages,tour}.test.ts',
   'test/embed/{cluster,programs}.test.ts',
   'test/torture/torture.test.ts',
+  'test/upgrade/upgrade.test.ts',
   'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
   'test/end-to-end/{benchmarks,check-commands,large-reads,overload,overload-burst}.test.ts',
   'test/end-to-end/{change-survives-kills,joint-phase,member-replace,membership-abort,voter-never-arrives}.test.ts',

@@ -17,6 +17,7 @@ import type { LogStore, StateMachine } from '../node/ports.js';
 import { RaftNode } from '../node/raft-node.js';
 import { openStore } from '../storage/index.js';
 import { GrpcTransport } from '../transport/index.js';
+import { upgradeDirectory } from '../upgrade/index.js';
 import { GrpcServer } from './connections/grpc-server.js';
 import { listenOn } from './connections/listener.js';
 import { Credentials } from './credentials.js';
@@ -73,7 +74,7 @@ export async function startDaemon(options: DaemonOptions, output: Logger): Promi
   const { id: nodeId, tls, clientTokens: tokens, dataDir } = checked;
   const credentials = await Credentials.open({ nodeId, tls, tokens, logger });
   const stateMachine = await loadStateMachine(checked.stateMachine ?? 'kv');
-  const store = await openStore({ dataDir, nodeId, stateMachine: stateMachine.name, logger });
+  const store = await openStore({ dataDir, nodeId, stateMachine: stateMachine.name, logger, upgrade: upgradeDirectory });
   const daemon = new RunningDaemon(checked, store, credentials, logger);
   try {
     checkCluster(credentials.tls, store);

@@ -3,12 +3,13 @@ import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { StateMachine } from '../node/ports.js';
-import { CustomMachine, KvMachine, RegisterMachine } from '../state-machine/index.js';
+import { CustomMachine } from '../state-machine/index.js';
 import type { UnknownMachine } from '../state-machine/machine-interface.js';
+import { UpgradedKvMachine, UpgradedRegisterMachine } from '../upgrade/index.js';
 
 const builtInMachines = new Map<string, () => StateMachine>([
-  ['kv', () => new KvMachine()],
-  ['register', () => new RegisterMachine()],
+  ['kv', () => new UpgradedKvMachine()],
+  ['register', () => new UpgradedRegisterMachine()],
 ]);
 const METHODS = ['apply', 'read'] as const;
 const OPTIONAL_METHODS = ['validate', 'describe', 'shorten'] as const;

@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { assert } from '../base/assert.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import { DATA_FORMAT } from '../base/peer-facts.js';
 import { diskError, lostDatabase } from './damage.js';
 import { DATA_FILE, type Environment, openEnvironment } from './database/environment.js';
 import { bootRecord, readStoredState, type StoredState } from './database/meta-records.js';
@@ -46,7 +46,12 @@ export interface StoreOptions {
   readonly later?: Later;
   /** Default: asks the operating system. */
   readonly fileSystem?: FileSystemType;
+  /** Needed if the directory may have an older format. */
+  readonly upgrade?: Upgrade | undefined;
 }
+
+/** Brings an open database to the current format, and returns the identity that it then has. */
+export type Upgrade = (options: StoreOptions, environment: Environment, found: StoredIdentity) => Promise<StoredIdentity>;
 
 /**
  * Opens or creates a node's data directory, and checks it. Flushes one real write, so that a broken disk is found
@@ -86,8 +91,10 @@ export async function openUnderLock(options: StoreOptions, lock?: DirectoryLock)
     checkOwner(dataDir, found, environment);
 
     const journalId = await replayJournal(dataDir, environment, { nodeId, startedMs: clock() });
+    const current = (await options.upgrade?.(options, environment, found)) ?? found;
+    assert((current.formatVersion ?? current.upgradingFrom) === undefined, 'an old directory needs an upgrade');
     const stored = readStoredState(environment);
-    const identity = await completeIdentity(dataDir, found, stored);
+    const identity = await completeIdentity(dataDir, current, stored);
     const log = openLog(environment, stored);
     logger.info('the log is verified', { first: log.firstIndex, last: log.lastIndex, verified: log.verifyTail() });
 
@@ -129,12 +136,7 @@ async function establishIdentity(options: StoreOptions): Promise<StoredIdentity>
     throw new RaftctlError('E_WRONG_STATE_MACHINE', `${dataDir} holds a ${found.stateMachine}, not a ${stateMachine}`);
   }
   if (!hasData && found.clusterId !== '') throw lostDatabase(nodeId, `${join(dataDir, DATA_FILE)} is missing or empty`);
-  const from = found.formatVersion;
-  if (from === undefined && found.instance !== '') return found;
-  // The new format is recorded before any entry is applied, so that the older release refuses the directory.
-  if (from !== undefined)
-    options.logger.warn('upgrading the data format; see docs/upgrade.md', { from, to: DATA_FORMAT });
-  return writeIdentity(dataDir, { ...found, instance: found.instance || newInstance() });
+  return found.instance === '' ? writeIdentity(dataDir, { ...found, instance: newInstance() }) : found;
 }
 
 /** A power cut during the first start can leave half a database. A node without a cluster can safely start over. */

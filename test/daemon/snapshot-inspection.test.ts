@@ -142,7 +142,7 @@ describe('comparing two snapshot files', () => {
 
   test.each([
     ['a newer', DATA_FORMAT + 1],
-    ['an older', 1],
+    ['an older', 0],
   ])('is refused if %s version wrote it', async (writer, formatVersion) => {
     const path = join(temporaryFolder(), 'other.snap');
     writeFileSync(path, snapshotFile({ index: 5, term: 1, formatVersion }, []));

@@ -289,7 +289,7 @@ describe('a directory', () => {
     const { checksum: _, ...newer } = JSON.parse(readFileSync(path, 'utf8'));
     for (const [formatVersion, writer] of [
       [DATA_FORMAT + 1, 'a newer'],
-      [1, 'an older'],
+      [0, 'an older'],
     ]) {
       writeFileSync(path, JSON.stringify({ ...newer, formatVersion }));
       await expect(openTestStore(dataDir)).rejects.toMatchObject({

@@ -136,8 +136,15 @@ export const areas: readonly Area[] = [
     forbiddenGlobals: ['console'],
   },
   {
+    path: 'src/upgrade',
+    areas: { 'src/base': any, 'src/gen': any, 'src/node': any, 'src/state-machine': any, 'src/storage': any, 'src/wire': any },
+    packages: ['node:*'],
+    forbiddenGlobals: [...timeAndChance, ...outside],
+  },
+  {
     path: 'src/daemon',
     areas: {
+      'src/upgrade': any,
       'src/base': any,
       'src/gen': any,
       'src/raft': any,
@@ -277,6 +284,7 @@ function everything(): Record<string, ImportForm> {
     'control',
     'daemon',
     'embed',
+    'upgrade',
   ];
   const inside = [...names, 'client', 'etcd', 'etcd-api', 'load', 'cli'].map((name) => `src/${name}`);
   return Object.fromEntries(

@@ -28,6 +28,7 @@ import {
   writeRecoveryNote,
   writeSettings,
 } from '../../storage/offline/index.js';
+import { upgradeDirectory as upgrade } from '../../upgrade/index.js';
 import { builtInName, loadStateMachine } from '../load-state-machine.js';
 import { collectFrom } from './collect.js';
 import { backupPath } from './reset.js';
@@ -97,7 +98,7 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
       if (isBase) await writeBaseSnapshot(plan, directory, snapshot, options);
       else await checkSnapshot(plan, id, snapshot);
       onStep?.('install');
-      await withStore(dataDir, directory.identity, (store) => installSnapshotFile(store, snapshot));
+      await withStore(dataDir, { ...directory.identity, upgrade }, (store) => installSnapshotFile(store, snapshot));
     }
 
     onStep?.('identity');
@@ -183,7 +184,7 @@ async function writeBaseSnapshot(
     const message = `the cluster runs a ${identity.stateMachine}, --state-machine ${stateMachine} is a ${machine.name}`;
     throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
   }
-  const applied = await withStore(directory.path, identity, (store) => applyWholeLog(store, machine, silentLogger));
+  const applied = await withStore(directory.path, { ...identity, upgrade }, (store) => applyWholeLog(store, machine, silentLogger));
   const { last } = survivorOf(plan, directory);
   assert(applied.index === last, `applied up to ${applied.index}, not ${last}`);
   onStep?.('snapshot');

@@ -2,9 +2,10 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { DATA_FORMAT } from '../../base/peer-facts.js';
 import { ConfState } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
-import type { StateTxn } from '../../node/ports.js';
+import type { StateRecord, StateTxn } from '../../node/ports.js';
 import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
 import { decodeStoredRecord, restoreRecords } from '../../node/state/offline-records.js';
 import {
@@ -17,7 +18,7 @@ import {
 import { skipKvRevisions } from '../../state-machine/index.js';
 import { Table } from '../../state-machine/kv/records.js';
 import { readSnapshotFile, rewrittenChunks, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
-import { writeSnapshot } from '../../storage/snapshots/snapshot-file.js';
+import { SnapshotDecoder, writeSnapshot } from '../../storage/snapshots/snapshot-file.js';
 
 /** A restore changes only these two ranges. The data and the sessions lie between them. */
 const KV_REVISIONS = {
@@ -25,6 +26,23 @@ const KV_REVISIONS = {
   end: Uint8Array.of(KeyspacePrefix.machine, Table.revisions + 1),
 };
 const CLUSTER_RECORDS = { start: Uint8Array.of(KeyspacePrefix.members) };
+
+/** Like `readSnapshotFile`, but the records of an old file come in the current format. Only that loads LMDB. */
+export async function* readUpgraded(path: string, decoder = new SnapshotDecoder()): AsyncGenerator<StateRecord[]> {
+  const chunks = readSnapshotFile(path, decoder);
+  const first = await chunks.next();
+  const all = async function* () {
+    if (!first.done) yield first.value;
+    yield* chunks;
+  };
+  try {
+    if (decoder.header.formatVersion === DATA_FORMAT) return yield* all();
+    const { upgradeSnapshot } = await import('../../upgrade/convert.js');
+    yield* upgradeSnapshot(all(), decoder.header);
+  } finally {
+    await chunks.return(undefined);
+  }
+}
 
 /** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */
 export async function readRestorable(path: string): Promise<SnapshotFacts> {
@@ -67,7 +85,7 @@ export async function restoredSha256(path: string, plan: RestorePlan, output?: F
   const text = `restored from a snapshot of index ${snapshot.index}, taken ${snapshot.createdAt}: ${became}, voters ${start.confState.voters.join(',')}`;
   const event = { atMs: header.createdMs, text, by, reason, members };
   const skip = (txn: StateTxn) => skipKvRevisions(scopedTxn(txn, KeyspacePrefix.machine), start.index - snapshot.index);
-  const read = readSnapshotFile(path);
+  const read = readUpgraded(path);
   const skipped = plan.stateMachine === 'kv' ? rewrittenChunks(read, KV_REVISIONS, skip) : read;
   const chunks = rewrittenChunks(skipped, CLUSTER_RECORDS, (txn) => restoreRecords(txn, before, header, event));
   const hash = createHash('sha256');

@@ -1,11 +1,13 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
-import type { SnapshotFileHeader, SnapshotRecord } from '../../gen/raftctl/v1/storage.js';
+import type { SnapshotFileHeader } from '../../gen/raftctl/v1/storage.js';
+import type { StateRecord } from '../../node/ports.js';
 import { decodeStoredRecord, type StoredRecord } from '../../node/state/offline-records.js';
 import { decodeMachineRecord, type MachineRecord } from '../../state-machine/index.js';
 import type { Change } from '../../state-machine/kv/records.js';
-import { readSnapshotFile, verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
+import { verifySnapshotFile } from '../../storage/offline/snapshot-file.js';
 import { SnapshotDecoder, type SnapshotSummary } from '../../storage/snapshots/snapshot-file.js';
+import { readUpgraded } from './restored-snapshot.js';
 
 // Work on snapshot files outside a data directory. This entry point loads neither LMDB nor gRPC. All functions throw
 // RaftctlError E_USAGE if a file cannot be opened, and E_CORRUPT if it is damaged.
@@ -37,17 +39,18 @@ export async function inspectSnapshot(path: string, depth: number): Promise<Insp
   const prefixes = new Set<string>();
   const groupKey = (type: string, prefix: string | null) => JSON.stringify([type, prefix]);
   const markCurrent = currentPairs();
-  const summary = await verifySnapshotFile(path, (record, header) => {
-    const { name, bytes, content } = markCurrent(readableRecord(header, record));
+  const decoder = new SnapshotDecoder();
+  for await (const record of recordsOf(path, decoder)) {
+    const { name, bytes, content } = markCurrent(readableRecord(decoder.header, record));
     const { type } = content;
     const named = type === 'kv' ? prefixOf(name, depth) : '';
     if (named !== '' && prefixes.size < PREFIXES_MAX) prefixes.add(named);
     const prefix = named === '' || prefixes.has(named) ? named : null;
     const group = groups.get(groupKey(type, prefix)) ?? { type, prefix, keys: 0, bytes: 0 };
     groups.set(groupKey(type, prefix), { ...group, keys: group.keys + 1, bytes: group.bytes + bytes });
-  });
+  }
   const sorted = [...groups.values()].sort((a, b) => a.type.localeCompare(b.type, 'en') || b.bytes - a.bytes);
-  return { ...summary, groups: sorted };
+  return { ...decoder.summary, groups: sorted };
 }
 
 /** The prefix of `a/b/c` is `a/` at depth 1, and `a/b/` at any greater depth. */
@@ -141,8 +144,8 @@ function sizeOf(record: ReadableRecord | undefined): number | null {
   return 'at' in record.content ? record.content.key.length + record.content.at.valueBytes : record.bytes;
 }
 
-async function* recordsOf(path: string, decoder?: SnapshotDecoder): AsyncGenerator<SnapshotRecord, undefined> {
-  for await (const records of readSnapshotFile(path, decoder)) yield* records;
+async function* recordsOf(path: string, decoder?: SnapshotDecoder): AsyncGenerator<StateRecord, undefined> {
+  for await (const records of readUpgraded(path, decoder)) yield* records;
 }
 
 /** A decoded record of a snapshot. */
@@ -157,7 +160,7 @@ export interface ReadableRecord {
     | Exclude<StoredRecord, { readonly type: 'machine' }>;
 }
 
-function readableRecord({ stateMachine }: SnapshotFileHeader, { key, value }: SnapshotRecord): ReadableRecord {
+function readableRecord({ stateMachine }: SnapshotFileHeader, { key, value }: StateRecord): ReadableRecord {
   const stored = decodeStoredRecord({ key, value });
   const content = stored.type === 'machine' ? decodeMachineRecord(stateMachine, stored) : stored;
   return { name: nameOf(content), bytes: key.length + value.length, content };

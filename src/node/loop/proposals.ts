@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.js';
 import type { RaftctlError } from '../../base/errors.js';
+import { DATA_FORMAT } from '../../base/peer-facts.js';
 import { RenewedMap } from '../../base/renewed-map.js';
 import { Command, CommandKind } from '../../gen/raftctl/v1/proposal.js';
 import { encode, entryMemory, fieldBytes, writeFieldHead } from '../../wire/index.js';
@@ -122,9 +123,10 @@ function isNext(first: Proposal, next: Proposal, distance: number): boolean {
 export function encodeCommands(proposals: readonly Proposal[], timeMs?: number): Uint8Array {
   const [first] = proposals;
   assert(first !== undefined, 'an entry is for a proposal');
-  const { kind, session } = first;
-  if (proposals.length === 1) return encode(Command, { kind, session, payload: first.payload, timeMs }, entryMemory);
-  const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING, timeMs });
+  const { kind, session, payload } = first;
+  const format = DATA_FORMAT;
+  if (proposals.length === 1) return encode(Command, { kind, session, payload, timeMs, format }, entryMemory);
+  const head = encode(Command, { kind: CommandKind.BATCH, session, payload: NOTHING, timeMs, format });
   let batchBytes = 2;
   for (const { payload } of proposals) batchBytes += fieldBytes(payload.length);
   const data = entryMemory.take(head.length + fieldBytes(batchBytes));

@@ -3,6 +3,7 @@ import type { ErrorCode } from '../../base/error-codes.js';
 import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
 import type { StateRange, StateRecord, StateTxn, StateView } from '../ports.js';
 import { concatBytes, KeyspacePrefix, readU64, scopedTxn, scopedView, u64Bytes } from './keyspace.js';
+import { readOldFormat } from './revision.js';
 
 /** Events kept. Must be the same on all nodes. */
 export const HISTORY_EVENTS_MAX = 2000;
@@ -37,7 +38,8 @@ export function appendEvent(txn: StateTxn, index: number, event: NewEvent): numb
   const { count, forgotten } = readSummary(table);
   const seq = Math.max(index, newestSeq(table) + 1);
   table.put(eventKey(seq), encodeEvent(HistoryEvent.create({ ...event, seq })));
-  const cut = count + 1 > HISTORY_EVENTS_MAX + SPARE_EVENTS ? trim(table) : [];
+  const [spare, drop] = hasOldRules(txn) ? [0, dropOldest] : [SPARE_EVENTS, trim];
+  const cut = count + 1 > HISTORY_EVENTS_MAX + spare ? drop(table) : [];
   table.put(SUMMARY_KEY, u64Bytes(count + 1 - cut.length, Math.max(forgotten, ...cut)));
   return seq;
 }
@@ -72,12 +74,25 @@ function trim(table: StateTxn): number[] {
   return deleted;
 }
 
+/** Formats 1 and 2 dropped the oldest event, and recognized a repeated audit record by its node and id alone. */
+function hasOldRules(view: StateView): boolean {
+  const oldFormat = readOldFormat(view);
+  return oldFormat !== undefined && oldFormat < 3;
+}
+
+function dropOldest(table: StateTxn): number[] {
+  const oldest = [...table.range({ start: FIRST_EVENT, limit: 1 })];
+  for (const { key } of oldest) table.delete(key);
+  return oldest.map(({ key }) => seqOf(key));
+}
+
 /** In a tie the first one wins, which is the same on all nodes. */
 function longest<T extends { length: number }>(all: Iterable<T>): T {
   return [...all].reduce((most, next) => (next.length > most.length ? next : most));
 }
 
-function encodeEvent(event: HistoryEvent): Uint8Array {
+/** The stored form of an event. */
+export function encodeEvent(event: HistoryEvent): Uint8Array {
   const { type, cause, audit } = event;
   const group = audit === undefined ? type : crc32(`${audit.identity}\n${cause}`);
   return concatBytes(Uint8Array.of(type), u64Bytes(group), HistoryEvent.encode(event).finish());
@@ -144,7 +159,7 @@ export function recordEvent(txn: StateTxn, index: number, event: HistoryEvent): 
   const id = event.audit?.requestId ?? '';
   // Callers choose request ids, so the id alone does not identify a duplicate.
   const isRepeated = ({ node, atMs, cause, audit }: HistoryEvent) =>
-    audit?.requestId === id && node === event.node && atMs === event.atMs && cause === event.cause;
+    audit?.requestId === id && node === event.node && ((atMs === event.atMs && cause === event.cause) || hasOldRules(txn));
   const recent = eventsAfter(txn, 0, undefined, { limit: REPEATED_WITHIN_EVENTS, reverse: true });
   if (id !== '' && [...recent].some(isRepeated)) return;
   appendEvent(txn, index, event);

@@ -7,7 +7,7 @@ import type { AppliedCommand, AppliedMark, StateMachine, StateTxn, StateView } f
 import { applyControl, decodeControl, newerEntry } from './control-commands.js';
 import { type Control, KeyspacePrefix, scopedTxn, scopedView } from './keyspace.js';
 import { MachineTxn } from './revision.js';
-import { applyBatchOnce, applyOnce, type SessionOutcome, type SessionRules } from './sessions.js';
+import { applyBatchOnce, applyOnce, type SessionOutcome, type SessionRules, UNKNOWN_DIGEST } from './sessions.js';
 
 interface AppliedEntry {
   /** One for each proposal of the entry. */
@@ -48,11 +48,11 @@ export class ReplicatedState {
     const command = tryDecode(Command, data);
     if (command === undefined) return { outcomes: [firstResult(at, NO_RESULT)] };
     if (CommandKind[command.kind] === undefined) throw newerEntry(at.index, 'a kind of command');
+    const machineTxn = new MachineTxn(txn, command.timeMs, command.format);
     if (command.kind === CommandKind.CONTROL) {
       const control = decodeControl(command.payload);
       return { outcomes: [firstResult(at, applyControl(txn, at, control))], control: control.command };
     }
-    const machineTxn = new MachineTxn(txn, command.timeMs);
     const outcomes = this.#applyProposals(txn, machineTxn, at, command);
     machineTxn.finish();
     return { outcomes };
@@ -90,7 +90,7 @@ export class ReplicatedState {
   /** Proposals in a batch behave as if they came alone, but share an index and a limit for their results. */
   #applyProposals(txn: StateTxn, machineTxn: MachineTxn, at: EntryId, command: Command): readonly SessionOutcome[] {
     const { index, term } = at;
-    const { timeMs } = machineTxn;
+    const { timeMs, oldFormat } = machineTxn;
     const isBatch = command.kind === CommandKind.BATCH;
     const { kind: commandKind, payloads } = proposalsOf(command);
     if (payloads.length === 0) return [];
@@ -101,13 +101,14 @@ export class ReplicatedState {
       if (kind === undefined) return NO_RESULT;
       const payload = payloads[position] ?? NO_RESULT;
       const revision = machineTxn.beginCommand();
-      const result = this.#machine.apply(machineTxn, { index, term, revision, timeMs, kind, payload, resultBytesMax });
+      const applied = { index, term, revision, timeMs, kind, payload, resultBytesMax };
+      const result = oldFormat !== undefined && this.#machine.applyOld ? this.#machine.applyOld(machineTxn, applied, oldFormat) : this.#machine.apply(machineTxn, applied);
       resultBytesMax = Math.max(resultBytesMax - result.length, SHORT_RESULT_BYTES);
       return result;
     };
     if (command.session === undefined) return payloads.map((_, position) => firstResult(at, execute(position)));
     // CRC-32 is enough, because clients reuse a sequence only by accident.
-    const digest = (position: number) => crc32(payloads[position] ?? NO_RESULT, commandKind);
+    const digest = (position: number) => oldFormat === 1 ? UNKNOWN_DIGEST : crc32(payloads[position] ?? NO_RESULT, commandKind);
     const sessions = scopedTxn(txn, KeyspacePrefix.sessions);
     return isBatch
       ? applyBatchOnce(sessions, command.session, payloads.length, this.#rules, at, { digest, execute })

@@ -2,7 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import type { StateTxn, StateView } from '../ports.js';
 import { KeyspacePrefix, readU64, ScopedTxn, u64Bytes } from './keyspace.js';
 
-/** The only record under its prefix: the revision of the store, then the latest time of a command, if any. */
+/** The only record under its prefix: the revision, then the latest time of a command and the old format, if any. */
 const KEY = Uint8Array.of(KeyspacePrefix.revision);
 
 /** The store's revision, initially 0. Each command that writes or is stamped with a time raises it by 1. */
@@ -10,14 +10,24 @@ export function readRevision(view: StateView): number {
   return readRecord(view).revision;
 }
 
-function readRecord(view: StateView): { revision: number; timeMs: number } {
+function readRecord(view: StateView): { revision: number; timeMs: number; oldFormat: number | undefined } {
   const bytes = view.get(KEY);
-  if (bytes === undefined) return { revision: 0, timeMs: 0 };
-  return { revision: readU64(bytes, 0), timeMs: bytes.length > 8 ? readU64(bytes, 8) : 0 };
+  if (bytes === undefined) return { revision: 0, timeMs: 0, oldFormat: undefined };
+  const oldFormat = bytes.length > 16 ? readU64(bytes, 16) : undefined;
+  return { revision: readU64(bytes, 0), timeMs: bytes.length > 8 ? readU64(bytes, 8) : 0, oldFormat };
 }
 
 function writeRecord(txn: StateTxn, revision: number, timeMs: number): void {
   txn.put(KEY, timeMs === 0 ? u64Bytes(revision) : u64Bytes(revision, timeMs));
+}
+
+/** The format whose rules apply, from an upgrade until the first command of this format (src/upgrade). */
+export function readOldFormat(view: StateView): number | undefined {
+  return readRecord(view).oldFormat;
+}
+
+export function markOldFormat(txn: StateTxn, revision: number, oldFormat: number): void {
+  txn.put(KEY, u64Bytes(revision, 0, oldFormat));
 }
 
 /** Skips revisions, so that a restored store reuses none. @throws RaftctlError E_REFUSED if too few would remain */
@@ -33,16 +43,22 @@ export function skipRevisions(txn: StateTxn, count: number): void {
 export class MachineTxn extends ScopedTxn {
   /** The time of the entry's commands. It stands still while the leader's clock is behind an earlier stamp. */
   readonly timeMs: number;
+  /** Set if the entry has the rules of an older format. */
+  readonly oldFormat: number | undefined;
   readonly #before: number;
   #revision: number;
   #commandRevision = 0;
 
+  /** @param format of the entry. The first entry that has one ends the old rules. */
   constructor(
     txn: StateTxn,
     private readonly stampMs?: number,
+    format?: number,
   ) {
     super(txn, KeyspacePrefix.machine);
-    const { revision, timeMs } = readRecord(txn);
+    const { revision, timeMs, oldFormat } = readRecord(txn);
+    if (format === undefined) this.oldFormat = oldFormat;
+    else if (oldFormat !== undefined) writeRecord(txn, revision, timeMs);
     this.#before = revision;
     this.#revision = revision;
     this.timeMs = Math.max(timeMs, stampMs ?? 0);
@@ -67,6 +83,9 @@ export class MachineTxn extends ScopedTxn {
 
   /** Stores the revision, after the last command of the entry. */
   finish(): void {
-    if (this.#revision !== this.#before) writeRecord(this.txn, this.#revision, this.timeMs);
+    if (this.#revision === this.#before) return;
+    if (this.oldFormat === undefined) writeRecord(this.txn, this.#revision, this.timeMs);
+    // Format 1 did not count revisions.
+    else if (this.oldFormat > 1) markOldFormat(this.txn, this.#revision, this.oldFormat);
   }
 }

@@ -27,6 +27,8 @@ export const SESSION_RESULTS_MAX = 1024;
 export const SESSIONS_MAX = 100_000;
 /** Uses of a session within this many entries count as one for the eviction order. */
 export const SESSION_USE_GRAIN_ENTRIES = 1024;
+/** The digest of the proposals of data format 1, which kept none. It matches every retry. */
+export const UNKNOWN_DIGEST = 0xffff_ffff;
 /** Up to this many results are read by key, which is cheaper than a range scan. */
 const POINT_READS_MAX = 32;
 /** Spreads evictions over many entries after the limit is lowered. */
@@ -101,7 +103,7 @@ export function applyOnce(
   const isNew = known === undefined || session.sequence > known.highest;
   const before = isNew ? undefined : readResult(txn, client, session.sequence);
   const digest = commands.digest(position);
-  if (before !== undefined && before.digest !== digest) {
+  if (before !== undefined && before.digest !== digest && before.digest !== UNKNOWN_DIGEST) {
     return {
       reused: `sequence ${session.sequence} of client ${session.clientId} was another proposal; its highest one so far is ${known?.highest}`,
     };

@@ -21,6 +21,8 @@ export interface StoredIdentity extends NodeIdentity {
   readonly createdAt: string;
   /** Present while the directory has an older format than `DATA_FORMAT`. */
   readonly formatVersion?: number;
+  /** The old format during the last steps of an upgrade. The old release already refuses the directory. */
+  readonly upgradingFrom?: number;
 }
 
 /**
@@ -32,7 +34,7 @@ export async function readIdentity(dataDir: string): Promise<StoredIdentity | un
   // `node reset` cannot be used here: it needs the identity to retire the id.
   return readCheckedJson(path, { hint: rebuildHint('move this directory away') }, (value) => {
     const { formatVersion, nodeId, clusterId, incarnation, stateMachine, createdAt, instance = '' } = value;
-    const { supersededBy, copies, lost } = value;
+    const { supersededBy, copies, lost, upgradingFrom } = value;
     if (typeof formatVersion !== 'number') return undefined;
     requireReadableFormat('E_IDENTITY', dataDir, formatVersion);
     if (typeof nodeId !== 'number' || typeof incarnation !== 'number' || typeof clusterId !== 'string')
@@ -41,7 +43,7 @@ export async function readIdentity(dataDir: string): Promise<StoredIdentity | un
     if (typeof instance !== 'string' || (instance !== '' && !isInstance(instance))) return undefined;
     if (supersededBy !== undefined && typeof supersededBy !== 'number') return undefined;
     if ((copies !== undefined && !isNumbers(copies)) || (lost !== undefined && !isLoss(lost))) return undefined;
-    const older = formatVersion < DATA_FORMAT && { formatVersion };
+    const older = typeof upgradingFrom === 'number' ? { upgradingFrom } : formatVersion < DATA_FORMAT && { formatVersion };
     return { ...older, nodeId, clusterId, incarnation, stateMachine, createdAt, instance, supersededBy, copies, lost };
   });
 }
@@ -61,9 +63,8 @@ export function newInstance(): string {
   return randomBytes(16).toString('hex');
 }
 
-/** Writes and flushes the identity with the current format, and returns it. */
-export async function writeIdentity(dataDir: string, given: StoredIdentity): Promise<StoredIdentity> {
-  const { formatVersion: _, ...identity } = given;
+/** Writes and flushes the identity, and returns it. */
+export async function writeIdentity(dataDir: string, identity: StoredIdentity): Promise<StoredIdentity> {
   await writeCheckedJson(join(dataDir, IDENTITY_FILE), { formatVersion: DATA_FORMAT, ...identity });
   return identity;
 }

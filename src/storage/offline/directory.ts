@@ -61,7 +61,8 @@ export class OfflineDirectory {
 
   /** Changes fields of the identity, and flushes it. */
   async updateIdentity(changes: Partial<StoredIdentity>): Promise<void> {
-    this.identity = await writeIdentity(this.path, { ...this.identity, ...changes });
+    // Opening the store may have upgraded the directory.
+    this.identity = await writeIdentity(this.path, { ...(await requireIdentity(this.path)), ...changes });
   }
 
   /** Opens the database read-only for the duration of `use`. @throws RaftctlError E_CORRUPT */
@@ -91,10 +92,10 @@ export class OfflineDirectory {
 /** Opens the store of a locked directory for the duration of `use`. @throws RaftctlError as `openStore` */
 export async function withStore<T>(
   dataDir: string,
-  { nodeId, stateMachine }: Pick<StoreOptions, 'nodeId' | 'stateMachine'>,
+  { nodeId, stateMachine, upgrade }: Pick<StoreOptions, 'nodeId' | 'stateMachine' | 'upgrade'>,
   use: (store: LmdbStore) => Promise<T>,
 ): Promise<T> {
-  const store = await openUnderLock({ dataDir, nodeId, stateMachine, logger: silentLogger });
+  const store = await openUnderLock({ dataDir, nodeId, stateMachine, upgrade, logger: silentLogger });
   return use(store).finally(() => store.close());
 }
 

@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
+import { DATA_FORMAT, formatMismatch, sameReleaseHint } from '../../base/peer-facts.js';
 import type { SnapshotMetadata } from '../../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import type { SnapshotFileHeader } from '../../gen/raftctl/v1/storage.js';
@@ -167,6 +168,8 @@ export class NodeSnapshots implements SnapshotStore {
     const { identity, applied } = this.store;
     const { index, term, confState = emptyConfState() } = header;
     checkSameCluster(identity, header, 'the snapshot');
+    const mismatch = formatMismatch('the snapshot', header.formatVersion, 'this node', DATA_FORMAT);
+    if (mismatch !== undefined) throw new RaftctlError('E_VERSION_SKEW', mismatch, { hint: sameReleaseHint });
     const hasSameMembers = confStateEqual(confState, announced.confState ?? emptyConfState());
     if (index !== announced.index || term !== announced.term || !hasSameMembers) {
       throw new RaftctlError('E_CORRUPT', 'the snapshot file differs from its announcement in index, term or members', {
