@@ -74,7 +74,13 @@ export async function startDaemon(options: DaemonOptions, output: Logger): Promi
   const { id: nodeId, tls, clientTokens: tokens, dataDir } = checked;
   const credentials = await Credentials.open({ nodeId, tls, tokens, logger });
   const stateMachine = await loadStateMachine(checked.stateMachine ?? 'kv');
-  const store = await openStore({ dataDir, nodeId, stateMachine: stateMachine.name, logger, upgrade: upgradeDirectory });
+  const store = await openStore({
+    dataDir,
+    nodeId,
+    stateMachine: stateMachine.name,
+    logger,
+    upgrade: upgradeDirectory,
+  });
   const daemon = new RunningDaemon(checked, store, credentials, logger);
   try {
     checkCluster(credentials.tls, store);

@@ -51,7 +51,11 @@ export interface StoreOptions {
 }
 
 /** Brings an open database to the current format, and returns the identity that it then has. */
-export type Upgrade = (options: StoreOptions, environment: Environment, found: StoredIdentity) => Promise<StoredIdentity>;
+export type Upgrade = (
+  options: StoreOptions,
+  environment: Environment,
+  found: StoredIdentity,
+) => Promise<StoredIdentity>;
 
 /**
  * Opens or creates a node's data directory, and checks it. Flushes one real write, so that a broken disk is found

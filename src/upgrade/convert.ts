@@ -12,7 +12,13 @@ import { concatBytes, KeyspacePrefix, scopedTxn, u64Bytes } from '../node/state/
 import { markOldFormat, readOldFormat, readRevision } from '../node/state/revision.js';
 import { UNKNOWN_DIGEST } from '../node/state/sessions.js';
 import { diskError } from '../storage/damage.js';
-import { type Environment, idleKeyspace, onCommitError, openEnvironment, WriteBatch } from '../storage/database/environment.js';
+import {
+  type Environment,
+  idleKeyspace,
+  onCommitError,
+  openEnvironment,
+  WriteBatch,
+} from '../storage/database/environment.js';
 import { appliedRecord, boundsRecord, readStoredState } from '../storage/database/meta-records.js';
 import { keyBytes, sealRecord } from '../storage/database/sealed-record.js';
 import type { Table } from '../storage/database/table.js';
@@ -155,7 +161,8 @@ function convertValue([prefix, table]: Uint8Array, value: Uint8Array, format: nu
     return encodeEvent(HistoryEvent.decode(value));
   }
   if (format > 1 || prefix !== KeyspacePrefix.sessions) return value;
-  if (table === OldTable.result) return concatBytes(value.subarray(0, 16), u64Bytes(UNKNOWN_DIGEST), value.subarray(16));
+  if (table === OldTable.result)
+    return concatBytes(value.subarray(0, 16), u64Bytes(UNKNOWN_DIGEST), value.subarray(16));
   if (table !== OldTable.batch) return value;
   const batch = BatchResults.decode(value);
   return BatchResults.encode({ ...batch, digests: batch.results.map(() => UNKNOWN_DIGEST) }).finish();

@@ -36,7 +36,8 @@ function run(keys: OldKeys, { payload, revision, index, resultBytesMax }: Applie
   const key = Buffer.from(op.value.key);
   const before = keys.get(key);
   const omitted = (before?.value.length ?? 0) > resultBytesMax && { value: '', valueOmitted: true };
-  const prev = op.$case === 'put' && op.value.omitPrev ? undefined : before && { key: op.value.key, ...before, ...omitted };
+  const prev =
+    op.$case === 'put' && op.value.omitPrev ? undefined : before && { key: op.value.key, ...before, ...omitted };
   if (op.$case === 'delete') {
     keys.delete(key);
     return { applied: before !== undefined, prev, version: 0 };

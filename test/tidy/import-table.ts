@@ -137,7 +137,14 @@ export const areas: readonly Area[] = [
   },
   {
     path: 'src/upgrade',
-    areas: { 'src/base': any, 'src/gen': any, 'src/node': any, 'src/state-machine': any, 'src/storage': any, 'src/wire': any },
+    areas: {
+      'src/base': any,
+      'src/gen': any,
+      'src/node': any,
+      'src/state-machine': any,
+      'src/storage': any,
+      'src/wire': any,
+    },
     packages: ['node:*'],
     forbiddenGlobals: [...timeAndChance, ...outside],
   },

@@ -184,7 +184,9 @@ async function writeBaseSnapshot(
     const message = `the cluster runs a ${identity.stateMachine}, --state-machine ${stateMachine} is a ${machine.name}`;
     throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
   }
-  const applied = await withStore(directory.path, { ...identity, upgrade }, (store) => applyWholeLog(store, machine, silentLogger));
+  const applied = await withStore(directory.path, { ...identity, upgrade }, (store) =>
+    applyWholeLog(store, machine, silentLogger),
+  );
   const { last } = survivorOf(plan, directory);
   assert(applied.index === last, `applied up to ${applied.index}, not ${last}`);
   onStep?.('snapshot');

@@ -159,7 +159,9 @@ export function recordEvent(txn: StateTxn, index: number, event: HistoryEvent): 
   const id = event.audit?.requestId ?? '';
   // Callers choose request ids, so the id alone does not identify a duplicate.
   const isRepeated = ({ node, atMs, cause, audit }: HistoryEvent) =>
-    audit?.requestId === id && node === event.node && ((atMs === event.atMs && cause === event.cause) || hasOldRules(txn));
+    audit?.requestId === id &&
+    node === event.node &&
+    ((atMs === event.atMs && cause === event.cause) || hasOldRules(txn));
   const recent = eventsAfter(txn, 0, undefined, { limit: REPEATED_WITHIN_EVENTS, reverse: true });
   if (id !== '' && [...recent].some(isRepeated)) return;
   appendEvent(txn, index, event);

@@ -102,13 +102,17 @@ export class ReplicatedState {
       const payload = payloads[position] ?? NO_RESULT;
       const revision = machineTxn.beginCommand();
       const applied = { index, term, revision, timeMs, kind, payload, resultBytesMax };
-      const result = oldFormat !== undefined && this.#machine.applyOld ? this.#machine.applyOld(machineTxn, applied, oldFormat) : this.#machine.apply(machineTxn, applied);
+      const result =
+        oldFormat !== undefined && this.#machine.applyOld
+          ? this.#machine.applyOld(machineTxn, applied, oldFormat)
+          : this.#machine.apply(machineTxn, applied);
       resultBytesMax = Math.max(resultBytesMax - result.length, SHORT_RESULT_BYTES);
       return result;
     };
     if (command.session === undefined) return payloads.map((_, position) => firstResult(at, execute(position)));
     // CRC-32 is enough, because clients reuse a sequence only by accident.
-    const digest = (position: number) => oldFormat === 1 ? UNKNOWN_DIGEST : crc32(payloads[position] ?? NO_RESULT, commandKind);
+    const digest = (position: number) =>
+      oldFormat === 1 ? UNKNOWN_DIGEST : crc32(payloads[position] ?? NO_RESULT, commandKind);
     const sessions = scopedTxn(txn, KeyspacePrefix.sessions);
     return isBatch
       ? applyBatchOnce(sessions, command.session, payloads.length, this.#rules, at, { digest, execute })

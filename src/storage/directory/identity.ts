@@ -43,7 +43,8 @@ export async function readIdentity(dataDir: string): Promise<StoredIdentity | un
     if (typeof instance !== 'string' || (instance !== '' && !isInstance(instance))) return undefined;
     if (supersededBy !== undefined && typeof supersededBy !== 'number') return undefined;
     if ((copies !== undefined && !isNumbers(copies)) || (lost !== undefined && !isLoss(lost))) return undefined;
-    const older = typeof upgradingFrom === 'number' ? { upgradingFrom } : formatVersion < DATA_FORMAT && { formatVersion };
+    const older =
+      typeof upgradingFrom === 'number' ? { upgradingFrom } : formatVersion < DATA_FORMAT && { formatVersion };
     return { ...older, nodeId, clusterId, incarnation, stateMachine, createdAt, instance, supersededBy, copies, lost };
   });
 }
