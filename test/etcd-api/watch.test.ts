@@ -267,6 +267,17 @@ test('an apply costs one read, and a key meets only its own of 10,000 watches', 
   expect([...index.match([{ key: '17/x' }]).keys()]).toEqual([new Set([{ start: '17/', end: '170' }])]);
 });
 
+test('streams that lag share their reads, and a short lag does not wait for a long replay', async () => {
+  const [store, client] = open({ laggingReadBytes: 1 });
+  const others = Array.from({ length: 20 }, () => new Client(store));
+  for (let count = 0; count < 10; count++) store.write(put('a'));
+  const reads = vi.spyOn(store.replica.keyspace, 'range');
+  for (const one of [client, ...others]) void one.watch('a', '', { startRevision: '2' });
+  await client.watch('a', '', { startRevision: '11' });
+  expect((await client.read()).slice(2, 5)).toEqual(['0: a@2', '1: a@11', '0: a@3']);
+  expect(reads).toHaveBeenCalledTimes(11);
+});
+
 test.each([1, 2, 3, 4, 5, 6])(
   'random watches get exactly their history, and headers never go back (seed %i)',
   async (seed) => {
@@ -282,6 +293,8 @@ test.each([1, 2, 3, 4, 5, 6])(
     const { replica } = store;
     const watches = [{ key: bytes('a'), rangeEnd: bytes(''), startRevision: '1', watchId: '0' }];
     await client.watch('a');
+    const other = new Client(store);
+    const replay = () => other.watch('', '\0', { startRevision: String(1 + below(replica.revision)) });
     const addWatch = () => {
       const [start = '', end = ''] = [key(), key()].sort();
       const range = { key: bytes(start), rangeEnd: bytes(['', '\0', end, end][below(start === end ? 2 : 4)] ?? '') };
@@ -300,6 +313,7 @@ test.each([1, 2, 3, 4, 5, 6])(
       write,
       () => store.write(remove(key(), key())),
       addWatch,
+      replay,
       stall,
       nextTurn,
       () => client.askProgress(),

@@ -24,7 +24,8 @@ interface ListenerLimits extends ConnectionLimits {
 export const defaultListenerLimits: ListenerLimits = {
   connectionsMax: 1000,
   reservedMax: 64,
-  connectionsPerAddressMax: 50,
+  // kube-apiserver opens one connection for each type of resource: over 60 without any custom ones.
+  connectionsPerAddressMax: 250,
   idleMs: 2000,
   extraMax: 64,
   extraMs: 5000,

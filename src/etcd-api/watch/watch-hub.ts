@@ -46,8 +46,8 @@ export interface Subscriber {
  * Sends the events of a node's store to its watches.
  *
  * A watch is *live* or *lagging*. After each apply, one read serves all live watches. A watch lags if it starts in the
- * past, or if its events could not be sent at once. The lagging watches of a stream share their own reads of the
- * history, at the pace of their client, until they are live again.
+ * past, or if its events could not be sent at once. Lagging watches share further reads of the history, each at the
+ * pace of its client, until they are live again.
  */
 export class WatchHub {
   /** The store's revision at the last `advance`. */
@@ -57,8 +57,9 @@ export class WatchHub {
   /** For the metrics. */
   readonly counts = { events: 0, compacted: 0 };
   readonly #live = new WatchIndex<Watch>();
-  /** In the order of their next turns. */
-  readonly #lagging = new Map<Subscriber, WatchIndex<Watch>>();
+  readonly #lagging = new WatchIndex<Watch>();
+  readonly #laggingByStream = new Map<Subscriber, Set<Watch>>();
+  #isTurnOfOldest = false;
   #unsentBytes = 0;
   #isScheduled = false;
 
@@ -80,11 +81,11 @@ export class WatchHub {
   }
 
   get laggingStreams(): number {
-    return this.#lagging.size;
+    return this.#laggingByStream.size;
   }
 
   isLagging(stream: Subscriber): boolean {
-    return this.#lagging.has(stream);
+    return this.#laggingByStream.has(stream);
   }
 
   /** Call `advance` first. */
@@ -97,7 +98,8 @@ export class WatchHub {
   remove(watch: Watch): void {
     this.watches.add(watch.stream, -1);
     this.#live.delete(watch);
-    this.#lagging.get(watch.stream)?.delete(watch);
+    this.#lagging.delete(watch);
+    this.#laggingByStream.get(watch.stream)?.delete(watch);
   }
 
   /** @throws RaftctlError E_OVERLOADED */
@@ -110,13 +112,13 @@ export class WatchHub {
   /** Call it after a stream has ended, and its watches are removed. */
   close(stream: Subscriber): void {
     this.streams.add(stream, -1);
-    this.#lagging.delete(stream);
+    this.#laggingByStream.delete(stream);
   }
 
   /** @param bytes negative after they have left */
   addUnsent(bytes: number): void {
     this.#unsentBytes += bytes;
-    if (bytes < 0 && this.#lagging.size > 0) this.#schedule();
+    if (bytes < 0 && this.#laggingByStream.size > 0) this.#schedule();
   }
 
   /** Brings `revision` and the live watches up to the store. @throws RaftctlError E_STOPPED */
@@ -143,9 +145,8 @@ export class WatchHub {
   #demote(watch: Watch, next: number): void {
     watch.next = Math.max(watch.next, next);
     this.#live.delete(watch);
-    const index = this.#lagging.get(watch.stream) ?? new WatchIndex();
-    index.add(watch);
-    this.#lagging.set(watch.stream, index);
+    this.#lagging.add(watch);
+    this.#laggingByStream.set(watch.stream, (this.#laggingByStream.get(watch.stream) ?? new Set<Watch>()).add(watch));
     this.#schedule();
   }
 
@@ -160,53 +161,68 @@ export class WatchHub {
       } catch (thrown) {
         const error = callerError(thrown, this.logger);
         for (const { stream } of this.#live.all()) stream.abort(error);
-        for (const stream of this.#lagging.keys()) stream.abort(error);
+        for (const stream of this.#laggingByStream.keys()) stream.abort(error);
       }
     });
   }
 
   #serveLagging(): void {
     const untilMs = performance.now() + this.limits.sliceMs;
-    for (const [stream, index] of this.#lagging) {
-      if (stream.isBlocked) continue;
-      this.#catchUp(index);
-      this.#lagging.delete(stream);
-      if (index.isEmpty) stream.onCaughtUp();
-      else this.#lagging.set(stream, index);
-      if (performance.now() < untilMs) continue;
-      this.#schedule();
-      return;
-    }
+    do {
+      const ready = [...this.#laggingByStream].filter(([stream]) => !stream.isBlocked);
+      if (ready.length === 0) return;
+      this.#catchUp(ready.map(([, watches]) => watches));
+      for (const [stream, watches] of ready) {
+        if (watches.size > 0) continue;
+        this.#laggingByStream.delete(stream);
+        stream.onCaughtUp();
+      }
+    } while (performance.now() < untilMs);
+    this.#schedule();
   }
 
-  /** One read, from the position of the watch that lags most. */
-  #catchUp(index: WatchIndex<Watch>): void {
+  /**
+   * One read, for all watches whose positions it covers. Reads start at the oldest and at the newest position in turn.
+   * The oldest gathers the others on its way. The newest keeps a short lag from waiting for a long replay.
+   */
+  #catchUp(groups: readonly Set<Watch>[]): void {
     const view = this.node.machineView();
     const { compacted } = readRevisions(view);
-    let from = Infinity;
-    for (const watch of index.all()) {
-      if (watch.next < compacted) watch.onCompacted(compacted);
-      else from = Math.min(from, watch.next);
+    this.#isTurnOfOldest = !this.#isTurnOfOldest;
+    const choose = this.#isTurnOfOldest ? Math.min : Math.max;
+    let from: number | undefined;
+    for (const watches of groups) {
+      for (const watch of watches) {
+        if (watch.next < compacted) watch.onCompacted(compacted);
+        else from = choose(from ?? watch.next, watch.next);
+      }
     }
+    if (from === undefined) return;
     const batch = readBatch(view, from, this.revision, this.limits.laggingReadBytes);
-    const unserved = this.#deliver(index, batch);
-    for (const watch of index.all()) {
-      watch.next = Math.max(watch.next, unserved.get(watch) ?? batch.to + 1);
-      if (watch.next <= this.revision) continue;
-      index.delete(watch);
-      this.#live.add(watch);
+    const unserved = this.#deliver(this.#lagging, batch, from);
+    for (const watches of groups) {
+      for (const watch of watches) {
+        if (watch.next >= from) watch.next = Math.max(watch.next, unserved.get(watch) ?? batch.to + 1);
+        if (watch.next <= this.revision) continue;
+        watches.delete(watch);
+        this.#lagging.delete(watch);
+        this.#live.add(watch);
+      }
     }
   }
 
-  /** Returns the watches that did not get the whole batch, each with the revision at which it must continue. */
-  #deliver(index: WatchIndex<Watch>, batch: Batch): Map<Watch, number> {
+  /**
+   * Returns the watches that did not get the whole batch, each with the revision at which it must continue.
+   * @param from watches before this position are left out
+   */
+  #deliver(index: WatchIndex<Watch>, batch: Batch, from = 0): Map<Watch, number> {
     const unserved = new Map<Watch, number>();
     const untilMs = performance.now() + this.limits.sliceMs;
     let isLate = false;
     for (const [watches, events] of index.match(batch.events)) {
       const first = events[0]?.stored.revision;
       for (const watch of watches) {
-        if (watch.next > batch.to) continue;
+        if (watch.next < from || watch.next > batch.to) continue;
         const next = isLate || watch.stream.isBlocked ? first : watch.send(events);
         if (next !== undefined) unserved.set(watch, next);
         isLate ||= performance.now() >= untilMs;
