@@ -45,6 +45,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
       logFormat: flags['log-format'],
       tls: cert !== undefined && key !== undefined && ca !== undefined ? { cert, key, ca } : undefined,
       clientTokens: flags['client-tokens'],
+      etcdRole: flags['etcd-role'],
       config: {
         tickMs: flags.tick,
         electionTicks: flags['election-ticks'],

@@ -41,6 +41,11 @@ export function parseIdentity(uri: string): CertificateIdentity | undefined {
   return isClientRole(kind) && isClientName(name) ? { kind: 'client', clusterId, role: kind, name } : undefined;
 }
 
+/** Whether subject alternative names try to give an identity, be it valid or not. */
+export function claimsIdentity(subjectAltName = ''): boolean {
+  return subjectAltName.toLowerCase().includes(prefix);
+}
+
 /**
  * Finds the identity in subject alternative names as Node prints them: `DNS:localhost, URI:spiffe://…`. Node quotes
  * names with special characters, so one name cannot inject another.

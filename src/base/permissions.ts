@@ -2,6 +2,9 @@
 export const clientRoles = ['viewer', 'operator', 'admin', 'breakglass'] as const;
 export type ClientRole = (typeof clientRoles)[number];
 
+/** The roles that `--etcd-role` can give to certificates without a raftctl identity. */
+export const etcdRoles = ['viewer', 'operator', 'admin'] as const;
+
 /** The requirement of a method: none, any authenticated caller, a minimum role, or a node certificate. */
 export type Permission = 'anyone' | 'known' | ClientRole | 'node';
 
@@ -64,6 +67,7 @@ export const permissions: Readonly<Record<string, Readonly<Record<string, Permis
   'raftctl.v1.LeaseClockService': { CheckLeases: 'node' },
   'raftctl.v1.AuthService': { WhoAmI: 'known', CanI: 'known' },
   'raftctl.v1.TransportService': { Connect: 'node', SendSnapshot: 'node' },
+  'etcdserverpb.Auth': { Authenticate: 'anyone', AuthStatus: 'viewer' },
   'etcdserverpb.Cluster': {
     MemberList: 'viewer',
     MemberAdd: 'admin',

@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import { formatAddress, isLoopback, isUnspecified, parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
+import { etcdRoles } from '../base/permissions.js';
 import { checkName } from '../control/request-checks.js';
 import { defaultNodeConfig, type NodeConfig, PROPOSAL_BYTES_LIMIT } from '../node/options.js';
 import type { UnknownMachine } from '../state-machine/machine-interface.js';
@@ -41,6 +42,8 @@ export interface DaemonOptions {
   readonly tls?: TlsFiles | undefined;
   /** Path of the token file. With it, all clients must authenticate. Needs TLS except on loopback. */
   readonly clientTokens?: string | undefined;
+  /** The role of client certificates without a raftctl identity, such as those made for etcd. Default: none. */
+  readonly etcdRole?: 'viewer' | 'operator' | 'admin' | undefined;
   /** Interval for checking certificates and tokens for changes. Default: 10,000. */
   readonly credentialsPollMs?: number | undefined;
   /** Plain text is allowed beyond this machine. */
@@ -82,6 +85,7 @@ export function checkOptions(options: DaemonOptions): CheckedOptions {
     throw usage('give bootstrap to the first node, and join to the others');
   checkPlaintext(options);
   checkTokens(options);
+  checkEtcdRole(options);
   const given = Object.entries(options.config ?? {}).filter(([, value]) => value !== undefined);
   const config = checkConfig({ ...defaultNodeConfig, ...Object.fromEntries(given) });
   return { ...options, name: options.name ?? `n${options.id}`, config };
@@ -123,6 +127,12 @@ function checkTokens({ clientTokens, tls, listen, advertise }: DaemonOptions): v
     facts: ['everyone who reaches a node without TLS can speak as a node, and nodes ask each other for no token'],
     hint: 'give --tls-cert, --tls-key and --tls-ca, or leave --client-tokens out',
   });
+}
+
+function checkEtcdRole({ etcdRole, tls }: DaemonOptions): void {
+  if (etcdRole === undefined) return;
+  if (!etcdRoles.includes(etcdRole)) throw usage(`--etcd-role ${etcdRole}: must be one of ${etcdRoles.join(', ')}`);
+  if (tls === undefined) throw usage('--etcd-role gives a role to certificates, so it needs TLS');
 }
 
 const mayBeZero = new Set(['historyMs', 'keepEntries', 'spaceReserveBytes', 'appendReserveBytes']);

@@ -10,7 +10,7 @@ import { whyNotReady } from '../base/readiness.js';
 import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
 import { KvStore } from '../control/kv-store.js';
 import { KvSweeper } from '../control/kv-sweeper.js';
-import { addEtcdServices, EtcdContext, type EtcdServices } from '../etcd-api/index.js';
+import { addEtcdServices, EtcdContext, type EtcdServices, etcdGateway } from '../etcd-api/index.js';
 import type { HistoryEvent } from '../gen/raftctl/v1/history.js';
 import { noMetrics, selfAbilities } from '../node/options.js';
 import type { LogStore, StateMachine } from '../node/ports.js';
@@ -121,7 +121,7 @@ class RunningDaemon implements Daemon {
     this.failed.catch(() => {});
     this.#prometheus = options.metrics === undefined ? undefined : new PrometheusMetrics();
     const isMember = (nodeId: number) => this.#node?.listMembers().members.some(({ id }) => id === nodeId) ?? false;
-    this.#server = new GrpcServer(credentials, logger, this.#prometheus?.calls, isMember);
+    this.#server = new GrpcServer(credentials, logger, this.#prometheus?.calls, isMember, options.etcdRole);
     this.#transport = new GrpcTransport({
       logger,
       clock: monotonicClock,
@@ -209,6 +209,7 @@ class RunningDaemon implements Daemon {
     });
     this.#etcd = addEtcdServices(this.#server.dispatcher, context);
     if (this.#prometheus && node.stateMachine === 'kv') addKvMetrics(this.#prometheus.registry, node, this.#etcd);
+    this.#server.serveHttp(etcdGateway(this.#server.dispatcher, context));
   }
 
   #listen(): Promise<number> {

@@ -27,6 +27,8 @@ export interface NodeOptions {
   readonly tls?: TlsFiles | undefined;
   /** Path of the file with the tokens of clients. */
   readonly clientTokens?: string | undefined;
+  /** The role of client certificates without a raftctl identity, such as those made for etcd. Default: none. */
+  readonly etcdRole?: 'viewer' | 'operator' | 'admin' | undefined;
   /** Allows plain text beyond this machine, for a lab. */
   readonly insecure?: boolean | undefined;
   /** HOST:PORT for `/metrics`, `/livez` and `/readyz`. Default: none. */
@@ -88,6 +90,7 @@ const rules: Record<keyof NodeOptions | 'stateMachine', Rule> = {
   join: ['an array of addresses', Array.isArray],
   tls: objectWith('string', ['cert', 'key', 'ca']),
   clientTokens: ofType('string'),
+  etcdRole: ofType('string'),
   insecure: ofType('boolean'),
   metrics: ofType('string'),
   reflection: ofType('boolean'),

@@ -1,14 +1,15 @@
 import { RaftctlError } from '../base/errors.js';
+import type { Dispatcher } from '../control/server/dispatcher.js';
 import { type Handlers, read, stream, unary } from '../control/server/handler.js';
 import { auditedTransfer } from '../control/services/node-service.js';
-import { AlarmAction, AlarmType, type ClusterService, type MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import { AlarmAction, AlarmType, type AuthService, type ClusterService, type MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import { type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
 
 /** The release of etcd whose API is served. Clients choose features by it, and some cannot parse a suffix. */
-const etcdVersion = '3.6.0';
+export const etcdVersion = '3.6.0';
 
 /** etcd's Cluster service. It only lists: etcd's requests cannot carry the checks of a membership change. */
 export function clusterService(context: EtcdContext): Handlers<ClusterService> {
@@ -68,6 +69,18 @@ export function maintenanceService(context: EtcdContext): Handlers<MaintenanceSe
   };
 }
 
+/** The login of etcd's Auth service. The password is a raftctl token, which names its owner: the name is ignored. */
+export function authService(context: EtcdContext, dispatcher: Dispatcher): Handlers<AuthService> {
+  return {
+    authenticate: unary('reads', async ({ password }, call) => {
+      if (!dispatcher.takesTokens) throw etcdError('E_REFUSED', 'authentication is not enabled');
+      if (await dispatcher.verifyToken(password, call)) return { header: context.header(), token: password };
+      throw etcdError('E_PERMISSION', 'authentication failed, invalid user ID or password');
+    }),
+    authStatus: read(() => ({ header: context.header(), enabled: dispatcher.takesTokens, authRevision: 1 })),
+  };
+}
+
 function describeStatus(status: NodeStatus) {
   const { id, leader, log, storage } = status;
   return {
@@ -89,7 +102,8 @@ function describeStatus(status: NodeStatus) {
   };
 }
 
-function lacksSpace({ space }: NodeStatus): boolean {
+/** Whether the node would refuse writes as a leader. */
+export function lacksSpace({ space }: NodeStatus): boolean {
   return space !== undefined && space.level >= SpaceLevel.LOW;
 }
 

@@ -68,5 +68,7 @@ function etcdText(error: RaftctlError, caller: Caller): EtcdText | undefined {
   if (error instanceof KvError) return undefined;
   if (code !== 'E_PERMISSION') return textOfCode[code];
   if (caller.role !== undefined) return 'permission denied';
+  // etcd's text would send the holder of a refused certificate looking for a token.
+  if (message.startsWith('the certificate')) return undefined;
   return caller.name === 'unknown' ? 'invalid auth token' : 'user name is empty';
 }

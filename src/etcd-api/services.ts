@@ -4,9 +4,9 @@ import { limitHistory } from '../control/kv-sweeper.js';
 import type { Call } from '../control/server/call.js';
 import type { Dispatcher } from '../control/server/dispatcher.js';
 import type { Effect, Handler, Handlers } from '../control/server/handler.js';
-import { ClusterService, LeaseService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import { AuthService, ClusterService, LeaseService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import { LeaseClockServiceService } from '../gen/raftctl/v1/lease.js';
-import { clusterService, maintenanceService } from './admin-services.js';
+import { authService, clusterService, maintenanceService } from './admin-services.js';
 import type { EtcdContext } from './context.js';
 import { etcdError, toEtcdStatus } from './errors.js';
 import { kvDefinition, kvService } from './kv-service.js';
@@ -48,6 +48,7 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
     dispatcher.add(service, Object.fromEntries(entries), toEtcdStatus);
   };
 
+  add(AuthService, authService(context, dispatcher));
   add(ClusterService, clusterService(context));
   add(MaintenanceService, maintenanceService(context));
   add(kvDefinition, kvService(context));

@@ -46,7 +46,7 @@ test('a connection is closed if its preface does not arrive in time', async () =
   const greeting = await dial();
   greeting.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
   await once(silent, 'close');
-  expect(taken).toHaveLength(2);
+  expect(taken).toHaveLength(1);
   const late = await dial();
   await once(late, 'close');
   expect(greeting.closed).toBe(false);

@@ -103,12 +103,20 @@ describe('a node with hostile callers', () => {
   });
 
   test.each([
-    ['HTTP/1.1', 'GET / HTTP/1.1\r\nHost: x\r\n\r\n'],
+    ['malformed HTTP/1.1', 'GET / HTTP/1.1\r\nHost x\r\n\r\n'],
     ['TLS where there is none', Buffer.from('160301020001000001fc0303', 'hex')],
     ['bytes of no kind', Buffer.alloc(64, 0xa5)],
   ])('closes a connection that speaks %s', async (_, bytes) => {
     const socket = await dial(daemon.address);
     socket.write(bytes);
+    await once(socket, 'close');
+    await expectServing();
+  });
+
+  test('lives on when the first packet of a connection opens a call and resets it', async () => {
+    const frames = { settings: '000000040000000000', post: '000006010400000001838684010161', reset: '00000403000000000100000008' };
+    const socket = await dial(daemon.address);
+    socket.end(Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), Buffer.from(Object.values(frames).join(''), 'hex')]));
     await once(socket, 'close');
     await expectServing();
   });

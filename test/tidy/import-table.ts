@@ -132,7 +132,7 @@ export const areas: readonly Area[] = [
       'src/state-machine': any,
       'src/control': any,
     },
-    packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'node:*'],
+    packages: ['@grpc/grpc-js', '@bufbuild/protobuf', 'protobufjs', 'node:*'],
     forbiddenGlobals: ['console'],
   },
   {

@@ -1,4 +1,5 @@
 import { Flags, type Interfaces } from '@oclif/core';
+import { etcdRoles } from '../../base/permissions.js';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import { closest } from '../command/errors.js';
 import {
@@ -44,6 +45,7 @@ const network = inGroup('NETWORK', {
   'client-tokens': fileFlag({
     description: 'accepted tokens, one role, name and hash per line; needs TLS outside this machine',
   }),
+  'etcd-role': Flags.option({ options: etcdRoles, description: 'role of client certificates that name none' })(),
   insecure: Flags.boolean({ description: 'allow plain text outside this machine, for a lab' }),
 });
 

@@ -24,12 +24,17 @@ export function authorize(path: string, call: IncomingCall, callers: Callers): {
     const error = unauthenticatedErrors.get(path) ?? permissionError(path, caller);
     unauthenticatedErrors.set(path, error);
     return { caller, denial: { error } };
-  } catch (error) {
-    if (!(error instanceof RaftctlError)) throw error;
+  } catch (thrown) {
+    const denial = denialOf(thrown);
     const caller = { ...unauthenticated(call.getPeer()), name: 'unknown' };
-    if (permission === 'anyone') return { caller };
-    return { caller, denial: { error, delayMs: 'delayMs' in error ? Number(error.delayMs) : 0 } };
+    return permission === 'anyone' ? { caller } : { caller, denial };
   }
+}
+
+/** The denial for an error of `Callers`. Any other error is thrown again. */
+export function denialOf(error: unknown): Denial {
+  if (!(error instanceof RaftctlError)) throw error;
+  return { error, delayMs: 'delayMs' in error ? Number(error.delayMs) : 0 };
 }
 
 /** The methods that need more than the role viewer, in plain words. The first match counts. */
@@ -37,7 +42,7 @@ const actions: readonly (readonly [path: RegExp, action: string])[] = [
   [/Bootstrap$/, 'bootstrap a cluster'],
   [/BeginStateHash$/, 'verify the cluster'],
   [/MemberService/, 'change members'],
-  [/LeaderService/, 'move the leadership'],
+  [/LeaderService|MoveLeader$/, 'move the leadership'],
   [/SetElections$/, 'pause or resume elections'],
   [/GetDiagnostics$/, 'read settings and logs'],
   [/NodeService/, 'drain or undrain nodes'],

@@ -1,6 +1,6 @@
 import type { PeerCertificate } from 'node:tls';
 import type { ServerUnaryCall } from '@grpc/grpc-js';
-import { formatIdentity, identityIn } from '../../base/certificate-identity.js';
+import { claimsIdentity, formatIdentity, identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { ClientRole } from '../../base/permissions.js';
 import { type TokenTable, WrongTokens } from './tokens.js';
@@ -30,6 +30,8 @@ interface CallersOptions {
   readonly clusterId?: string | undefined;
   /** The current tokens; undefined if the node accepts none. */
   readonly tokens?: () => TokenTable | undefined;
+  /** The role of a certificate without a raftctl identity. Default: such a certificate is refused. */
+  readonly etcdRole?: ClientRole | undefined;
   /** Whether a node is a member of the cluster now. */
   readonly isMember?: (nodeId: number) => boolean;
   /** Unix milliseconds. */
@@ -52,9 +54,13 @@ export class Callers {
   of(call: IncomingCall): Caller {
     const from = call.getPeer();
     const authorizations = call.metadata.get('authorization');
-    if (authorizations.length > 0) return this.#ofToken(authorizations, from);
+    // etcd's clients use this key, or leave "Bearer" out.
+    const tokens = call.metadata.get('token');
+    if (authorizations.length + tokens.length > 0) {
+      return this.ofToken([...authorizations.map((text) => String(text).replace(/^Bearer /, '')), ...tokens], from);
+    }
     if (this.clusterId !== undefined) return this.#ofCertificate(call.getAuthContext().sslPeerCertificate, from);
-    if (this.options.tokens?.() !== undefined) return unauthenticated(from);
+    if (this.takesTokens) return unauthenticated(from);
     return { name: 'anybody', role: 'breakglass', via: 'nothing', identity: 'plain text without a token', from };
   }
 
@@ -63,10 +69,15 @@ export class Callers {
     return role === undefined || (nodeId !== undefined && !this.options.isMember?.(nodeId));
   }
 
-  #ofToken([authorization, ...more]: readonly (string | Buffer)[], from: string): Caller {
+  get takesTokens(): boolean {
+    return this.options.tokens?.() !== undefined;
+  }
+
+  /** The owner of the only token of a call. @throws RaftctlError as `of` does */
+  ofToken([token, ...more]: readonly (string | Buffer)[], from: string): Caller {
     const tokens = this.options.tokens?.();
     if (tokens === undefined) throw refused('this node takes no tokens', 'use a certificate: --cert FILE --key FILE');
-    const owner = tokens.ownerOf(/^Bearer (.*)$/.exec(String(authorization))?.[1] ?? '');
+    const owner = tokens.ownerOf(String(token));
     if (owner === undefined || more.length > 0) {
       const why = more.length > 0 ? 'a call may carry only one token' : 'the token is not one that this node knows';
       throw Object.assign(refused(why), { delayMs: this.#wrongTokens.note(from) });
@@ -85,17 +96,24 @@ export class Callers {
     return caller;
   }
 
-  #parse({ subjectaltname, valid_to }: PeerCertificate, from: string): Caller {
+  #parse({ subject, subjectaltname, valid_to }: PeerCertificate, from: string): Caller {
     const identity = identityIn(subjectaltname);
+    const expiresMs = Date.parse(valid_to);
+    const role = this.options.etcdRole;
+    if (role !== undefined && !claimsIdentity(subjectaltname)) {
+      // No other name has a colon, so the audit trail cannot confuse them.
+      const name = `cn:${String(subject?.CN ?? '').replace(/[^!-~]/g, '_').slice(0, 64)}`;
+      return { name, role, via: 'certificate', identity: `certificate of ${name}`, from, expiresMs };
+    }
     if (identity === undefined) {
-      throw refused('the certificate does not name its holder', 'make a new one: raftctl certs create --help');
+      throw refused('the certificate does not name its holder', 'give the nodes --etcd-role, or make a new one: raftctl certs create --help');
     }
     if (identity.clusterId !== this.clusterId) {
       throw refused(
         `the certificate is for cluster ${identity.clusterId}, and this node belongs to cluster ${this.clusterId}`,
       );
     }
-    const common = { identity: formatIdentity(identity), from, expiresMs: Date.parse(valid_to) };
+    const common = { identity: formatIdentity(identity), from, expiresMs };
     return identity.kind === 'node'
       ? { name: `node ${identity.nodeId}`, role: 'node', via: 'certificate', nodeId: identity.nodeId, ...common }
       : { name: identity.name, role: identity.role, via: 'certificate', ...common };

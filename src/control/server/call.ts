@@ -1,9 +1,10 @@
+import type { Readable, Writable } from 'node:stream';
 import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
 import { deferred } from '../../base/deferred.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { ReadPermits } from '../../node/api.js';
-import type { Caller } from '../callers/callers.js';
+import type { Caller, IncomingCall } from '../callers/callers.js';
 import type { Status } from '../error-status.js';
 
 /**
@@ -24,8 +25,8 @@ export type Rank = 'stranger' | 'client' | 'admin' | 'peer';
  */
 type Phase = 'receiving' | 'running' | 'streaming' | 'finished';
 
-/** A call as grpc-js hands it over. Requests are not decoded yet. */
-export type CallStream = ServerDuplexStream<Buffer, unknown>;
+/** A call as grpc-js or the JSON gateway hands it over. Requests are not decoded yet. */
+export type CallStream = Readable & Writable & IncomingCall & Pick<ServerDuplexStream<Buffer, unknown>, 'cancelled' | 'getPath' | 'getDeadline'>;
 
 /** Counts the calls of one method. The result is `CANCELLED` if the caller has gone, as at the end of most watches. */
 export type CallObserver = (result: 'OK' | 'CANCELLED' | ErrorCode, elapsedMs: number) => void;

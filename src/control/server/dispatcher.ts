@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import {
   type MethodDefinition,
   type Server,
@@ -11,7 +12,7 @@ import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { permissionOf } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
-import { authorize, type Denial } from '../callers/authorization.js';
+import { authorize, type Denial, denialOf } from '../callers/authorization.js';
 import type { Callers } from '../callers/callers.js';
 import { callerError, overloaded, stopping, toStatus } from '../error-status.js';
 import { decodeRequest } from '../request-checks.js';
@@ -51,6 +52,12 @@ type Method = MethodDefinition<unknown, unknown>;
 type AnyHandler = Handler<unknown, never>;
 type Respond = sendUnaryData<unknown> | undefined;
 
+/** A registered method, and the wrapper that begins its calls. */
+interface Entry {
+  readonly method: Method;
+  begin(stream: CallStream, respond: Respond): void;
+}
+
 /**
  * Registers services with grpc-js, with one wrapper around every handler: authorization, admission, deadline, errors.
  *
@@ -61,6 +68,7 @@ type Respond = sendUnaryData<unknown> | undefined;
 export class Dispatcher {
   /** Open streams of authenticated callers. The health service limits and ends its own. */
   readonly #streams = new Map<Call, AnyHandler>();
+  readonly #entries = new Map<string, Entry>();
   readonly #readTurns: ReadTurns;
   readonly #quietLog: QuietLog;
 
@@ -88,11 +96,33 @@ export class Dispatcher {
   addService(service: ServiceDefinition, implementation: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(service)) {
       assert(method.requestStream, 'a plain handler reads its own requests');
-      const handle = implementation[name] as (stream: CallStream, respond: Respond) => void;
+      const handle = implementation[name] as (stream: unknown, respond: Respond) => void;
       this.#register(method, ownStatus, (call, respond) => {
         handle(call.stream, respond);
         this.options.admission.meterStream(call);
       });
+    }
+  }
+
+  /** For calls that do not arrive through grpc-js. Their streams must emit `cancelled` at the end of every call. */
+  entryOf(path: string): Entry | undefined {
+    return this.#entries.get(path);
+  }
+
+  get takesTokens(): boolean {
+    return this.options.callers.takesTokens;
+  }
+
+  /** Checks a token in a request. A wrong one is counted, logged and answered late, like one in the metadata. */
+  async verifyToken(token: string, call: Call): Promise<boolean> {
+    try {
+      this.options.callers.ofToken([token], call.caller.from);
+      return true;
+    } catch (thrown) {
+      const { error, delayMs } = denialOf(thrown);
+      this.#logDenial(call, error);
+      if (delayMs) await pause(delayMs, undefined, { ref: false });
+      return false;
     }
   }
 
@@ -124,13 +154,18 @@ export class Dispatcher {
       if (denial === undefined) serve(call, respond);
       else this.#deny(call, denial);
     };
+    this.#entries.set(method.path, { method, begin: wrapper });
     this.server.addService({ method: { ...method, requestStream: true } }, { method: wrapper });
   }
 
-  #deny(call: Call, { error, delayMs }: Denial): void {
+  #logDenial(call: Call, error: RaftctlError): void {
     const { name: who, from } = call.caller;
     const method = call.stream.getPath();
     this.#quietLog.warn(`${who} ${method}`, 'call denied', { method, who, from, reason: error.message });
+  }
+
+  #deny(call: Call, { error, delayMs }: Denial): void {
+    this.#logDenial(call, error);
     if (delayMs) setTimeout(() => call.fail(error), delayMs).unref();
     else call.fail(error);
   }
@@ -164,9 +199,7 @@ export class Dispatcher {
       call.succeed(await handler.run(message && decodeRequest(method.requestDeserialize, message), call));
     } catch (thrown) {
       const { logger } = this.options;
-      // Node's timers and events reject with an AbortError, which says less than the reason of the signal.
-      const isAbort = thrown instanceof Error && thrown.name === 'AbortError' && call.signal.aborted;
-      const error = callerError(isAbort ? call.signal.reason : thrown, logger);
+      const error = callerError(isAbort(thrown) && call.signal.aborted ? call.signal.reason : thrown, logger);
       logger.debug('call refused', { method: method.path, code: error.code, error: error.message });
       call.fail(error);
     } finally {
@@ -196,6 +229,12 @@ export class Dispatcher {
     if (this.#streams.size >= streamsMax) throw overloaded(`this node is at its limit of ${streamsMax} open streams`);
     this.#streams.set(call, handler);
   }
+}
+
+/** The relay and Node's timers and events report an abort with an error that says less than the signal's reason. */
+function isAbort(thrown: unknown): boolean {
+  if (thrown instanceof RaftctlError) return thrown.code === 'E_ABORTED' && thrown.cause !== undefined;
+  return thrown instanceof Error && thrown.name === 'AbortError';
 }
 
 function cutShort(effect: Effect, why: string): RaftctlError {

@@ -1,7 +1,9 @@
+import type { RequestListener } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { hostOf, networkOf } from '../../base/address.js';
 import type { Logger } from '../../base/logger.js';
+import type { ClientRole } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.js';
 import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
@@ -10,6 +12,7 @@ import { transportServerOptions, windowLimits } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
 import { monotonicClock } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
+import { HttpConnections } from './http-connections.js';
 import { defaultListenerLimits, Listener } from './listener.js';
 import { ReadPacer } from './read-pacer.js';
 import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
@@ -36,6 +39,7 @@ export class GrpcServer {
   readonly #injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
   readonly #windows = new ReceiveWindows(this.#server);
   readonly #pacer = new ReadPacer(monotonicClock);
+  #http: HttpConnections | undefined;
   #drained: Promise<void> | undefined;
 
   constructor(
@@ -43,14 +47,16 @@ export class GrpcServer {
     logger: Logger,
     metrics: CallMetrics | undefined,
     isMember: (nodeId: number) => boolean,
+    etcdRole: ClientRole | undefined,
   ) {
     const { tls } = credentials;
     const log = new QuietLog(logger, monotonicClock);
     this.listener = new Listener(
       tls && { tls, withoutCertificate: credentials.tokens !== undefined, isMember },
-      (socket) => {
+      (socket, protocol) => {
         this.#pacer.add(socket);
-        this.#injector.injectConnection(socket);
+        if (protocol === 'http/1.1' && this.#http !== undefined) this.#http.add(socket);
+ else this.#injector.injectConnection(socket);
       },
       (from, reason, code) => {
         log.warn(`${networkOf(hostOf(from))} ${reason}`, 'connection refused', { from, reason });
@@ -71,7 +77,7 @@ export class GrpcServer {
       onRefused: (reason) => log.warn(reason, 'call refused', { code: 'E_OVERLOADED', reason }),
     });
     const clusterId = tls?.identity.clusterId;
-    const callers = new Callers({ clusterId, tokens: () => credentials.tokens, isMember, wallClock: Date.now });
+    const callers = new Callers({ clusterId, etcdRole, tokens: () => credentials.tokens, isMember, wallClock: Date.now });
     this.admission = admission;
     this.dispatcher = new Dispatcher(this.#server, {
       logger,
@@ -79,6 +85,11 @@ export class GrpcServer {
       admission,
       observerOf: (method) => metrics?.observerOf(method),
     });
+  }
+
+  /** Also answers HTTP/1.1 on the same port. */
+  serveHttp(handle: RequestListener): void {
+    this.#http = new HttpConnections(handle, this.#pacer);
   }
 
   /** Exempts the connection of a peer from pacing and from the limits for clients. */
@@ -90,6 +101,7 @@ export class GrpcServer {
   /** Sends GOAWAY and stops listening. Open calls go on, and clients send new ones to other nodes. */
   drain(): void {
     this.#injector.drain(drainMs);
+    this.#http?.drain();
     this.#drained = new Promise((resolve) => this.listener.close(resolve));
   }
 

@@ -35,6 +35,9 @@ export const defaultListenerLimits: ListenerLimits = {
 /** Length of the HTTP/2 connection preface. */
 const prefaceBytes = 24;
 
+/** `h2` carries gRPC, and `http/1.1` the JSON gateway. */
+type Protocol = 'h2' | 'http/1.1';
+
 const minVersion = 'TLSv1.3';
 
 type Pems = Pick<SecureContextOptions, 'ca' | 'cert' | 'key'>;
@@ -53,6 +56,8 @@ export class Listener {
   readonly #secure: TlsServer | undefined;
   /** By HOST:PORT, because a closed TLS socket no longer knows its address. */
   readonly #handshaking = new Set<string>();
+  /** Plain connections whose protocol is not known yet. */
+  readonly #silent = new Set<Socket>();
   /** Connections with a client certificate. */
   readonly #certified = new Set<TLSSocket>();
   #authorities: readonly X509Certificate[] = [];
@@ -66,7 +71,7 @@ export class Listener {
    */
   constructor(
     security: ListenerSecurity | undefined,
-    private readonly onConnection: (socket: Socket) => void,
+    private readonly onConnection: (socket: Socket, protocol: Protocol) => void,
     private readonly onRefused: (from: string, reason: string, code: 'E_TLS' | 'E_OVERLOADED') => void,
     private readonly limits = defaultListenerLimits,
     private readonly schedule = (run: () => void): void => run(),
@@ -107,6 +112,7 @@ export class Listener {
   close(onEnded?: () => void): void {
     this.#isClosed = true;
     this.#server.close(onEnded);
+    for (const socket of this.#silent) socket.destroy();
   }
 
   /** Destroys all connections. */
@@ -120,29 +126,44 @@ export class Listener {
     socket.on('error', () => {});
     this.connections.add(socket);
     socket.setNoDelay(true);
-    this.schedule(() => {
-      if (socket.destroyed) return;
-      if (this.#secure !== undefined) {
-        const from = nameOf(socket);
-        this.#handshaking.add(from);
-        socket.once('close', () => this.#hungUp(from, socket.bytesRead));
-        this.#secure.emit('connection', socket);
-        return;
-      }
-      // HTTP/2 expects a socket that is already reading.
-      socket.read(0);
-      this.#handOver(socket);
-    });
+    if (this.#secure === undefined) this.#detectProtocol(socket);
+    else this.schedule(() => this.#beginHandshake(socket));
   }
 
-  #handOver(socket: Socket): void {
-    if (this.#isClosed) socket.destroy();
+  #beginHandshake(socket: Socket): void {
     if (socket.destroyed) return;
+    const from = nameOf(socket);
+    this.#handshaking.add(from);
+    socket.once('close', () => this.#hungUp(from, socket.bytesRead));
+    this.#secure?.emit('connection', socket);
+  }
+
+  /** Peeks at the first bytes. HTTP/1.1 begins with a method, and HTTP/2 with `PRI`. HTTP/2 also refuses all else. */
+  #detectProtocol(socket: Socket): void {
+    this.#limitPreface(socket);
+    this.#silent.add(socket);
+    socket.once('close', () => this.#silent.delete(socket));
+    const peek = () => {
+      const start: Buffer | null = socket.read(3);
+      if (start === null) return;
+      socket.off('readable', peek).unshift(start);
+      this.#silent.delete(socket);
+      const protocol = /^(?!PRI)[A-Z]{3}/.test(start.toString('latin1')) ? 'http/1.1' : 'h2';
+      this.schedule(() => this.#handOver(socket, protocol));
+    };
+    socket.on('readable', peek);
+  }
+
+  #limitPreface(socket: Socket): void {
     const timer = setTimeout(() => {
       if (socket.bytesRead < prefaceBytes) socket.destroy();
     }, this.limits.handshakeMs);
     socket.once('close', () => clearTimeout(timer));
-    this.onConnection(socket);
+  }
+
+  #handOver(socket: Socket, protocol: Protocol): void {
+    if (this.#isClosed) socket.destroy();
+    if (!socket.destroyed) this.onConnection(socket, protocol);
   }
 
   /** A connection that sent nothing was only a port probe. */
@@ -161,7 +182,8 @@ export class Listener {
       // Checked below, so that the reason can be logged.
       rejectUnauthorized: false,
       minVersion,
-      ALPNProtocols: ['h2'],
+      // gRPC clients offer only h2. Others, such as curl, offer both and need the gateway.
+      ALPNProtocols: ['http/1.1', 'h2'],
     });
     server.on('secureConnection', (socket) => {
       socket.on('error', () => {});
@@ -176,7 +198,9 @@ export class Listener {
         socket.once('close', () => this.#certified.delete(socket));
       }
       if (socket.authorized || (isBare && withoutCertificate)) {
-        this.#handOver(socket);
+        const protocol = socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1';
+        this.#limitPreface(socket);
+        this.#handOver(socket, protocol);
         return;
       }
       const stranger = `its certificate is not one of our authority: ${socket.authorizationError}`;

@@ -16,7 +16,7 @@ const lastingStreamsMax = 8192;
  *
  * A grpc-js server has no option for its receive window, which stays at 64 KiB. That costs a third of the rate of
  * proposal streams and snapshots. So this class reads one private field to learn of new HTTP/2 sessions. If the field
- * is missing, all connections keep the limits of new ones, and `superviseStream` does not run.
+ * is missing, all connections keep the limits of new ones, and the functions below do not run.
  */
 export class ReceiveWindows {
   /** Sessions that are not widened yet, by the HOST:PORT of the remote end. */
@@ -29,7 +29,10 @@ export class ReceiveWindows {
   /** @param server its connection injector must exist already */
   constructor(server: Server) {
     const servers: Map<Http2Server, unknown> | undefined = Reflect.get(server, 'http2Servers');
-    for (const http2Server of servers?.keys() ?? []) http2Server.on('session', (session) => this.#add(session));
+    for (const http2Server of servers?.keys() ?? []) {
+ http2Server.on('session', (session) => this.#add(session));
+ skipClosedStreams(http2Server);
+}
   }
 
   /** Lets the window of a connection follow its line. Only the first call has an effect. */
@@ -69,6 +72,18 @@ export class ReceiveWindows {
       if (this.#limited.get(from) === session) this.#limited.delete(from);
     });
   }
+}
+
+/**
+ * Node parses the bytes that the listener has peeked at all at once. So a stream may be reset before it is announced,
+ * and grpc-js would end the process by answering it.
+ */
+function skipClosedStreams(server: Http2Server): void {
+  const listeners = server.listeners('stream');
+  server.removeAllListeners('stream').on('stream', (stream, headers) => {
+    if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
+    else for (const listener of listeners) listener(stream, headers);
+  });
 }
 
 /**

@@ -1,0 +1,45 @@
+import { EventEmitter, once } from 'node:events';
+import { createServer } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { defaultHttpLimits, HttpConnections } from '../../src/daemon/connections/http-connections.js';
+import { listenOn } from '../../src/daemon/connections/listener.js';
+import { untilClosed } from '../etcd-api/json-client.js';
+
+const never = 3_600_000;
+const get = (path: string) => `GET ${path} HTTP/1.1\r\n\r\n`;
+
+/** Only the given timeouts apply. The path `/` is answered at once, and each request is an event named by its path. */
+async function start(limits: Partial<typeof defaultHttpLimits>) {
+  const requests = new EventEmitter();
+  const connections = new HttpConnections(
+    ({ url = '' }, response) => requests.emit(url, url === '/' ? response.end() : response),
+    { spend: () => {} },
+    { ...defaultHttpLimits, firstRequestMs: never, idleMs: never, bodyMs: never, ...limits },
+  );
+  const server = createServer((socket) => connections.add(socket));
+  onTestFinished(() => void server.close());
+  return { connections, requests, address: `127.0.0.1:${await listenOn(server, '127.0.0.1:0')}` };
+}
+
+test.each([
+  ['never ends its headers', { firstRequestMs: 20 }, 'GET / HTTP/1.1\r\nA: b'],
+  ['never ends its second headers', { idleMs: 20 }, `${get('/')}GET /`],
+  ['never ends its body', { bodyMs: 20 }, 'POST / HTTP/1.1\r\nContent-Length: 9\r\n\r\n1'],
+  ['has large headers', {}, `GET / HTTP/1.1\r\nA: ${'b'.repeat(9000)}\r\n\r\n`],
+  ['sends tiny chunks', {}, `POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n${'1\r\na\r\n'.repeat(20_000)}`],
+  ['pipelines after an open call', {}, get('/open') + get('/')],
+  ['pipelines many requests', {}, get('/').repeat(100)],
+])('a connection is closed if it %s', async (_, limits, sent) => {
+  const received = await untilClosed((await start(limits)).address, sent);
+  expect(received.split('200 OK').length - 1).toBeLessThanOrEqual(2);
+});
+
+test('an open call outlasts the timeouts, and is still answered at shutdown', async () => {
+  const { address, connections, requests } = await start({ idleMs: 20, bodyMs: 20 });
+  const received = untilClosed(address, get('/open'));
+  const [response] = await once(requests, '/open');
+  await untilClosed(address, get('/'));
+  connections.drain();
+  response.end('late');
+  expect(await received).toMatch(/connection: close.*late$/s);
+});
