@@ -2,7 +2,13 @@ import { RaftctlError } from '../base/errors.js';
 import type { Dispatcher } from '../control/server/dispatcher.js';
 import { type Handlers, read, stream, unary } from '../control/server/handler.js';
 import { auditedTransfer } from '../control/services/node-service.js';
-import { AlarmAction, AlarmType, type AuthService, type ClusterService, type MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import {
+  AlarmAction,
+  AlarmType,
+  type AuthService,
+  type ClusterService,
+  type MaintenanceService,
+} from '../gen/etcdserverpb/etcd.js';
 import { type NodeStatus, Role } from '../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { EtcdContext } from './context.js';

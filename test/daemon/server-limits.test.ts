@@ -114,9 +114,18 @@ describe('a node with hostile callers', () => {
   });
 
   test('lives on when the first packet of a connection opens a call and resets it', async () => {
-    const frames = { settings: '000000040000000000', post: '000006010400000001838684010161', reset: '00000403000000000100000008' };
+    const frames = {
+      settings: '000000040000000000',
+      post: '000006010400000001838684010161',
+      reset: '00000403000000000100000008',
+    };
     const socket = await dial(daemon.address);
-    socket.end(Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), Buffer.from(Object.values(frames).join(''), 'hex')]));
+    socket.end(
+      Buffer.concat([
+        Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
+        Buffer.from(Object.values(frames).join(''), 'hex'),
+      ]),
+    );
     await once(socket, 'close');
     await expectServing();
   });

@@ -81,7 +81,9 @@ test.each([`${'ff'.repeat(16)}/viewer/v`, `${testClusterId}/veiwer/v`])('--etcd-
 });
 
 test('a watch ends when its token is removed', async () => {
-  const next = await clientWith({ headers: { authorization: viewer } }).stream('/v3/watch', { create_request: { key } });
+  const next = await clientWith({ headers: { authorization: viewer } }).stream('/v3/watch', {
+    create_request: { key },
+  });
   expect(await next()).toMatchObject({ result: { created: true } });
   writeFileSync(clientTokens, tokenLine('operator', 'o', operator));
   expect(await next()).toMatchObject({ error: { code: 7 } });

@@ -107,12 +107,18 @@ test('the pages tell the version, and whether the node has a leader', async () =
   expect((await lonely.call('/livez')).status).toBe(200);
 });
 
-test.each(['range', 'put'])('a %s without a leader ends at its deadline, with an error that clients know', async (verb) => {
-  const daemon = await running.start(4);
-  const hurried = new JsonClient(daemon.address, { headers: { 'grpc-timeout': '50m' } });
-  expect(await hurried.call(`/v3/kv/${verb}`, { key: 'YQ' })).toMatchObject({ status: 503, body: { code: 14, message: 'etcdserver: request timed out' } });
-  await daemon.stop();
-});
+test.each(['range', 'put'])(
+  'a %s without a leader ends at its deadline, with an error that clients know',
+  async (verb) => {
+    const daemon = await running.start(4);
+    const hurried = new JsonClient(daemon.address, { headers: { 'grpc-timeout': '50m' } });
+    expect(await hurried.call(`/v3/kv/${verb}`, { key: 'YQ' })).toMatchObject({
+      status: 503,
+      body: { code: 14, message: 'etcdserver: request timed out' },
+    });
+    await daemon.stop();
+  },
+);
 
 test('a node that stops ends its watches with an error that clients retry', async () => {
   const daemon = await running.start(3, { bootstrap: true });

@@ -1,6 +1,6 @@
 import { Flags, type Interfaces } from '@oclif/core';
-import { etcdRoles } from '../../base/permissions.js';
 import { type RaftctlError, usageError } from '../../base/errors.js';
+import { etcdRoles } from '../../base/permissions.js';
 import { closest } from '../command/errors.js';
 import {
   addressFlag,

@@ -102,11 +102,16 @@ export class Callers {
     const role = this.options.etcdRole;
     if (role !== undefined && !claimsIdentity(subjectaltname)) {
       // No other name has a colon, so the audit trail cannot confuse them.
-      const name = `cn:${String(subject?.CN ?? '').replace(/[^!-~]/g, '_').slice(0, 64)}`;
+      const name = `cn:${String(subject?.CN ?? '')
+        .replace(/[^!-~]/g, '_')
+        .slice(0, 64)}`;
       return { name, role, via: 'certificate', identity: `certificate of ${name}`, from, expiresMs };
     }
     if (identity === undefined) {
-      throw refused('the certificate does not name its holder', 'give the nodes --etcd-role, or make a new one: raftctl certs create --help');
+      throw refused(
+        'the certificate does not name its holder',
+        'give the nodes --etcd-role, or make a new one: raftctl certs create --help',
+      );
     }
     if (identity.clusterId !== this.clusterId) {
       throw refused(

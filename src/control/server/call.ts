@@ -26,7 +26,10 @@ export type Rank = 'stranger' | 'client' | 'admin' | 'peer';
 type Phase = 'receiving' | 'running' | 'streaming' | 'finished';
 
 /** A call as grpc-js or the JSON gateway hands it over. Requests are not decoded yet. */
-export type CallStream = Readable & Writable & IncomingCall & Pick<ServerDuplexStream<Buffer, unknown>, 'cancelled' | 'getPath' | 'getDeadline'>;
+export type CallStream = Readable &
+  Writable &
+  IncomingCall &
+  Pick<ServerDuplexStream<Buffer, unknown>, 'cancelled' | 'getPath' | 'getDeadline'>;
 
 /** Counts the calls of one method. The result is `CANCELLED` if the caller has gone, as at the end of most watches. */
 export type CallObserver = (result: 'OK' | 'CANCELLED' | ErrorCode, elapsedMs: number) => void;

@@ -56,7 +56,7 @@ export class GrpcServer {
       (socket, protocol) => {
         this.#pacer.add(socket);
         if (protocol === 'http/1.1' && this.#http !== undefined) this.#http.add(socket);
- else this.#injector.injectConnection(socket);
+        else this.#injector.injectConnection(socket);
       },
       (from, reason, code) => {
         log.warn(`${networkOf(hostOf(from))} ${reason}`, 'connection refused', { from, reason });
@@ -77,7 +77,13 @@ export class GrpcServer {
       onRefused: (reason) => log.warn(reason, 'call refused', { code: 'E_OVERLOADED', reason }),
     });
     const clusterId = tls?.identity.clusterId;
-    const callers = new Callers({ clusterId, etcdRole, tokens: () => credentials.tokens, isMember, wallClock: Date.now });
+    const callers = new Callers({
+      clusterId,
+      etcdRole,
+      tokens: () => credentials.tokens,
+      isMember,
+      wallClock: Date.now,
+    });
     this.admission = admission;
     this.dispatcher = new Dispatcher(this.#server, {
       logger,

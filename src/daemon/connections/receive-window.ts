@@ -30,9 +30,9 @@ export class ReceiveWindows {
   constructor(server: Server) {
     const servers: Map<Http2Server, unknown> | undefined = Reflect.get(server, 'http2Servers');
     for (const http2Server of servers?.keys() ?? []) {
- http2Server.on('session', (session) => this.#add(session));
- skipClosedStreams(http2Server);
-}
+      http2Server.on('session', (session) => this.#add(session));
+      skipClosedStreams(http2Server);
+    }
   }
 
   /** Lets the window of a connection follow its line. Only the first call has an effect. */

@@ -100,8 +100,15 @@ async function until(members: Member[], count: number, what: string, check: (mem
   }
 }
 
+/** Patroni reports a primary as soon as it has the lock, before the promotion is complete. */
 const primaryOf = (members: Member[]) =>
-  until(members, 1, 'one primary', async (member) => (await member.ask('/primary')).status === 200);
+  until(
+    members,
+    1,
+    'one primary',
+    async (member) =>
+      (await member.ask('/primary')).status === 200 && (await member.sql('select pg_is_in_recovery()')) === 'f',
+  );
 
 async function addRow(primary: Member, members: Member[], row: number): Promise<void> {
   await primary.sql(`insert into rounds values (${row})`);
@@ -129,7 +136,12 @@ async function exercise(cluster: RaftctlCluster, members: Member[]): Promise<voi
     const patch = () => new JsonClient(primary.api, { method: 'PATCH' }).call('/config', { round });
     await until([primary], 1, 'the setting is written', async () => (await patch()).status === 200);
     // The other members learn of it through their watches.
-    await until(members, 3, 'the setting arrives', async (member) => (await member.ask('/config')).body.round === round);
+    await until(
+      members,
+      3,
+      'the setting arrives',
+      async (member) => (await member.ask('/config')).body.round === round,
+    );
     await addRow(primary, members, round);
     await cluster.start([id]);
     await cluster.untilCaughtUp(id);
