@@ -286,7 +286,7 @@ describe('bad input, what is in the messages', () => {
     for (const { path, descriptor } of allMethods()) {
       const isStream = descriptor.methodKind === 'server_streaming';
       // It responds only when something happens.
-      const isSilent = path === HistoryServiceService.watchEvents.path;
+      const isSilent = path === HistoryServiceService.watchEvents.path || path === '/etcdserverpb.Watch/Watch';
       const timeoutMs = isSilent ? 500 : 20_000;
       const end = await wire.call({ path, messages: [Buffer.alloc(0)], timeoutMs, hangUpAfterAnswer: isStream });
       expect(end.hung).toBe(false);

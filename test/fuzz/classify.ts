@@ -45,6 +45,8 @@ function classifyDetail(code: string, end: WireEnd): string {
   if (!isErrorCode(code)) return `BAD there is no code ${code}`;
   // A caller without credentials gets a different gRPC status for the same code.
   if (code === 'E_PERMISSION' && end.grpcStatus === status.UNAUTHENTICATED) return code;
+  // etcd's errors have etcd's statuses.
+  if (end.grpcMessage.startsWith('etcdserver')) return code;
   const wanted = toStatus(new RaftctlError(code, '')).code;
   return wanted === end.grpcStatus ? code : `BAD ${code} as ${status[end.grpcStatus ?? 0]}, not ${status[wanted ?? 0]}`;
 }

@@ -17,7 +17,7 @@ const protos = fileURLToPath(new URL('../../proto', import.meta.url)).replace('/
 /** Reads all methods that a node serves from the proto files. */
 export function allMethods(): Method[] {
   const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter(
-    (file) => file.endsWith('.proto') && !file.startsWith('etcdserverpb'),
+    (file) => file.endsWith('.proto'),
   );
   const definition = withLinkedDescriptors(loadSync(files, { includeDirs: [protos], keepCase: true }));
   const byName = new Map<string, FileDescriptorProto>();

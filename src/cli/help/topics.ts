@@ -84,6 +84,7 @@ The first of these that is set chooses the cluster:
 For etcd, ETCDCTL_CACERT, _CERT, _KEY, _USER, _PASSWORD, _INSECURE_TRANSPORT and
 _INSECURE_SKIP_TLS_VERIFY work as in etcdctl. They apply only to the addresses
 in ETCDCTL_ENDPOINTS (default: 127.0.0.1:2379), and only flags override them.
+If those addresses are raftctl's own nodes, the password is used as the token.
 
 If you give only endpoints, no context is used. If you give both, the endpoints
 must belong to the context: its credentials go to no other address.
