@@ -128,8 +128,11 @@ export interface NodeApi {
 
   /** Resolves when the leader has applied the proposal. Concurrent proposals may share an entry and its index. */
   propose(proposal: Proposal, options?: CallOptions): Promise<ProposalResult>;
-  /** Proposes a batch. The listener may run before this returns. It must be fast and must not throw. */
-  proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener): void;
+  /**
+   * Proposes a batch. The listener may run before this returns. It must be fast and must not throw.
+   * @param isForwarded a follower waits to apply these proposals, so it must learn of their commit before the next tick
+   */
+  proposeMany(proposals: readonly Proposal[], onOutcome: OutcomeListener, isForwarded?: boolean): void;
   query(query: Uint8Array, consistency: Consistency, options?: CallOptions): Promise<QueryResult>;
   /** Name of the state machine. */
   readonly stateMachine: string;

@@ -49,7 +49,7 @@ export class NodeParts {
   readonly appliedListeners = new Set<(cause: 'entries' | 'snapshot') => void>();
   readonly fatalListeners = new Set<(reason: unknown) => void>();
   readonly outOfService = deferred<RaftctlError>();
-  private readonly driver: Driver;
+  readonly driver: Driver;
   private readonly applier: Applier;
   private readonly recording: HistoryRecording;
   private readonly progresses: PeerProgresses;

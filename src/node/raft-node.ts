@@ -91,7 +91,10 @@ export class RaftNode implements NodeApi {
   bootstrap: NodeApi['bootstrap'] = (spec, id) => this.parts.joining.bootstrap(spec, id);
 
   propose: NodeApi['propose'] = (proposal, call) => this.parts.proposing.proposeOne(proposal, call);
-  proposeMany: NodeApi['proposeMany'] = (batch, onOutcome) => this.parts.proposing.proposeMany(batch, onOutcome);
+  proposeMany: NodeApi['proposeMany'] = (batch, onOutcome, isForwarded) => {
+    if (isForwarded) this.parts.driver.announceCommits();
+    this.parts.proposing.proposeMany(batch, onOutcome);
+  };
   query: NodeApi['query'] = (query, consistency, call) =>
     this.context.calls.run(() => this.parts.reading.query(query, consistency, call));
   machineView: NodeApi['machineView'] = () => this.parts.reading.machineView();

@@ -16,9 +16,7 @@ const protos = fileURLToPath(new URL('../../proto', import.meta.url)).replace('/
 
 /** Reads all methods that a node serves from the proto files. */
 export function allMethods(): Method[] {
-  const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter(
-    (file) => file.endsWith('.proto'),
-  );
+  const files = readdirSync(protos, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.proto'));
   const definition = withLinkedDescriptors(loadSync(files, { includeDirs: [protos], keepCase: true }));
   const byName = new Map<string, FileDescriptorProto>();
   for (const described of Object.values(definition)) {

@@ -15,6 +15,7 @@ import { KvMachine } from '../../src/state-machine/index.js';
 import { liveKeys } from '../../src/state-machine/kv/history.js';
 import { everything } from '../state-machine/kv-requests.js';
 import { MemoryKeyspace } from '../state-machine/memory-keyspace.js';
+import { tickMs } from './cluster-clock.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -220,6 +221,18 @@ describe('a cluster', () => {
   /** The number of each key's last write, ascending. If each key was written once, they are 1, 2, 3 and so on. */
   const versionsOf = ({ node }: TestNode) =>
     Array.from(liveKeys(node.machineView(), everything), ({ at }) => at.revision - 1).sort((a, b) => a - b);
+
+  it('lets a follower apply forwarded proposals without waiting for a tick', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    const { node } = await cluster.leader();
+    const follower = cluster.at((node.id % 3) + 1);
+    const startMs = cluster.clock.nowMs;
+    for (let sequence = 1; sequence <= 20; sequence++) {
+      node.proposeMany([put(sequence, 1)], () => {}, true);
+      await cluster.until(() => versionsOf(follower).length === sequence || undefined);
+    }
+    expect((cluster.clock.nowMs - startMs) / tickMs).toBeLessThan(19);
+  });
 
   it('puts a batch into one entry, and recognizes a retry of each proposal', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);

@@ -22,9 +22,7 @@ export function proposalService(node: NodeApi, timeoutMs: number): Handlers<Prop
       return node.propose(request);
     }),
     proposeStream: stream('changes', (_, call) => new ProposeStream(call, node, timeoutMs).run()),
-    forward: stream('changes', (_, call) =>
-      new ProposeStream(call, node, timeoutMs, () => requireMember(call, node)).run(),
-    ),
+    forward: stream('changes', (_, call) => new ProposeStream(call, node, timeoutMs, true).run()),
     query: unary('reads', ({ query, consistency }, call) => node.query(query, readConsistency(consistency), call)),
   };
 }
@@ -58,8 +56,8 @@ class ProposeStream {
     private readonly call: Call<ProposeStreamResponse>,
     private readonly node: NodeApi,
     private readonly timeoutMs: number,
-    /** Runs before proposals are made. If it throws, the stream ends. */
-    private readonly authorize?: () => void,
+    /** Whether the caller is another node. Its stream ends if it is not a member. */
+    private readonly isForwarded = false,
   ) {}
 
   /** Resolves when the caller has ended its side and every proposal is answered. */
@@ -96,7 +94,7 @@ class ProposeStream {
 
   #propose(firstTag: number, commands: readonly Proposal[]): void {
     if (commands.length === 0) return;
-    this.authorize?.();
+    if (this.isForwarded) requireMember(this.call, this.node);
     const bytes = commands.reduce((sum, { payload }) => sum + payload.length, 0);
     const isSettled = commands.map(() => false);
     let waiting = commands.length;
@@ -116,7 +114,7 @@ class ProposeStream {
     }, this.timeoutMs).unref();
     this.#outstanding += waiting;
     this.#outstandingBytes += bytes;
-    this.node.proposeMany(commands, settle);
+    this.node.proposeMany(commands, settle, this.isForwarded);
   }
 
   #report(tag: number, outcome: ProposalResult | RaftctlError): void {

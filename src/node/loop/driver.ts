@@ -78,6 +78,8 @@ export class Driver {
   private heldApplied: AppliedMark | undefined;
   /** Commit index as of the last tick of this node as leader. */
   private broadcastIndex = 0;
+  /** Ticks left of `announceCommits`. */
+  private announceTicks = 0;
 
   constructor(
     private core: RawNode,
@@ -182,9 +184,16 @@ export class Driver {
     if (batch.ticks > 0) {
       this.writeHeld();
       this.broadcastCommit();
+      if (this.announceTicks > 0 && --this.announceTicks === 0) this.core.knobs.setSkipBcastCommit(true);
     }
     this.propose(this.options.hooks.toEntries(batch.proposals));
     return batch.ticks;
+  }
+
+  /** Sends each new commit index at once, for one election timeout. That costs a message for each follower. */
+  announceCommits(): void {
+    this.announceTicks = this.options.config.electionTicks;
+    this.core.knobs.setSkipBcastCommit(false);
   }
 
   /** Followers learn the commit index from the next append. If none follows within a tick, a heartbeat is sent. */
