@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => running.close());
 
-/** It offers both protocols, as curl does. */
+/** The client offers both protocols, as curl does. */
 const clientWith = (options: object) =>
   new JsonClient(daemon.address, { ca: authority.cert, ALPNProtocols: ['h2', 'http/1.1'], ...options });
 

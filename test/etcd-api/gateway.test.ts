@@ -1,4 +1,7 @@
+import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { KVClient, KVService, RangeRequest } from '../../src/gen/etcdserverpb/etcd.js';
+import { unary } from '../control/control-server.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
 import { base64, JsonClient, untilClosed } from './json-client.js';
 
@@ -42,6 +45,15 @@ test('a watch goes on after its request has ended, and large responses arrive wh
   expect((await next()).result.events[0].kv.value).toBe(value);
   expect((await client.call('/v3/kv/deleterange', { key, prev_kv: true })).body.prev_kvs[0].value).toBe(value);
   expect((await next()).result.events).toEqual([{ type: 'DELETE', kv: { key, mod_revision: digits } }]);
+});
+
+test('a list may be larger than any request, in JSON and in gRPC', async () => {
+  const value = base64('x'.repeat(900_000));
+  for (const digit of '12345') await client.call('/v3/kv/put', { key: base64(`y${digit}`), value });
+  expect((await client.call('/v3/kv/range', { key: base64('y'), range_end: base64('z') })).body.kvs).toHaveLength(5);
+  const grpc = new KVClient(address, ChannelCredentials.createInsecure(), { 'grpc.max_receive_message_length': -1 });
+  const request = RangeRequest.create({ key: Buffer.from('y'), rangeEnd: Buffer.from('z') });
+  expect((await unary(grpc, KVService.range, request).finally(() => grpc.close())).kvs).toHaveLength(5);
 });
 
 test.each([

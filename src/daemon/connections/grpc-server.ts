@@ -20,6 +20,8 @@ import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
 /** There is no maximum connection age, because peers keep their connections. */
 export const serverOptions: ServerOptions = {
   ...transportServerOptions,
+  // etcd's clients read long lists in one response. The store limits its size.
+  'grpc.max_send_message_length': -1,
   'grpc.max_concurrent_streams': strangerStreamsMax,
   // In megabytes. A lower limit disconnects callers that have many large proposals in flight.
   'grpc-node.max_session_memory': 256,

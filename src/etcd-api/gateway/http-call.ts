@@ -39,7 +39,7 @@ export class HttpCall extends Duplex {
   /** The body so far; undefined when it is no longer needed. */
   #chunks: Buffer[] | undefined = [];
 
-  /** @param deadlineMs Unix milliseconds; infinite if there is none */
+  /** @param deadlineMs Unix milliseconds; infinite without a deadline */
   constructor(
     private readonly method: MethodDefinition<unknown, unknown>,
     private readonly request: IncomingMessage,
