@@ -2,7 +2,7 @@
 export const clientRoles = ['viewer', 'operator', 'admin', 'breakglass'] as const;
 export type ClientRole = (typeof clientRoles)[number];
 
-/** The roles that `--etcd-role` can give to certificates without a raftctl identity. */
+/** The roles that `--etcd-role` can give to certificates that name no role. */
 export const etcdRoles = ['viewer', 'operator', 'admin'] as const;
 
 /** The requirement of a method: none, any authenticated caller, a minimum role, or a node certificate. */

@@ -42,7 +42,7 @@ export interface DaemonOptions {
   readonly tls?: TlsFiles | undefined;
   /** Path of the token file. With it, all clients must authenticate. Needs TLS except on loopback. */
   readonly clientTokens?: string | undefined;
-  /** The role of client certificates without a raftctl identity, such as those made for etcd. Default: none. */
+  /** The role of client certificates that name no role, such as those made for etcd. Default: none. */
   readonly etcdRole?: 'viewer' | 'operator' | 'admin' | undefined;
   /** Interval for checking certificates and tokens for changes. Default: 10,000. */
   readonly credentialsPollMs?: number | undefined;

@@ -27,7 +27,7 @@ export interface NodeOptions {
   readonly tls?: TlsFiles | undefined;
   /** Path of the file with the tokens of clients. */
   readonly clientTokens?: string | undefined;
-  /** The role of client certificates without a raftctl identity, such as those made for etcd. Default: none. */
+  /** The role of client certificates that name no role, such as those made for etcd. Default: none. */
   readonly etcdRole?: 'viewer' | 'operator' | 'admin' | undefined;
   /** Allows plain text beyond this machine, for a lab. */
   readonly insecure?: boolean | undefined;

@@ -75,7 +75,7 @@ export function maintenanceService(context: EtcdContext): Handlers<MaintenanceSe
   };
 }
 
-/** The login of etcd's Auth service. The password is a raftctl token, which names its owner: the name is ignored. */
+/** The login of etcd's Auth service. The password is a client token, which names its owner: the name is ignored. */
 export function authService(context: EtcdContext, dispatcher: Dispatcher): Handlers<AuthService> {
   return {
     authenticate: unary('reads', async ({ password }, call) => {

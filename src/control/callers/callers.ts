@@ -30,7 +30,7 @@ interface CallersOptions {
   readonly clusterId?: string | undefined;
   /** The current tokens; undefined if the node accepts none. */
   readonly tokens?: () => TokenTable | undefined;
-  /** The role of a certificate without a raftctl identity. Default: such a certificate is refused. */
+  /** The role of a certificate that names no role. Default: such a certificate is refused. */
   readonly etcdRole?: ClientRole | undefined;
   /** Whether a node is a member of the cluster now. */
   readonly isMember?: (nodeId: number) => boolean;
