@@ -122,6 +122,7 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/daemon/peers.ts': 'gRPC takes deadlines by the wall clock',
   'src/daemon/daemon.ts': 'tells other nodes the time',
   'src/daemon/tls-files.ts': 'validity of a certificate',
+  'src/etcd-api/gateway/gateway.ts': 'gRPC gives deadlines by the wall clock',
   'src/etcd/channel.ts': 'gRPC takes deadlines on the wall clock',
   'src/etcd/view.ts': 'etcd reports when it started',
 };

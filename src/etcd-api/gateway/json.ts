@@ -40,7 +40,7 @@ function* writeMessage(type: Type, message: object): Iterable<string> {
   let [text, comma] = ['{', ''];
   for (const { name, repeated, resolvedType } of type.fieldsArray) {
     if (!Object.hasOwn(message, name)) continue;
-    const values = repeated ? Reflect.get(message, name) : [Reflect.get(message, name)];
+    const values = repeated ? Object(message)[name] : [Object(message)[name]];
     if (values.length === 0) continue;
     text += `${comma}"${name}":${repeated ? '[' : ''}`;
     comma = '';
@@ -95,10 +95,11 @@ function readMessage(type: Type, json: unknown): Record<string, unknown> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw invalid(`proto: syntax error: ${type.name} must be an object`);
   }
+  const given = json as Record<string, unknown>;
   const message: Record<string, unknown> = {};
   for (const field of type.fieldsArray) {
     const camelName = field.name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-    const value: unknown = Reflect.get(json, field.name) ?? Reflect.get(json, camelName);
+    const value = given[field.name] ?? given[camelName];
     if (value === undefined || value === null) continue;
     if (field.partOf?.oneof.some((name) => name in message)) {
       throw invalid(`proto: error parsing "${field.name}", oneof ${field.partOf.name} is already set`);
