@@ -106,7 +106,7 @@ export class LeaseClock {
     return this.#current;
   }
 
-  /** It does not use the relay, which would carry this leader's decision to the next one. */
+  /** An expiry does not use the relay, which would carry this leader's decision to the next one. */
   async #expire(due: Countdown): Promise<void> {
     const payload = KvCommand.encode({ op: { $case: 'revoke', value: due } }).finish();
     const isFirstAttempt = due.expiry === undefined;

@@ -40,7 +40,7 @@ class Kubernetes {
     await this.kubectl('config set-context proof --cluster=proof --user=admin');
     await this.kubectl('config use-context proof');
     await this.until('the API server is ready', () => this.kubectl('get --raw /readyz').catch(() => ''));
-    // It elects itself through the store, and exits if it cannot renew that election for ten seconds.
+    // The manager elects itself through the store, and exits if it cannot renew that election for ten seconds.
     this.spawn('kube-controller-manager', ['--kubeconfig=kubeconfig --secure-port=0']);
   }
 
