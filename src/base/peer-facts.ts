@@ -83,6 +83,12 @@ export function replaceCommand(id: number): string {
   return `raftctl member replace ${id} --with HOST:PORT`;
 }
 
+/** The advice to start `count` of these nodes. */
+export function startAdvice(names: readonly string[], count: number): string {
+  if (count >= names.length) return `start ${names.join(' and ')}`;
+  return count === 1 ? `start ${names.join(' or ')}` : `start ${count} of ${names.join(', ')}`;
+}
+
 /** The first advice if a majority is silent. Recovering one side of a partition would make a second cluster. */
 export const cutHint = 'the network may be cut: check first whether the other side has a leader';
 

@@ -30,6 +30,7 @@ import { monitoringServer } from './monitoring/http-server.js';
 import { addKvMetrics } from './monitoring/kv-metrics.js';
 import { PrometheusMetrics } from './monitoring/metrics.js';
 import { Announcer, dialLeases, forwardAudit, peerTls } from './peers.js';
+import { distantSuccessors, ForwardChannels } from './relay/forward-channels.js';
 import { ForwardStream } from './relay/forward-stream.js';
 import { Relay, routeOfCalls } from './relay/relay.js';
 import type { TlsMaterial } from './tls-files.js';
@@ -103,6 +104,7 @@ class RunningDaemon implements Daemon {
   readonly #transport: GrpcTransport;
   #node: RaftNode | undefined;
   #relay: Relay | undefined;
+  readonly #forwardChannels = new ForwardChannels((id) => peerTls(this.credentials.tls, id));
   #control: ControlServices | undefined;
   #sweeper: KvSweeper | undefined;
   #etcd: EtcdServices | undefined;
@@ -186,11 +188,13 @@ class RunningDaemon implements Daemon {
 
   get relay(): Relay {
     assert(this.#node !== undefined, 'the node has started');
+    const [node, channels] = [this.#node, this.#forwardChannels];
     this.#relay ??= new Relay(
-      this.#node,
+      node,
       this.options.config,
-      ({ id, address }, onLost) =>
-        new ForwardStream(address, peerTls(this.credentials.tls, id), this.store.identity.instance, onLost),
+      (leader, onLost) =>
+        new ForwardStream(leader.address, channels.take(leader), this.store.identity.instance, onLost),
+      () => channels.keep(distantSuccessors(node.status())),
     );
     return this.#relay;
   }
@@ -301,6 +305,7 @@ class RunningDaemon implements Daemon {
     await this.#server.admission.untilAnswered(answerMs);
     await this.#step('node', () => this.#node?.stop({ signal }));
     this.#relay?.close();
+    this.#forwardChannels.keep([]);
     this.#etcd?.stop();
     this.#control?.endStreams();
     await this.#step('transport', () => Promise.race([this.#transport.close(), expired]));

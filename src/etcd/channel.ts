@@ -2,14 +2,8 @@ import { type ChannelOptions, Client, Metadata, type ServiceError } from '@grpc/
 import { normalizeAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { TlsOptions } from '../client/index.js';
-import {
-  channelOptions,
-  codecOf,
-  downloadOptions,
-  type Method,
-  plainText,
-  tlsSecurity,
-} from '../client/routing/connection.js';
+import { channelOptions, codecOf, type Method, plainText, tlsSecurity } from '../client/routing/connection.js';
+import { downloadOptions, whileServerAnswers } from '../client/routing/download.js';
 import { MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import { HealthService } from '../gen/grpc/health/v1/health.js';
 import { fromEtcdStatus, isFromEtcd, orError } from './errors.js';
@@ -73,7 +67,7 @@ export class Channel {
     const client = this.#dial(downloadOptions);
     const call = client.makeServerStreamRequest(...codecOf(method), request, metadataOf(token));
     try {
-      for await (const response of call) yield response as Response;
+      yield* whileServerAnswers<Response>(call, this.#dial);
     } catch (error) {
       throw fromEtcdStatus(error as ServiceError, this.url, method.path);
     } finally {

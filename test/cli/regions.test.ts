@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import { startAdvice } from '../../src/base/peer-facts.js';
 import { withRecoveryHint } from '../../src/cli/command/errors.js';
 import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import { assess } from '../../src/cli/findings/assess.js';
@@ -30,6 +31,20 @@ test('status reports an unfinished change of the tick', () => {
   Object.assign(view.nodes[0]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });
   Object.assign(view.nodes[1]!.status!, { tickMs: 100, electionTimeoutMs: 1000 });
   expect(found(view)).toEqual(['the voters have different election timeouts: 1.0s, 3.0s']);
+});
+
+test('a cut between two followers is reported although this client reaches only one of them', () => {
+  const view = steady();
+  const link = { ...view.leader!.links[0]!, id: 3, connected: false, error: 'no answer' };
+  view.nodes[1]!.status!.links = [link];
+  const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
+  const nodes = view.nodes.map((node) => (node.id === 3 ? { ...node, ...hidden } : node));
+  expect(found({ ...view, nodes })).toContain('n2 does not hear n3, but the leader does');
+});
+
+test('the advice says how many nodes a majority lacks', () => {
+  expect(startAdvice(['n1', 'n2', 'n3', 'n4'], 2)).toBe('start 2 of n1, n2, n3, n4');
+  expect(startAdvice(['n1', 'n2'], 2)).toBe('start n1 and n2');
 });
 
 test('a distant client judges the clocks by the pings of the leader', () => {

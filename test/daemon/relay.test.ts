@@ -25,6 +25,7 @@ function proposeWith(outcomes: (ProposalResult | RaftctlError)[], timeoutMs = In
     },
     defaultNodeConfig,
     () => expect.unreachable(),
+    () => {},
   );
   return { sent, outcome: relay.propose(Uint8Array.of(7), { timeoutMs }).catch(({ code }) => code) };
 }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';
 import { expect, test } from 'vitest';
 import { createClient } from '../../src/client/library/index.js';
+import { ForwardChannels } from '../../src/daemon/relay/forward-channels.js';
 import { ForwardStream } from '../../src/daemon/relay/forward-stream.js';
 import type { NodeOptions } from '../../src/embed/index.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
@@ -66,7 +67,7 @@ test("a node that is not a member cannot forward commands, even with a member's 
   const forwardAs = (id: number) => {
     const { ca, key, cert } = authority.issueNode(temporaryFolder(), id);
     const tls = { ca: readFileSync(ca), key: readFileSync(key), cert: readFileSync(cert), checkServerIdentity };
-    const stream = new ForwardStream(node.address, tls, instance, () => {});
+    const stream = new ForwardStream(node.address, new ForwardChannels(() => tls).take(node), instance, () => {});
     const proposal = { kind: CommandKind.MACHINE, payload: Buffer.from(`"from ${id}"`) };
     return new Promise((resolve) => stream.proposeMany([proposal], resolve)).finally(() => stream.close('done'));
   };

@@ -1,4 +1,4 @@
-import { cutHint, mayBeCutOff, sameReleaseHint } from '../../base/peer-facts.js';
+import { cutHint, mayBeCutOff, sameReleaseHint, startAdvice } from '../../base/peer-facts.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { judgeSituation } from '../../membership/what-if.js';
@@ -147,6 +147,7 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
     return `${live} of ${voters.length} voters${set} ${live === 1 ? 'is' : 'are'} reachable, ${needed} ${needed === 1 ? 'is' : 'are'} needed`;
   });
   const startable = missing.filter(({ error }) => error !== null).map(({ name }) => name);
+  const shortfall = Math.max(...short.map(({ live, needed }) => needed - live));
   const mayBeCut = missing.some(({ error }) => mayBeCutOff(error?.code));
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
@@ -155,7 +156,7 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
     evidence: [...joint, ...missing.map(nodeLine)],
     next: [
       ...(mayBeCut ? [cutHint] : []),
-      ...(startable.length === 0 ? [] : [`start ${startable.join(' or ')}`]),
+      ...(startable.length === 0 ? [] : [startAdvice(startable, shortfall)]),
       'gone for good? raftctl recover --help',
     ],
     explains: ['W_UNREACHABLE'],

@@ -59,6 +59,28 @@ export const networkRules: Rules = {
     }
   },
 
+  /** A cut between two regions may hide a node from this client too. Then only one end of each link is known. */
+  *linksToHiddenNodes({ view, members }) {
+    const nodes = statusesOf(view).filter((status) => members.some(({ id }) => id === status.id) && !status.lost);
+    for (const peer of members) {
+      if (peer.reachable || !peer.running || !peer.progress?.recentActive) continue;
+      for (const node of nodes) {
+        const problem = linkProblem(node, peer);
+        if (problem === undefined || node.id === view.leader?.id) continue;
+        const name = nameOf(node.id, view);
+        yield {
+          id: 'broken-link',
+          code: 'W_LINK',
+          severity: 'acts-now',
+          what: `${name} does not hear ${peer.name}, but the leader does`,
+          evidence: [`${name} to ${peer.name}: ${problem}`],
+          next: ['raftctl check net'],
+          nodes: [node.id, peer.id],
+        };
+      }
+    }
+  },
+
   *manyElections({ extra, now, data }) {
     const recent = extra?.events?.filter(({ cause, atMs }) => cause === 'elected' && now.getTime() - atMs < hourMs);
     if (recent === undefined || recent.length <= electionsPerHourMax) return;
@@ -89,7 +111,7 @@ export const networkRules: Rules = {
 };
 
 /** Why a node does not hear a peer. Undefined if it does, or has no link to it. */
-export function linkProblem(node: NodeStatus, peer: NodeStatus): string | undefined {
+export function linkProblem(node: NodeStatus, peer: Pick<NodeStatus, 'id'>): string | undefined {
   const link = node.links.find(({ id }) => id === peer.id);
   if (link === undefined) return undefined;
   const { connected, lastSeenMs, error } = link;

@@ -27,7 +27,10 @@ export const nodeRules = {
         const duration =
           lastSeenMs === null || lastSeenMs < (data.electionTimeoutMs ?? 0) ? '' : ` for ${formatDuration(lastSeenMs)}`;
         const what = `${name} is unreachable${duration}${reason}`;
-        const start = error?.code === 'E_CONN_TIMEOUT' ? `start ${name}, or resume it if it hangs` : `start ${name}`;
+        const start =
+          error?.code === 'E_CONN_TIMEOUT'
+            ? `start ${name}, resume it if it hangs, or repair the network to it`
+            : `start ${name}`;
         const next = [start, `raftctl wait node=${id}:caught-up`];
         const replace = data.change === null ? replaceCommand(id) : `first finish or abort change ${data.change}`;
         if (data.quorum.available) next.push(`gone for good? ${replace}`);

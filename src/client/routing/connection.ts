@@ -15,6 +15,7 @@ import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
 import { originKeys } from '../../base/permissions.js';
 import type { Directory } from './directory.js';
+import { downloadOptions, whileServerAnswers } from './download.js';
 import type { Settings, TlsOptions } from './options.js';
 import { fromStatus, timeoutError, tokenWithheld } from './status-error.js';
 
@@ -50,15 +51,6 @@ export const channelOptions: ChannelOptions = {
   'grpc.enable_retries': 0,
   'grpc.enable_http_proxy': 0,
   'grpc.enable_channelz': 0,
-};
-
-/**
- * For a backup: a window that fills a long line. A ping then waits for the sender's whole socket buffer, which takes
- * 40 s at 1 Mbit/s.
- */
-export const downloadOptions: ChannelOptions = {
-  'grpc-node.flow_control_window': 16 * 1024 * 1024,
-  'grpc.keepalive_timeout_ms': 120_000,
 };
 
 interface Cancellable {
@@ -199,7 +191,7 @@ export class Connection {
       await this.settle(performance.now() + this.settings.timeoutMs, client);
       if (signal?.aborted) return;
       const call = client.makeServerStreamRequest(...codecOf(method), request, this.#metadata);
-      yield* this.responses(call, method.path, signal);
+      yield* this.responses(call, method.path, signal, whileServerAnswers(call, this.#dial));
     } finally {
       client.close();
     }
@@ -211,11 +203,16 @@ export class Connection {
   }
 
   /** Reads a stream, and cancels it at the end. Ends without an error if the signal is aborted. */
-  async *responses<Response>(call: ClientReadableStream<Response>, path: string, signal?: AbortSignal) {
+  async *responses<Response>(
+    call: ClientReadableStream<Response>,
+    path: string,
+    signal?: AbortSignal,
+    messages: AsyncIterable<Response> = call,
+  ) {
     const cancel = () => call.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     try {
-      for await (const response of call) yield response as Response;
+      yield* messages;
     } catch (error) {
       if (!signal?.aborted) throw this.failure(error as ServiceError, path);
     } finally {

@@ -1,7 +1,7 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
-import { cutHint, describeLoss, mayBeCutOff } from '../../base/peer-facts.js';
+import { cutHint, describeLoss, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
@@ -98,7 +98,7 @@ function noLeader(
         ),
     );
     const names = stopped.map((id) => memberOf(id, known).name);
-    const start = up + stopped.length < needed ? 'raftctl doctor' : `start ${names.join(' or ')}`;
+    const start = up + stopped.length < needed ? 'raftctl doctor' : startAdvice(names, needed - up);
     const mayBeCut = missing.some((id) => mayBeCutOff(errorAt(memberOf(id, known).address, probes)?.code));
     return new RaftctlError('E_NO_QUORUM', message, {
       facts,

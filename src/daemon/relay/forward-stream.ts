@@ -3,23 +3,11 @@ import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { commandsMax, instanceKey } from '../../control/index.js';
 import { Changed, ErrorDetail } from '../../gen/raftctl/v1/errors.js';
-import { type ForwardRequest, type ForwardResponse, ProposalServiceClient } from '../../gen/raftctl/v1/proposal.js';
+import type { ForwardRequest, ForwardResponse, ProposalServiceClient } from '../../gen/raftctl/v1/proposal.js';
 import type { OutcomeListener, Proposal, ProposalResult } from '../../node/api.js';
-import { channelTo, type PeerTls } from '../../transport/index.js';
 
 /** Payload bytes in one message. A larger proposal gets its own. */
 const messageBytesMax = 256 * 1024;
-
-/** Each stream has its own connection, without the backoff of an earlier one. A dead connection ends within 5 s. */
-const channelOptions = {
-  'grpc.use_local_subchannel_pool': 1,
-  'grpc.enable_retries': 0,
-  'grpc.keepalive_time_ms': 1000,
-  // On a full line, a ping waits for several round trips of proposals.
-  'grpc.keepalive_timeout_ms': 4000,
-  // The bytes of results per round trip. The default of 64 KiB would slow down a node far from its leader.
-  'grpc-node.flow_control_window': 1024 * 1024,
-};
 
 /** One stream of proposals from this node to the leader. It never retries. */
 export class ForwardStream {
@@ -30,15 +18,15 @@ export class ForwardStream {
   #isClosed = false;
 
   /**
+   * @param client is closed with the stream
    * @param instance of this node's data directory
    * @param onLost called once if the stream breaks
    */
-  constructor(address: string, tls: PeerTls | undefined, instance: string, onLost: () => void) {
+  constructor(address: string, client: ProposalServiceClient, instance: string, onLost: () => void) {
     const metadata = new Metadata();
     metadata.set(instanceKey, instance);
-    const [target, credentials, options] = channelTo(address, tls);
-    this.#client = new ProposalServiceClient(target, credentials, { ...options, ...channelOptions });
-    this.#stream = this.#client.forward(metadata);
+    this.#client = client;
+    this.#stream = client.forward(metadata);
     const lose = (reason: string) => {
       if (this.#isClosed) return;
       onLost();

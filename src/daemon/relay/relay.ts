@@ -13,6 +13,8 @@ import type { ForwardStream } from './forward-stream.js';
 const retryMs = 50;
 /** Payload bytes in flight. Further proposals wait. */
 const sentBytesMax = 8 * 1024 * 1024;
+/** How often the spare connections are renewed while there are proposals. */
+const sparesMs = 3000;
 
 type Route = Pick<ForwardStream, 'proposeMany' | 'close'>;
 
@@ -46,11 +48,13 @@ export class Relay {
   /** Nothing is sent during the pause before a retry. */
   #pause: { readonly timer: NodeJS.Timeout; readonly reason: RaftctlError } | undefined;
   #isScheduled = false;
+  #sparesTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly node: Pick<RaftNode, 'id' | 'leader' | 'onStatusChange' | 'proposeMany' | 'query'>,
     private readonly config: Pick<NodeConfig, 'callsMax' | 'proposalBytesMax'>,
     private readonly dial: (leader: LeaderHint, onLost: () => void) => Route,
+    private readonly renewSpares: () => void,
   ) {
     this.#leader = node.leader();
     node.onStatusChange(() => this.#followLeader());
@@ -186,6 +190,11 @@ export class Relay {
       payload,
       session: slot?.session,
     }));
+    this.#sparesTimer ??= setTimeout(() => {
+      this.#sparesTimer = undefined;
+      // An election needs the spares that exist. A stopped node has no leader either.
+      if (this.leader !== undefined) this.renewSpares();
+    }, sparesMs).unref();
     const target = this.#target();
     target.proposeMany(proposals, (outcome, at) =>
       this.#onOutcome(batch[at] as Pending, outcome, target === this.node),
