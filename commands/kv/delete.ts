@@ -9,7 +9,7 @@ import { escapeControl } from '../../src/cli/terminal/style.js';
 export default class KvDelete extends ClusterCommand<typeof KvDelete> {
   static override summary = 'delete a key, or all keys with a prefix';
   static override description =
-    'Exits with 1 if the key does not exist. --prefix asks first, deletes up to 100,000 keys in one revision, and succeeds even if there are none.';
+    'Exits with 1 if the key does not exist. --prefix asks first, deletes up to 100,000 keys in one revision, and succeeds even if no key matches.';
   static override examples = [
     'raftctl kv delete greeting',
     'raftctl kv delete --prefix ships/ --yes',

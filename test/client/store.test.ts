@@ -66,6 +66,28 @@ describe('raftctl/client', () => {
     expect(seen).toEqual(keys);
   });
 
+  test('many watches leave room for other calls, and a refusal ends only its own watch', async () => {
+    const { kv } = await start();
+    const watch = () => kv.watch({ key: 'a' }, { fromRevision: 2 }).next();
+    const waiting = Array.from({ length: 1500 }, watch);
+    await expect(kv.watch({ key: 'b', end: 'a' }).next()).rejects.toMatchObject({ code: 'E_REFUSED' });
+    await kv.put('a', '1');
+    for (const { value } of await Promise.all([...waiting, watch()])) expect(value.version).toBe(2);
+  });
+
+  test('a watch that is not read delays no other, and misses nothing', async () => {
+    const { kv } = await start();
+    const watch = () => kv.watch({ key: 'a' }, { fromRevision: 2 });
+    const [slow, fast] = [watch(), watch()];
+    const first = slow.next();
+    for (let version = 2; version < 16; version++) {
+      await kv.put('a', 'x'.repeat(1_000_000));
+      expect((await fast.next()).value.version).toBe(version);
+    }
+    await first;
+    for (let version = 3; version < 16; version++) expect((await slow.next()).value.version).toBe(version);
+  });
+
   test('a held lease outlives a plain one and its leader, and reports its revocation', async () => {
     const { kv, leases, first } = await start([1, 2, 3]);
     const held = await leases.hold(6);

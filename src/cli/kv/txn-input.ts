@@ -105,7 +105,7 @@ function toLease(word: Buffer | string): string {
   return String(BigInt.asIntN(64, BigInt(`0x${word}`)));
 }
 
-/** Double quotes have the escapes of Go, and single quotes have none. */
+/** Double quotes have the escapes of Go. Text in single quotes is literal. */
 function unquote(word: string): Buffer {
   if (word.startsWith("'")) return Buffer.from(word.slice(1, -1));
   if (!word.startsWith('"')) return Buffer.from(word);

@@ -176,7 +176,7 @@ export class Connection {
     if (signal?.aborted) return;
     const options = { deadline: toWallClock(deadlineMs) };
     const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
-    yield* this.responses(this.#track(call), method.path, signal);
+    yield* this.#responses(this.#track(call), method.path, signal);
   }
 
   /** As `serverStream`, for much data. It has no deadline, and its own connection, so that it delays no other call. */
@@ -191,7 +191,7 @@ export class Connection {
       await this.settle(performance.now() + this.settings.timeoutMs, client);
       if (signal?.aborted) return;
       const call = client.makeServerStreamRequest(...codecOf(method), request, this.#metadata);
-      yield* this.responses(call, method.path, signal, whileServerAnswers(call, this.#dial));
+      yield* this.#responses(call, method.path, signal, whileServerAnswers(call, this.#dial));
     } finally {
       client.close();
     }
@@ -203,7 +203,7 @@ export class Connection {
   }
 
   /** Reads a stream, and cancels it at the end. Ends without an error if the signal is aborted. */
-  async *responses<Response>(
+  async *#responses<Response>(
     call: ClientReadableStream<Response>,
     path: string,
     signal?: AbortSignal,
@@ -221,7 +221,7 @@ export class Connection {
     }
   }
 
-  /** The caller converts the stream's `error` events with `failure`, or reads it with `responses`. */
+  /** The caller converts the stream's `error` events with `failure`. */
   duplex<Request, Response>(
     method: Method<Request, Response>,
     headers: Readonly<Record<string, string>> = {},

@@ -7,10 +7,13 @@ import type { Connection } from '../routing/connection.js';
 import type { ClientContext } from '../routing/context.js';
 import { disconnectError } from '../routing/status-error.js';
 import type { Lease } from './types.js';
-import { mayPass, timerMaxMs } from './watch.js';
+import { mayPass } from './watch.js';
 
 /** The lease lasts at least `ttlSeconds` from `sentMs`, on the clock of `performance.now()`. */
 type Confirmed = Lease & { readonly sentMs: number };
+
+/** The limit of Node's timers. */
+const timerMaxMs = 2 ** 31 - 1;
 
 /** Calls etcd's Lease service. All calls are idempotent, so they need no session. */
 export class LeaseClient {

@@ -1,24 +1,15 @@
 import { RaftctlError } from '../../base/errors.js';
-import {
-  Event_EventType as EventType,
-  WatchCreateRequest,
-  type WatchResponse,
-  WatchService,
-} from '../../gen/etcdserverpb/etcd.js';
-import { backOff, callAny, isTransient } from '../routing/calls.js';
-import type { Connection } from '../routing/connection.js';
+import { Event_EventType as EventType, WatchCreateRequest, type WatchResponse } from '../../gen/etcdserverpb/etcd.js';
+import { backOff, isTransient } from '../routing/calls.js';
 import type { ClientContext } from '../routing/context.js';
-import { disconnectError, timeoutError } from '../routing/status-error.js';
 import { toPair, toRange } from './messages.js';
 import type { KvEvent, KvKeys } from './types.js';
-
-/** The limit of Node's timers. */
-export const timerMaxMs = 2 ** 31 - 1;
+import { sharedStream } from './watch-stream.js';
 
 export interface KeyWatchOptions {
   /** Inclusive. Default: only future changes. */
   readonly fromRevision?: number | undefined;
-  /** Called whenever a node has accepted the watch. */
+  /** Called when a node has accepted the watch, at first and after each loss. */
   readonly onStart?: (address: string, fromRevision: number) => void;
   /** Called when the watch has lost its node. */
   readonly onLoss?: (reason: RaftctlError) => void;
@@ -39,47 +30,39 @@ export async function* watchKeys(
   const wanted = WatchCreateRequest.create({ ...toRange(keys), fragment: true, progressNotify: true });
   let next = fromRevision;
   let state: 'new' | 'running' | 'lost' = 'new';
+  const startDeadlineMs = context.deadline();
   for (let attempt = 1; !signal.aborted; attempt++) {
-    const request = { ...wanted, startRevision: String(next) };
+    let hasNode = false;
     try {
-      const stream = await callAny(context, (node, deadlineMs) => open(node, request, deadlineMs, signal));
-      next ||= stream.revision + 1;
-      state = 'running';
-      onStart?.(stream.address, next);
-      for await (const { events, response } of joinFragments(stream.responses)) {
+      const stream = await sharedStream(context);
+      hasNode = true;
+      const responses = stream.watch({ ...wanted, startRevision: String(next) }, signal);
+      for await (const { events, response } of joinFragments(responses)) {
         if (response.canceled) throw cancellation(response, next);
+        const revision = events.at(-1)?.version ?? response.header?.revision ?? 0;
+        // Older events may follow the first response, so its revision counts only for a watch that starts now.
+        if (!response.created || next === 0) next = Math.max(next, revision + 1);
+        if (state !== 'running') onStart?.(stream.node.address, next);
+        state = 'running';
         attempt = 1;
         yield* events;
-        next = Math.max(next, (events.at(-1)?.version ?? response.header?.revision ?? 0) + 1);
       }
-      throw disconnectError(`${stream.address} ended the watch`);
     } catch (thrown) {
       if (signal.aborted) return;
-      if (state === 'new' || !mayPass(thrown)) throw thrown;
-      if (state === 'running') onLoss?.(thrown);
-      state = 'lost';
+      const cannotStart = state === 'new' && (!hasNode || performance.now() >= startDeadlineMs);
+      if (cannotStart || !mayPass(thrown)) throw thrown;
+      if (state === 'running') {
+        state = 'lost';
+        onLoss?.(thrown);
+      }
+      await backOff(context, attempt);
     }
-    await backOff(context, attempt);
   }
 }
 
 /** Whether an error can be part of an outage. The name of a stopped container does not resolve. */
 export function mayPass(thrown: unknown): thrown is RaftctlError {
   return thrown instanceof RaftctlError && (isTransient(thrown) || ['E_CONN_TIMEOUT', 'E_DNS'].includes(thrown.code));
-}
-
-/** With `hasleader`, a node that is cut off ends the stream. The pings of the connection detect a silent node. */
-async function open(node: Connection, request: WatchCreateRequest, deadlineMs: number, signal: AbortSignal) {
-  signal.throwIfAborted();
-  const call = node.duplex(WatchService.watch, { hasleader: 'true' });
-  const responses = node.responses(call, WatchService.watch.path, signal);
-  call.write({ requestUnion: { $case: 'createRequest', value: request } });
-  const timeout = setTimeout(() => call.cancel(), Math.min(Math.max(0, deadlineMs - performance.now()), timerMaxMs));
-  const first = await responses.next().finally(() => clearTimeout(timeout));
-  if (first.done) throw timeoutError(node.address, 'no');
-  if (!first.value.canceled) return { address: node.address, revision: first.value.header?.revision ?? 0, responses };
-  await responses.return();
-  throw cancellation(first.value, Number(request.startRevision));
 }
 
 /** Holds fragments back, so that a broken stream never leaves a revision half delivered. */
