@@ -88,6 +88,8 @@ export async function openUnderLock(options: StoreOptions, lock?: DirectoryLock)
     await prepareFolder(snapshotFolder);
     const found = await establishIdentity(options);
     if (found.clusterId === '') await removeIncompleteDatabase(options);
+    // The background check keeps LMDB from reusing pages, so an upgrade would multiply the size of the file.
+    else if (needsUpgrade(found)) await checkDataFile(dataDir);
     else check = await DatabaseCheck.open(dataDir, failure);
     environment = openEnvironment(dataDir);
     check?.guard(environment);
@@ -96,7 +98,7 @@ export async function openUnderLock(options: StoreOptions, lock?: DirectoryLock)
 
     const journalId = await replayJournal(dataDir, environment, { nodeId, startedMs: clock() });
     const current = (await options.upgrade?.(options, environment, found)) ?? found;
-    assert((current.formatVersion ?? current.upgradingFrom) === undefined, 'an old directory needs an upgrade');
+    assert(!needsUpgrade(current), 'an old directory needs an upgrade');
     const stored = readStoredState(environment);
     const identity = await completeIdentity(dataDir, current, stored);
     const log = openLog(environment, stored);
@@ -141,6 +143,10 @@ async function establishIdentity(options: StoreOptions): Promise<StoredIdentity>
   }
   if (!hasData && found.clusterId !== '') throw lostDatabase(nodeId, `${join(dataDir, DATA_FILE)} is missing or empty`);
   return found.instance === '' ? writeIdentity(dataDir, { ...found, instance: newInstance() }) : found;
+}
+
+function needsUpgrade({ formatVersion, upgradingFrom }: StoredIdentity): boolean {
+  return (formatVersion ?? upgradingFrom) !== undefined;
 }
 
 /** A power cut during the first start can leave half a database. A node without a cluster can safely start over. */

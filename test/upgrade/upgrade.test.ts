@@ -13,6 +13,7 @@ import { KvAnswer } from '../../src/gen/raftctl/v1/kv.js';
 import { RegisterValue } from '../../src/gen/raftctl/v1/register.js';
 import { applyWholeLog } from '../../src/node/loop/applier.js';
 import { planRecovery, planRestore } from '../../src/recovery/index.js';
+import { Environment } from '../../src/storage/database/environment.js';
 import { OfflineDirectory, withStore } from '../../src/storage/offline/index.js';
 import type { Upgrade } from '../../src/storage/open-store.js';
 import { upgradeDirectory } from '../../src/upgrade/index.js';
@@ -142,6 +143,14 @@ describe.each([1, 4])('the files of format %i', (format) => {
     await cluster.startNode(2);
     expect((await localPairs(cluster.address(2))).get('2/0')?.value).toBe('green');
   });
+});
+
+test('no reader keeps the database from reusing pages during the conversion', async () => {
+  const { cluster } = await oldCluster(4);
+  const hold = vi.spyOn(Environment.prototype, 'hold');
+  afterThisTest(() => hold.mockRestore());
+  await withStore(cluster.dataDir(1), { nodeId: 1, stateMachine: 'kv', upgrade: upgradeDirectory }, async () => {});
+  expect(hold).not.toHaveBeenCalled();
 });
 
 test.each(['before', 'after'])('the next start finishes an upgrade that failed %s any write', async (when) => {

@@ -3,6 +3,7 @@ import { runCommand, UsageError } from '../../command-line/options.js';
 
 /** Each proof runs when it is imported, and throws if it fails. */
 const proofs: Readonly<Record<string, () => Promise<unknown>>> = {
+  go: () => import('./go.js'),
   kubernetes: () => import('./kubernetes.js'),
   patroni: () => import('./patroni.js'),
 };
