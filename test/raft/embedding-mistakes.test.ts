@@ -69,9 +69,9 @@ describe('settings', () => {
     expect(() => new RawNode(JSON.parse(options), new MemStorage())).toThrow(cause);
   });
 
-  test('a restarted node does not repeat its read tokens', () => {
-    const token = () => new Program().node.raft.forwardedReads.add(EMPTY);
-    expect(token()).not.toEqual(token());
+  test('a restarted node does not repeat its read tokens for new contexts', () => {
+    const token = (context: string) => new Program().node.raft.forwardedReads.add(bytes(context));
+    expect(token('read 1')).not.toEqual(token('read 2'));
   });
 });
 

@@ -184,7 +184,8 @@ export class Driver {
     if (batch.ticks > 0) {
       this.writeHeld();
       this.broadcastCommit();
-      if (this.announceTicks > 0 && --this.announceTicks === 0) this.core.knobs.setSkipBcastCommit(true);
+      if (this.announceTicks === 1) this.core.knobs.setSkipBcastCommit(true);
+      if (this.announceTicks > 0) this.announceTicks--;
     }
     this.propose(this.options.hooks.toEntries(batch.proposals));
     return batch.ticks;
