@@ -2,7 +2,7 @@
 const EXPONENT_DIGITS_MAX = 15;
 /** Fast path: these numbers need no normalization. */
 const SHORT_INTEGER = /^-?[1-9]{1,9}$/;
-/** It bounds the stack that a comparison needs. */
+/** This limit bounds the stack that a comparison needs. */
 const DEPTH_MAX = 128;
 
 /** Whether formats 1 to 4 accepted this value. */

@@ -103,8 +103,9 @@ describe.each([
     }
     for (const id of [1, 2])
       await cluster.succeed(['member', 'update', `${id}`, '--address', cluster.address(id), '--yes'], [1]);
-    await cluster.succeed(['member', 'add', cluster.address(4), '--yes']);
-    await cluster.succeed(['wait', 'node=2:caught-up', 'node=4:caught-up', '--timeout', '45s']);
+    await cluster.succeed(['wait', 'node=2:caught-up', '--timeout', '45s'], [1]);
+    await cluster.succeed(['member', 'add', cluster.address(4), '--yes'], [1]);
+    await cluster.succeed(['wait', 'node=4:caught-up', '--timeout', '45s']);
     expect(await cluster.succeed(['cluster', 'verify'])).toMatchObject({ nodes: Array(3).fill({ ok: true }) });
   });
 });
