@@ -1,6 +1,8 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import KvGet from '../../commands/kv/get.js';
+import Watch from '../../commands/watch.js';
 import { commandNotFound as hook } from '../../src/cli/program.js';
-import { documentOf } from './run-command.js';
+import { documentOf, runCommand } from './run-command.js';
 
 /** Calls the hook as oclif does, and captures its output. */
 async function ask(id: string, argv: readonly string[]): Promise<{ stdout: string; stderr: string; exitCode: number }> {
@@ -55,4 +57,9 @@ describe('a command that does not exist', () => {
   test('gets another message than an option before the command', async () => {
     expect((await ask('--voters', ['1'])).stderr).toContain('expected a command, not --voters');
   });
+});
+
+test("etcdctl's ways to read and watch keys lead to our commands", async () => {
+  expect((await runCommand(KvGet, 'kv:get', ['ships/', '--prefix'])).stderr).toContain('raftctl kv list --help');
+  expect((await runCommand(Watch, 'watch', ['ships/1'])).stderr).toContain('raftctl kv watch --help');
 });

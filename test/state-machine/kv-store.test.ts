@@ -8,7 +8,14 @@ import {
   RangeRequest_SortTarget as Sort,
   Compare_CompareTarget as Target,
 } from '../../src/gen/etcdserverpb/etcd.js';
-import { answerRange, hashPairs, readLease, readLeases, skipKvRevisions } from '../../src/state-machine/index.js';
+import {
+  answerRange,
+  answerReadOnlyTxn,
+  hashPairs,
+  readLease,
+  readLeases,
+  skipKvRevisions,
+} from '../../src/state-machine/index.js';
 import { writeLease } from '../../src/state-machine/kv/records.js';
 import { bytes, everything, finish, nested, put, Replica, range, remove, text, txnCommand } from './kv-requests.js';
 
@@ -35,6 +42,17 @@ describe('a transaction', () => {
       succeeded: false,
       header: { revision: 2 },
     });
+  });
+
+  it('compares in slices at one revision if it only reads', () => {
+    kv.txn(...times(100, (at) => put(`k${at}`)));
+    const isUnchanged = Compare.create({ ...everything, targetUnion: { $case: 'version', value: '1' } });
+    const request = { compare: times(50, () => isUnchanged), success: [], failure: [] };
+    const work = answerReadOnlyTxn(kv.keyspace, request);
+    expect(work.next().done).toBe(false);
+    kv.txn(put('k50'));
+    expect(finish(work)).toMatchObject({ succeeded: true, header: { revision: 2 } });
+    expect(finish(answerReadOnlyTxn(kv.keyspace, request)).succeeded).toBe(false);
   });
 
   it.each([Result.EQUAL, Result.NOT_EQUAL, Result.LESS])('fails comparison %i of a missing value', (result) => {
@@ -124,6 +142,7 @@ describe('a lease', () => {
   it('takes no more keys than one command may delete', () => {
     grant('7');
     writeLease(kv.keyspace, { ...readLease(kv.keyspace, '7')!, keys: KV_COMMAND_KEYS_MAX - 1 });
+    expect(() => kv.txn(put('a', '', { lease: '7' }), put('b', '', { lease: '7' }))).toThrow('more leases');
     kv.txn(put('a', '', { lease: '7' }));
     expect(() => kv.txn(put('b', '', { lease: '7' }))).toThrow('more leases');
     kv.delete('a');

@@ -37,9 +37,18 @@ export function toRaftctlError(thrown: unknown, command: CommandInfo, argv: read
   const help = `raftctl ${(command.id ?? '').replaceAll(':', ' ')} --help`;
   return new RaftctlError('E_USAGE', named(sentence(message)), {
     hint:
-      near === undefined ? (strayArgumentHint(message, command, argv) ?? help) : `did you mean ${near}? See: ${help}`,
+      near === undefined
+        ? (otherCommandHint(message, command) ?? strayArgumentHint(message, command, argv) ?? help)
+        : `did you mean ${near}? See: ${help}`,
     cause: thrown,
   });
+}
+
+/** etcdctl's `get --prefix` and `watch KEY` are other commands here. */
+function otherCommandHint(message: string, { id }: CommandInfo): string | undefined {
+  if (id === 'kv:get' && message.includes('--prefix')) return 'to read several keys: raftctl kv list --help';
+  if (id === 'watch' && /^Unexpected argument|--prefix/.test(message)) return 'to watch keys: raftctl kv watch --help';
+  return undefined;
 }
 
 /** The flag that people forget before a value, by command or group. */

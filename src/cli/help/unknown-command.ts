@@ -19,7 +19,7 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   'kv delete': ['del', 'rm', 'kv del', 'kv rm', 'kv remove'],
   'kv get': ['read', 'kv read'],
   'kv list': ['ls', 'keys', 'kv ls', 'kv export'],
-  'kv put': ['set', 'write', 'kv set', 'kv write'],
+  'kv put': ['set', 'write', 'kv set', 'kv write', 'lease'],
   'leader transfer': ['move-leader', 'transfer-leader', 'failover', 'switchover'],
   'member add': ['join', 'add-peer', 'node add'],
   'member list': ['members', 'peers', 'list-peers', 'member ls', 'get members'],

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { KV_ANSWER_BYTES_MAX } from '../../base/kv-limits.js';
 import {
+  type Compare,
   KeyValue,
   RangeRequest_SortOrder as Order,
   type RangeRequest,
@@ -13,13 +14,13 @@ import {
   type TxnResponse,
 } from '../../gen/etcdserverpb/etcd.js';
 import { KvRefusal, type KvTxnOutcome } from '../../gen/raftctl/v1/kv.js';
-import type { KvPosition } from '../../gen/raftctl/v1/store.js';
+import type { KvPosition, KvRevisions } from '../../gen/raftctl/v1/store.js';
 import type { StateView } from '../../node/ports.js';
 import { encode } from '../../wire/index.js';
 import { checkRevision, endOf, type Found, type KeyRange, keysBefore, keyValueOf } from './history.js';
 import { type Change, NO_BYTES, readChange, readRevisions } from './records.js';
 import { KvError } from './refusals.js';
-import { TxnPlan } from './txn.js';
+import { checkTxnRevision, holdsFor, holdsForNoKey } from './txn.js';
 
 /** Work that pauses after each slice. No cursor is open during a pause, and the store may change meanwhile. */
 export type Sliced<Result> = Generator<void, Result>;
@@ -39,9 +40,10 @@ export function answerRange(view: StateView, request: RangeRequest): Sliced<Rang
 }
 
 /** Runs a transaction without writes that has passed `checkTxn`. @throws KvError */
-export function answerReadOnlyTxn(view: StateView, request: TxnRequest): Sliced<TxnResponse> {
+export function* answerReadOnlyTxn(view: StateView, request: TxnRequest): Sliced<TxnResponse> {
   const revisions = readRevisions(view);
-  return answerTxn(view, request, revisions.revision, new TxnPlan(view, revisions, request).outcome);
+  const succeeded = yield* new Answer(view, revisions.revision).decide(request, revisions);
+  return yield* answerTxn(view, request, revisions.revision, { succeeded, changes: [] });
 }
 
 /**
@@ -88,6 +90,18 @@ class Answer {
     private readonly before: number,
   ) {}
 
+  /** Chooses the branches as `TxnPlan` does, but in slices: a reader's comparisons must not block the node. */
+  *decide({ compare, success, failure }: TxnRequest, revisions: KvRevisions): Sliced<boolean[]> {
+    let holds = true;
+    for (const comparison of compare) holds &&= yield* this.#holds(comparison);
+    const succeeded = [holds];
+    for (const { request } of holds ? success : failure) {
+      if (request?.$case === 'requestTxn') succeeded.push(...(yield* this.decide(request.value, revisions)));
+      else if (request?.$case === 'requestRange') checkTxnRevision(revisions, request.value);
+    }
+    return succeeded;
+  }
+
   *txn({ success, failure }: TxnRequest, path: Path, revision: number): Sliced<TxnResponse> {
     const succeeded = path.succeeded.next().value ?? false;
     const responses: ResponseOp[] = [];
@@ -124,6 +138,14 @@ class Answer {
 
   get #header(): ResponseHeader {
     return headerOf(this.before + Math.sign(this.#changes));
+  }
+
+  *#holds(compare: Compare): Sliced<boolean> {
+    let holds: boolean | undefined;
+    yield* this.#scan(compare, this.#position, ({ at }) => {
+      if (holds !== false) holds = holdsFor(compare, at, () => this.#read(at).value);
+    });
+    return holds ?? holdsForNoKey(compare);
   }
 
   *#operation({ request }: RequestOp, path: Path): Sliced<ResponseOp['response']> {

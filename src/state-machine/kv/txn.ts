@@ -4,6 +4,7 @@ import {
   Compare_CompareResult,
   Compare_CompareTarget,
   type PutRequest,
+  type RangeRequest,
   type TxnRequest,
 } from '../../gen/etcdserverpb/etcd.js';
 import { KvRefusal, type KvTxnOutcome } from '../../gen/raftctl/v1/kv.js';
@@ -26,6 +27,8 @@ export class TxnPlan {
   readonly outcome: KvTxnOutcome = { succeeded: [], changes: [] };
   readonly #writes: ((writer: Writer) => void)[] = [];
   #deleted: Set<string> | undefined;
+  /** The number of keys of each lease, with those that this transaction adds. */
+  #leaseKeys: Map<string, number> | undefined;
   #keys = 0;
 
   /** The request must have passed `checkTxn`. @throws KvError */
@@ -46,25 +49,21 @@ export class TxnPlan {
     this.outcome.succeeded.push(succeeded);
     for (const { request } of succeeded ? success : failure) {
       if (request?.$case === 'requestTxn') this.#txn(request.value);
-      else if (request?.$case === 'requestRange') this.#range(Number(request.value.revision));
+      else if (request?.$case === 'requestRange') checkTxnRevision(this.revisions, request.value);
       else if (request?.$case === 'requestPut') this.#put(request.value);
       else if (request?.$case === 'requestDeleteRange') this.#delete(request.value);
     }
   }
 
-  /** Only in a transaction does etcd compare a negative revision with the compacted one, which starts at -1. */
-  #range(revision: number): void {
-    if (revision < 0 && revision < (this.revisions.compacted || -1)) throw new KvError(KvRefusal.COMPACTED);
-    checkRevision(this.revisions, revision);
-  }
-
   #put({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): void {
     const prev = readVersion(this.view, key);
     if (lease !== NO_LEASE && lease !== prev?.lease) {
-      const keys = readLease(this.view, lease)?.keys;
+      this.#leaseKeys ??= new Map();
+      const keys = this.#leaseKeys.get(lease) ?? readLease(this.view, lease)?.keys;
       if (keys === undefined) throw new KvError(KvRefusal.LEASE_NOT_FOUND);
       // One command deletes all keys of a lease, and that command cannot be refused.
       if (keys >= KV_COMMAND_KEYS_MAX) throw new KvError(KvRefusal.TOO_MANY_KEYS);
+      this.#leaseKeys.set(lease, keys + 1);
     }
     if (prev === undefined && (ignoreValue || ignoreLease)) throw new KvError(KvRefusal.KEY_NOT_FOUND);
     const stored = prev && ignoreValue ? this.#valueOf(prev) : value;
@@ -90,29 +89,10 @@ export class TxnPlan {
     let isEmpty = true;
     for (const { at } of liveKeys(this.view, compare)) {
       this.#count(1);
-      if (!accepts(compare, this.#order(compare, at))) return false;
+      if (!holdsFor(compare, at, () => this.#valueOf(at))) return false;
       isEmpty = false;
     }
-    if (!isEmpty) return true;
-    return compare.target !== Compare_CompareTarget.VALUE && accepts(compare, this.#order(compare, missing));
-  }
-
-  /** Below 0 if the key's side is less. As in etcd, an operand that does not fit the target counts as empty. */
-  #order({ target, targetUnion: given }: Compare, at: KvVersion): number {
-    switch (target) {
-      case Compare_CompareTarget.VERSION:
-        return at.version - (given?.$case === 'version' ? Number(given.value) : 0);
-      case Compare_CompareTarget.CREATE:
-        return at.createRevision - (given?.$case === 'createRevision' ? Number(given.value) : 0);
-      case Compare_CompareTarget.MOD:
-        return at.revision - (given?.$case === 'modRevision' ? Number(given.value) : 0);
-      case Compare_CompareTarget.VALUE:
-        return Buffer.compare(this.#valueOf(at), given?.$case === 'value' ? given.value : NO_BYTES);
-      case Compare_CompareTarget.LEASE:
-        return Number(BigInt(at.lease) - BigInt(given?.$case === 'lease' ? given.value : 0));
-      default:
-        return 0;
-    }
+    return !isEmpty || holdsForNoKey(compare);
   }
 
   #valueOf(at: KvVersion): Uint8Array {
@@ -123,6 +103,41 @@ export class TxnPlan {
   #count(keys: number): void {
     this.#keys += keys;
     if (this.#keys > KV_COMMAND_KEYS_MAX) throw new KvError(KvRefusal.TOO_MANY_KEYS);
+  }
+}
+
+/** Only in a transaction does etcd compare a negative revision with the compacted one, which starts at -1. */
+export function checkTxnRevision(revisions: KvRevisions, range: RangeRequest): void {
+  const revision = Number(range.revision);
+  if (revision < 0 && revision < (revisions.compacted || -1)) throw new KvError(KvRefusal.COMPACTED);
+  checkRevision(revisions, revision);
+}
+
+/** Whether a comparison holds for one key. */
+export function holdsFor(compare: Compare, at: KvVersion, readValue: () => Uint8Array): boolean {
+  return accepts(compare, orderOf(compare, at, readValue));
+}
+
+/** Whether a comparison holds if its range is empty. */
+export function holdsForNoKey(compare: Compare): boolean {
+  return compare.target !== Compare_CompareTarget.VALUE && holdsFor(compare, missing, () => NO_BYTES);
+}
+
+/** Below 0 if the key's side is less. As in etcd, an operand that does not fit the target counts as empty. */
+function orderOf({ target, targetUnion: given }: Compare, at: KvVersion, readValue: () => Uint8Array): number {
+  switch (target) {
+    case Compare_CompareTarget.VERSION:
+      return at.version - (given?.$case === 'version' ? Number(given.value) : 0);
+    case Compare_CompareTarget.CREATE:
+      return at.createRevision - (given?.$case === 'createRevision' ? Number(given.value) : 0);
+    case Compare_CompareTarget.MOD:
+      return at.revision - (given?.$case === 'modRevision' ? Number(given.value) : 0);
+    case Compare_CompareTarget.VALUE:
+      return Buffer.compare(readValue(), given?.$case === 'value' ? given.value : NO_BYTES);
+    case Compare_CompareTarget.LEASE:
+      return Number(BigInt(at.lease) - BigInt(given?.$case === 'lease' ? given.value : 0));
+    default:
+      return 0;
   }
 }
 
