@@ -77,7 +77,7 @@ test('excess load is refused with E_OVERLOADED, the leader stays, and the cluste
   // An oversized request and a malformed one.
   const giant = JSON.stringify('x'.repeat(2 * limits.proposalBytesMax));
   expect(await outcome(reader, 'Put', { key: 'giant', value: giant })).toBe('E_TOO_LARGE');
-  expect(await outcome(reader, 'Put', { key: 'giant', value: '{' })).toBe('E_USAGE');
+  expect(await outcome(reader, 'Put', { key: '', value: 'x' })).toBe('E_USAGE');
 
   const value = JSON.stringify('y'.repeat(limits.proposalBytesMax / 8));
   const flood = Array.from({ length: connections }, () => connect(leaderId)).flatMap((client, at) =>
