@@ -28,7 +28,7 @@ export class StoreClient {
       if (!(thrown instanceof RaftctlError) || !thrown.message.startsWith('mvcc: required revision')) throw thrown;
       if (thrown.message.includes('future'))
         throw new RaftctlError(thrown.code, `there is no revision ${revision} yet`);
-      const hint = 'read a later revision; to keep more, start the nodes with a longer --history';
+      const hint = 'read a later revision; old ones end with a compaction, a restore, or the --history of the nodes';
       throw new RaftctlError(thrown.code, `revision ${revision} has been compacted`, { hint });
     }
   }
