@@ -5,7 +5,7 @@ import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
 import { Callers, Dispatcher } from '../../src/control/index.js';
 import { Admission, defaultAdmissionLimits } from '../../src/control/server/admission.js';
-import { unary } from '../../src/control/server/handler.js';
+import { unary, watch } from '../../src/control/server/handler.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { RecordingLogger } from './control-server.js';
 
@@ -17,6 +17,7 @@ const paths = {
   announce: '/raftctl.v1.MemberService/Announce',
   health: '/grpc.health.v1.Health/Check',
 };
+const watchPath = '/raftctl.v1.ClusterService/WatchStatus';
 
 const bytes = (given: Buffer) => given;
 const method = (path: string) => ({
@@ -57,6 +58,10 @@ async function start(limits: Partial<typeof defaultAdmissionLimits> = {}) {
   const wait = () => new Promise<Buffer>((resolve) => waiting.push((bytes = 0) => resolve(Buffer.alloc(bytes))));
   const { connect: peerPath, ...clientPaths } = paths;
   for (const path of Object.values(clientPaths)) dispatcher.add({ call: method(path) }, { call: unary('reads', wait) });
+  dispatcher.add(
+    { call: { ...method(watchPath), responseStream: true } },
+    { call: watch(() => new Promise(() => {})) },
+  );
   dispatcher.addService(
     { call: { ...method(peerPath), requestStream: true } },
     { call: async (_: unknown, respond: (error: null, value: Buffer) => void) => respond(null, await wait()) },
@@ -232,6 +237,21 @@ test('if memory is full, only the oldest requests go on arriving, and new load i
   };
   while (!(await retried()));
   expect(admission.refusalOfRead()).toBeUndefined();
+});
+
+test('garbage does not keep the memory full while a watch is open, but further growth does', async () => {
+  const { admission, memory, session, waiting } = await start({ messageMemoryMax: 1000, harmlessCallsMax: 0 });
+  begin(session, watchPath).end(emptyMessage);
+  const taken = call(session, paths.put);
+  await until(() => waiting.length === 1);
+  memory.bytes = 1100;
+  await until(() => admission.refusalOfRead() !== undefined);
+  waiting[0]?.();
+  expect(await taken).toEqual(ok);
+  await until(() => admission.refusalOfRead() === undefined);
+  expect(admission.openCalls).toBe(1);
+  memory.bytes = 2001;
+  await until(() => admission.refusalOfRead() !== undefined);
 });
 
 test('a caller that does not read its response is disconnected, sooner if memory is full', async () => {

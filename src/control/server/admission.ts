@@ -63,6 +63,8 @@ export class Admission {
   readonly #errors: Record<'tooMany' | 'tooFast' | 'memoryFull' | 'tooSlow', RaftctlError>;
   #sweeper: NodeJS.Timeout | undefined;
   #isMemoryFull = false;
+  /** Buffers that were left after the calls that filled the memory had ended. */
+  #garbageBytes = 0;
 
   constructor(
     private readonly options: AdmissionOptions,
@@ -206,7 +208,7 @@ export class Admission {
 
   #sweep(): void {
     const { limits } = this;
-    const isFull = this.openCalls > limits.harmlessCallsMax && this.options.messageMemory() > limits.messageMemoryMax;
+    const isFull = this.#checkMemory();
     this.#isMemoryFull = isFull;
     for (const call of this.#strangers) this.#expire(call, limits.strangerRequestMs, limits.shortUnreadMs);
     let arrivals = 0;
@@ -221,6 +223,24 @@ export class Admission {
     if (this.openCalls > 0 || isFull) return;
     clearInterval(this.#sweeper);
     this.#sweeper = undefined;
+  }
+
+  /**
+   * Whether memory is full. V8 collects garbage only as calls allocate more, so refusing them would keep it full. The
+   * limit therefore leaves room above known garbage, and at most doubles for that.
+   */
+  #checkMemory(): boolean {
+    const { harmlessCallsMax, messageMemoryMax: bytesMax } = this.limits;
+    const isHarmless = this.openCalls <= harmlessCallsMax;
+    if (isHarmless && !this.#isMemoryFull) return false;
+    const bytes = this.options.messageMemory();
+    const hasDrained = this.#isMemoryFull && this.#unaryCalls() <= harmlessCallsMax;
+    this.#garbageBytes = hasDrained ? bytes : Math.min(this.#garbageBytes, bytes);
+    return !isHarmless && bytes > Math.max(bytesMax, Math.min(this.#garbageBytes + bytesMax / 3, 2 * bytesMax));
+  }
+
+  #unaryCalls(): number {
+    return [...this.#calls.values(), ...this.#strangers].filter((call) => call.hasOneResponse).length;
   }
 
   #expire(call: Call, requestMs: number, unreadMs: number): void {
