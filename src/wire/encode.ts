@@ -58,6 +58,10 @@ class PooledWriter extends BinaryWriter {
     return typeof value === 'number' && value <= uint32Max ? this.uint32(value) : super.uint64(value);
   }
 
+  override int64(value: string | number | bigint): this {
+    return typeof value === 'number' && value >= 0 ? this.uint64(value) : super.int64(value);
+  }
+
   override finish(): Uint8Array<ArrayBuffer> {
     return takeFrom(this, this.memory) ?? super.finish();
   }

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { type LeaderHint, RaftctlError } from '../../base/errors.js';
+import { RenewedMap } from '../../base/renewed-map.js';
 import { CommandKind, type Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposalResult, QueryResult } from '../../node/api.js';
 import { tooLarge } from '../../node/calls/proposing.js';
@@ -23,10 +24,11 @@ interface Pending {
   readonly payload: Uint8Array;
   readonly settle: (outcome: ProposalResult | RaftctlError) => void;
   /** Assigned at the first attempt, and kept for retries. */
-  slot?: { readonly window: SessionWindow; readonly session: Session } | undefined;
+  slot: { readonly window: SessionWindow; readonly session: Session } | undefined;
   /** Attempts that are in flight, or whose outcome is unknown. */
   openAttempts: number;
-  lastError?: RaftctlError;
+  lastError: RaftctlError | undefined;
+  isSettled: boolean;
 }
 
 /**
@@ -36,9 +38,9 @@ interface Pending {
  * leader puts it straight into its inbox, and other nodes send it on one stream. Reads run on this node (ReadIndex).
  */
 export class Relay {
-  readonly #pending = new Set<Pending>();
+  #pendingCount = 0;
   /** The pending proposals that wait for a sequence, and those that wait for a retry. */
-  readonly #queued = new Set<Pending>();
+  readonly #queued = new RenewedMap<Pending, Pending>();
   readonly #failed = new Set<Pending>();
   readonly #leaderListeners: ((leader: LeaderHint | undefined) => void)[] = [];
   #window = new SessionWindow();
@@ -77,7 +79,7 @@ export class Relay {
     return new Promise((resolve, reject) => {
       const { callsMax, proposalBytesMax } = this.config;
       if (payload.length > proposalBytesMax) throw tooLarge(payload.length, proposalBytesMax);
-      if (this.#pending.size >= callsMax) {
+      if (this.#pendingCount >= callsMax) {
         throw new RaftctlError('E_OVERLOADED', `${callsMax} proposals are waiting already`, { retryable: true });
       }
       const settle = (outcome: ProposalResult | RaftctlError) => {
@@ -86,10 +88,17 @@ export class Relay {
         if ('result' in outcome) resolve(outcome);
         else reject(pending.openAttempts > 0 ? outcomeUnknown(outcome) : outcome);
       };
-      const pending: Pending = { payload, settle, openAttempts: 0 };
+      const pending: Pending = {
+        payload,
+        settle,
+        slot: undefined,
+        openAttempts: 0,
+        lastError: undefined,
+        isSettled: false,
+      };
       const release = limitCall(options, () => pending.lastError ?? this.#refusal(), settle);
-      this.#pending.add(pending);
-      this.#queued.add(pending);
+      this.#pendingCount++;
+      this.#queued.set(pending, pending);
       this.#schedule();
     });
   }
@@ -131,7 +140,8 @@ export class Relay {
   }
 
   #forget(pending: Pending): void {
-    this.#pending.delete(pending);
+    pending.isSettled = true;
+    this.#pendingCount--;
     this.#queued.delete(pending);
     this.#failed.delete(pending);
     pending.slot?.window.release(pending.slot.session);
@@ -161,7 +171,7 @@ export class Relay {
   #schedule(): void {
     if (this.#isScheduled || this.#queued.size + this.#failed.size === 0) return;
     this.#isScheduled = true;
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       this.#isScheduled = false;
       if (this.#pause === undefined) this.#send(this.#takeBatch());
     });
@@ -169,10 +179,9 @@ export class Relay {
 
   /** All retries, then as many new proposals as fit. */
   #takeBatch(): Pending[] {
-    const batch = [...this.#failed].sort((a, b) => (a.slot?.session.sequence ?? 0) - (b.slot?.session.sequence ?? 0));
-    this.#failed.clear();
+    const batch = this.#failed.size === 0 ? [] : this.#takeFailed();
     for (const { payload } of batch) this.#sentBytes += payload.length;
-    for (const pending of this.#queued) {
+    for (const pending of this.#queued.values()) {
       if (this.#window.isFull || this.#sentBytes >= sentBytesMax) break;
       this.#queued.delete(pending);
       pending.slot = { window: this.#window, session: this.#window.take() };
@@ -180,6 +189,12 @@ export class Relay {
       batch.push(pending);
     }
     return batch;
+  }
+
+  #takeFailed(): Pending[] {
+    const failed = [...this.#failed];
+    this.#failed.clear();
+    return failed.sort((a, b) => (a.slot?.session.sequence ?? 0) - (b.slot?.session.sequence ?? 0));
   }
 
   #send(batch: readonly Pending[]): void {
@@ -214,7 +229,7 @@ export class Relay {
   #onOutcome(pending: Pending, outcome: ProposalResult | RaftctlError, isLocal: boolean): void {
     this.#sentBytes -= pending.payload.length;
     this.#schedule();
-    if (!this.#pending.has(pending)) return;
+    if (pending.isSettled) return;
     if ('result' in outcome) {
       pending.slot?.window.confirm();
       pending.settle(outcome);
@@ -222,7 +237,7 @@ export class Relay {
       // The cluster has evicted the session. A new one is safe only if no earlier attempt can have been applied.
       if (pending.slot?.window === this.#window) this.#window = new SessionWindow();
       if (--pending.openAttempts > 0) pending.settle(outcome);
-      else this.#queued.add(pending);
+      else this.#queued.set(pending, pending);
       this.#schedule();
     } else {
       if (outcome.changed === 'no') pending.openAttempts--;

@@ -26,17 +26,10 @@ export class Proposing {
    * @throws RaftctlError before the append: E_TOO_LARGE, E_OVERLOADED, E_NO_SPACE, E_USAGE and as `requireLeader`.
    * After it: E_OUTCOME_UNKNOWN, E_SESSION_EXPIRED, E_SESSION_REUSED
    */
-  async propose(proposal: Proposal, { signal }: CallOptions = {}): Promise<ProposalResult> {
-    this.context.requireLeader();
-    return new Promise((resolve, reject) => {
-      const onAbort = () => reject(outcomeUnknown('the caller did not wait for the answer'));
-      if (signal?.aborted === true) onAbort();
-      signal?.addEventListener('abort', onAbort, { once: true });
-      this.offer(proposal, (outcome) => {
-        signal?.removeEventListener('abort', onAbort);
-        if (outcome instanceof RaftctlError) reject(outcome);
-        else resolve(outcome);
-      });
+  propose(proposal: Proposal, call?: CallOptions): Promise<ProposalResult> {
+    return outcomeOf(call?.signal, (onOutcome) => {
+      this.context.requireLeader();
+      this.offer(proposal, onOutcome);
       this.context.wake();
     });
   }
@@ -50,21 +43,8 @@ export class Proposing {
   }
 
   /** Like `propose`, for a client: it counts as a running call, and in the metrics. */
-  async proposeOne(proposal: Proposal, call?: CallOptions): Promise<ProposalResult> {
-    const { metrics } = this.context.options;
-    let end: (() => void) | undefined;
-    metrics.proposalsStarted(1);
-    try {
-      end = this.context.calls.begin(1);
-      const result = await this.propose(proposal, call);
-      metrics.proposalEnded(undefined);
-      return result;
-    } catch (thrown) {
-      metrics.proposalEnded(thrown instanceof RaftctlError ? thrown.code : 'E_INTERNAL');
-      throw thrown;
-    } finally {
-      end?.();
-    }
+  proposeOne(proposal: Proposal, call?: CallOptions): Promise<ProposalResult> {
+    return outcomeOf(call?.signal, (onOutcome) => this.proposeMany([proposal], onOutcome));
   }
 
   /** Like `proposeOne` for each proposal, with errors passed as outcomes. */
@@ -170,6 +150,22 @@ export class Proposing {
       retryable: true,
     });
   }
+}
+
+/** The outcome of one proposal as a promise. The signal ends the wait, but not the proposal. */
+function outcomeOf(signal: AbortSignal | undefined, propose: (onOutcome: OutcomeListener) => void) {
+  return new Promise<ProposalResult>((resolve, reject) => {
+    const onAbort = () => reject(outcomeUnknown('the caller did not wait for the answer'));
+    let isSettled = false;
+    propose((outcome) => {
+      isSettled = true;
+      signal?.removeEventListener('abort', onAbort);
+      if (outcome instanceof RaftctlError) reject(outcome);
+      else resolve(outcome);
+    });
+    if (signal?.aborted) onAbort();
+    else if (!isSettled) signal?.addEventListener('abort', onAbort, { once: true });
+  });
 }
 
 /** The error for a proposal beyond `proposalBytesMax`. */
