@@ -8,8 +8,9 @@ import { Command, CommandBatch, CommandKind } from '../../src/gen/raftctl/v1/pro
 import type { OutcomeListener, Proposal, ProposalResult } from '../../src/node/api.js';
 import { batchLength, encodeCommands } from '../../src/node/loop/proposals.js';
 import type { StateMachine } from '../../src/node/ports.js';
-import { KeyspacePrefix } from '../../src/node/state/keyspace.js';
+import { KeyspacePrefix, scopedView } from '../../src/node/state/keyspace.js';
 import { ReplicatedState } from '../../src/node/state/replicated-state.js';
+import { decodeSessionRecord } from '../../src/node/state/session-records.js';
 import { SESSION_RESULTS_MAX, type SessionOutcome } from '../../src/node/state/sessions.js';
 import { KvMachine } from '../../src/state-machine/index.js';
 import { liveKeys } from '../../src/state-machine/kv/history.js';
@@ -164,6 +165,26 @@ describe('proposals that share an entry', () => {
     const fresh = new Log();
     fresh.propose([raw('a', 1)]);
     expect(log.keyspace.size).toBe(fresh.keyspace.size);
+  });
+
+  it('are forgotten like the single proposals between them, in whatever order they came', () => {
+    const runs = fc.array(fc.record({ from: fc.integer({ min: 1, max: 120 }), count: fc.integer({ min: 1, max: 5 }) }));
+    fc.assert(
+      fc.property(runs, fc.integer({ min: 1, max: 130 }), (proposed, lowest) => {
+        const log = new Log();
+        log.propose([raw('a', 1)]);
+        for (const { from, count } of proposed) log.propose(inARow('a', from, count));
+        log.propose([raw('a', 200, lowest)]);
+        const sessions = scopedView(log.keyspace, KeyspacePrefix.sessions).range({ start: new Uint8Array() });
+        const records = Array.from(sessions, decodeSessionRecord);
+        const singles = records.filter((record) => record?.type === 'session-result');
+        expect(singles.filter(({ sequence }) => sequence < lowest)).toEqual([]);
+        expect(records.find((record) => record?.type === 'session')).toMatchObject({ results: singles.length });
+        const applied = new Set(log.applied);
+        const kept = [...applied].map((name) => Number(name.slice(2))).filter((sequence) => sequence >= lowest);
+        for (const sequence of kept) expect(log.propose([raw('a', sequence)])).toMatchObject([{ duplicate: true }]);
+      }),
+    );
   });
 
   it('are remembered in records of a bounded size, whatever their results are', () => {

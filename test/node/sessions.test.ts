@@ -147,28 +147,18 @@ describe('the table of sessions', () => {
     expect(log.keyspace.size).toBe(only.keyspace.size);
   });
 
-  it('reaches a lowered limit in small steps', () => {
+  it('reaches a lowered limit in small steps, as new sessions begin', () => {
     const log = new Log(100);
     for (let client = 0; client < 9; client += 1) log.propose(`c${client}`, 1);
     const lowered = new Log(3);
     for (const record of log.keyspace.range({ start: new Uint8Array() }))
       lowered.keyspace.put(record.key, record.value);
-    const counts = [1, 2, 3, 4].map(() => {
-      applyOnce(
-        lowered.keyspace,
-        { clientId: 'c8', sequence: 1, lowestPending: 1 },
-        rules(3),
-        { index: 99, term: 1 },
-        {
-          digest: () => 7,
-          execute: () => {
-            throw new Error('applied twice');
-          },
-        },
-      );
+    lowered.skip(9);
+    const counts = [...'abcdefg'].map((client) => {
+      lowered.propose(client, 1);
       return countSessions(lowered.keyspace);
     });
-    expect(counts).toEqual([7, 5, 3, 3]);
+    expect(counts).toEqual([8, 7, 6, 5, 4, 3, 3]);
   });
 });
 

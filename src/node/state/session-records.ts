@@ -1,8 +1,8 @@
 import { BatchResults } from '../../gen/raftctl/v1/proposal.js';
-import { encode, stateMemory } from '../../wire/index.js';
+import { decode, encode, stateMemory } from '../../wire/index.js';
 import type { ProposalResult } from '../api.js';
 import type { StateRecord, StateTxn, StateView } from '../ports.js';
-import { concatBytes, readU64, u64Bytes } from './keyspace.js';
+import { concatBytes, prefixed, readU64, u64Bytes } from './keyspace.js';
 
 /**
  * Layout of the sessions' keyspace:
@@ -83,14 +83,20 @@ export function writeBatchResults(txn: StateTxn, client: Uint8Array, first: numb
   return written;
 }
 
+/** The results of the batch that ends with this sequence. */
+export function readBatch(view: StateView, client: Uint8Array, last: number): BatchResults | undefined {
+  const bytes = view.get(batchKey(client, last));
+  return bytes && decode(BatchResults, bytes);
+}
+
 /** The stored result of a sequence, whether it was applied alone or in a batch. */
 export function readResult(view: StateView, client: Uint8Array, sequence: number): KeptResult | undefined {
   const single = view.get(resultKey(client, sequence));
   if (single !== undefined) return decodeResult(single);
   const last = readSession(view, client)?.batches.find((batch) => batch >= sequence);
-  const bytes = last && view.get(batchKey(client, last));
-  if (!bytes) return undefined;
-  const { index, term, results, digests } = BatchResults.decode(bytes);
+  const batch = last && readBatch(view, client, last);
+  if (!batch) return undefined;
+  const { index, term, results, digests } = batch;
   const position = sequence - last + results.length - 1;
   const [result, digest] = [results[position], digests[position]];
   return result === undefined || digest === undefined ? undefined : { index, term, digest, result };
@@ -128,9 +134,16 @@ export function decodeSessionRecord({ key, value }: StateRecord) {
 }
 
 export const byUseKey = (lastUsed: number) => concatBytes(BY_USE_PREFIX, u64Bytes(lastUsed));
-export const sessionKey = (client: Uint8Array) => concatBytes(Uint8Array.of(Table.session), client);
+export const sessionKey = (client: Uint8Array) => prefixed(Table.session, client);
 export const resultPrefix = (client: Uint8Array) => concatBytes(Uint8Array.of(Table.result, client.length), client);
-export const resultKey = (client: Uint8Array, sequence: number) =>
-  concatBytes(resultPrefix(client), u64Bytes(sequence));
-export const batchKey = (client: Uint8Array, last: number) =>
-  concatBytes(Uint8Array.of(Table.batch, client.length), client, u64Bytes(last));
+export const resultKey = (client: Uint8Array, sequence: number) => sequenceKey(Table.result, client, sequence);
+export const batchKey = (client: Uint8Array, last: number) => sequenceKey(Table.batch, client, last);
+
+function sequenceKey(table: number, client: Uint8Array, sequence: number): Uint8Array {
+  const key = Buffer.allocUnsafe(2 + client.length + 8);
+  key[0] = table;
+  key[1] = client.length;
+  key.set(client, 2);
+  key.set(u64Bytes(sequence), 2 + client.length);
+  return key;
+}

@@ -8,6 +8,7 @@ import {
   batchKey,
   byUseKey,
   COUNT_KEY,
+  readBatch,
   readResult,
   readSession,
   resultKey,
@@ -31,7 +32,7 @@ export const SESSION_USE_GRAIN_ENTRIES = 1024;
 export const UNKNOWN_DIGEST = 0xffff_ffff;
 /** Up to this many results are read by key, which is cheaper than a range scan. */
 const POINT_READS_MAX = 32;
-/** Spreads evictions over many entries after the limit is lowered. */
+/** Spreads evictions over many new sessions after the limit is lowered. */
 const EVICTIONS_PER_ENTRY_MAX = 2;
 
 /**
@@ -115,10 +116,10 @@ export function applyOnce(
 
   const highest = Math.max(known?.highest ?? 0, session.sequence);
   const results = (known?.results ?? 0) + (isSingle ? 1 : 0);
-  const kept = { lastUsed: entry.index, lowestPending: known?.lowestPending ?? 1, results, highest };
-  const wanted = Math.max(kept.lowestPending, session.lowestPending);
-  use(txn, client, known, forgetResults(txn, client, { ...kept, batches: known?.batches ?? [] }, wanted));
-  evict(txn, rules.sessionsMax);
+  const { lowestPending = 1, batches = [] } = known ?? {};
+  const kept = { lastUsed: entry.index, lowestPending, results, highest, batches };
+  use(txn, client, known, forgetResults(txn, client, kept, Math.max(lowestPending, session.lowestPending)));
+  if (known === undefined) evict(txn, rules.sessionsMax);
   return { index, term, result, duplicate: !isSingle };
 }
 
@@ -134,7 +135,7 @@ export function applyBatchOnce(
   const client = Buffer.from(first.clientId);
   const known = readSession(txn, client);
   const isNew = known === undefined ? first.lowestPending <= 1 : first.sequence > known.highest;
-  const positions = Array.from({ length: count }, (_, position) => position);
+  const positions = [...Array(count).keys()];
   if (!isNew || sessionProblem(first) !== undefined) {
     return positions.map((position) => {
       const session = { ...first, sequence: first.sequence + position };
@@ -151,7 +152,7 @@ export function applyBatchOnce(
   // Keep as many sequences as for single results.
   const wanted = Math.max(lowestPending, first.lowestPending, highest - SESSION_RESULTS_MAX + 1);
   use(txn, client, known, forgetResults(txn, client, session, wanted));
-  evict(txn, rules.sessionsMax);
+  if (known === undefined) evict(txn, rules.sessionsMax);
   return results.map((result) => ({ index, term, result, duplicate: false }));
 }
 
@@ -163,11 +164,12 @@ export function countSessions(view: StateView): number {
 
 /** Deletes the results below `wanted`, and the lowest single one if there are too many. Returns the new session. */
 function forgetResults(txn: StateTxn, client: Uint8Array, session: SessionRecord, wanted: number): SessionRecord {
+  const singles = session.results === 0 ? [] : singlesBelow(txn, client, session, wanted);
+  for (const key of singles) txn.delete(key);
   const batches = session.batches.filter((last) => last >= wanted);
   for (const last of session.batches) if (last < wanted) txn.delete(batchKey(client, last));
-  const singles = session.results === 0 ? [] : resultsBetween(txn, client, session.lowestPending, wanted);
-  for (const key of singles) txn.delete(key);
-  const left = { ...session, lowestPending: wanted, results: session.results - singles.length, batches };
+  const { lastUsed, results, highest } = session;
+  const left = { lastUsed, lowestPending: wanted, results: results - singles.length, highest, batches };
   if (left.results <= SESSION_RESULTS_MAX) return left;
   const prefix = resultPrefix(client);
   const [lowest] = txn.range({ start: resultKey(client, wanted), end: endOfPrefix(prefix), limit: 1 });
@@ -177,12 +179,26 @@ function forgetResults(txn: StateTxn, client: Uint8Array, session: SessionRecord
   return forgetResults(txn, client, { ...left, results: left.results - 1 }, lowestPending);
 }
 
+/** Keys of the single results below `wanted`. It searches only between batches, because a miss is slow in LMDB. */
+function singlesBelow(txn: StateTxn, client: Uint8Array, session: SessionRecord, wanted: number): Uint8Array[] {
+  const keys: Uint8Array[] = [];
+  let from = session.lowestPending;
+  for (const last of session.batches) {
+    if (from >= wanted || keys.length === session.results) return keys;
+    const first = last + 1 - (readBatch(txn, client, last)?.results.length ?? 0);
+    keys.push(...resultsBetween(txn, client, from, Math.min(first, wanted)));
+    from = last + 1;
+  }
+  return keys.length === session.results ? keys : keys.concat(resultsBetween(txn, client, from, wanted));
+}
+
 /** Keys of the stored results in [from, to). */
 function resultsBetween(txn: StateTxn, client: Uint8Array, from: number, to: number): Uint8Array[] {
   if (to - from > POINT_READS_MAX) {
     return Array.from(txn.range({ start: resultKey(client, from), end: resultKey(client, to) }), ({ key }) => key);
   }
-  const keys = Array.from({ length: to - from }, (_, offset) => resultKey(client, from + offset));
+  const keys: Uint8Array[] = [];
+  for (let sequence = from; sequence < to; sequence++) keys.push(resultKey(client, sequence));
   return keys.filter((key) => txn.get(key) !== undefined);
 }
 
