@@ -24,6 +24,7 @@ import {
   checkTxn,
   hashPairs,
   hasOperation,
+  headerOf,
   KvError,
   type Sliced,
 } from '../state-machine/index.js';
@@ -67,7 +68,9 @@ export class KvStore {
   }
 
   async put(value: PutRequest, call?: StoreCall): Promise<PutResponse> {
-    const response = (await this.txn(single({ $case: 'requestPut', value }), call)).responses[0]?.response;
+    const request = single({ $case: 'requestPut', value });
+    if (!value.prevKv) return { header: headerOf((await this.#write(request, call)).revision) };
+    const response = (await this.txn(request, call)).responses[0]?.response;
     assert(response?.$case === 'responsePut', 'a response fits its request');
     return response.value;
   }
@@ -80,12 +83,12 @@ export class KvStore {
 
   /** A transaction without writes does not enter the log. */
   async txn(request: TxnRequest, call?: StoreCall): Promise<TxnResponse> {
-    checkTxn(request);
     if (!hasOperation(request, 'requestPut') && !hasOperation(request, 'requestDeleteRange')) {
+      checkTxn(request);
       await this.#beforeRead(isSerializable(request), call);
       return this.#read((view) => answerReadOnlyTxn(view, request), call);
     }
-    const { revision, txn } = await this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
+    const { revision, txn } = await this.#write(request, call);
     assert(txn !== undefined, 'a transaction has an outcome');
     try {
       return await this.#inSlices(answerTxn(this.node.machineView(), request, revision, txn), call);
@@ -149,6 +152,11 @@ export class KvStore {
       const result = nextSlice(work, call);
       if (result !== undefined) return result;
     }
+  }
+
+  #write(request: TxnRequest, call: StoreCall | undefined) {
+    checkTxn(request);
+    return this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
   }
 
   async #command(op: KvCommand['op'], call: StoreCall | undefined) {

@@ -40,7 +40,10 @@ export const kvDefinition: KvServiceService = {
 export function pooledCodecs<In, Out>(request: Parameters<typeof decode<In>>[0], response: MessageCodec<Out>) {
   return {
     requestDeserialize: (bytes: Buffer) => decode(request, bytes),
-    responseSerialize: (message: Out) => Buffer.from(encode(response, message)),
+    responseSerialize: (message: Out) => {
+      const bytes = encode(response, message);
+      return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
+    },
   };
 }
 
@@ -64,7 +67,8 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
     put: unary('changes', async ({ key, value, valueBytes, session, omitPrev, ttlSeconds }) => {
       check('key', keyProblem(key));
       checkValue(value, valueBytes);
-      const put = { key, value, valueBytes, omitPrev, ttlSeconds };
+      // As bytes, the value is converted once, and not by every replica.
+      const put = { key, value: '', valueBytes: valueBytes ?? Buffer.from(value), omitPrev, ttlSeconds };
       const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
       return { index, term, version: result.version, prev: result.prev, duplicate };
     }),

@@ -238,7 +238,8 @@ function bytesOf({ key, value }: Pair): number {
   return PAIR_BYTES + key.length + value.length;
 }
 
-function headerOf(revision: number): ResponseHeader {
+/** A header with only the revision. */
+export function headerOf(revision: number): ResponseHeader {
   return { clusterId: '0', memberId: '0', revision, raftTerm: 0 };
 }
 
