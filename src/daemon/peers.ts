@@ -113,9 +113,9 @@ function leaderAddress(error: ServiceError): string {
 /** TLS settings for dialling a peer. @param nodeId the expected node; by default any node of the cluster */
 export function peerTls(tls: TlsMaterial | undefined, nodeId?: number): PeerTls | undefined {
   if (tls === undefined) return undefined;
-  const { ca, key, cert, identity } = tls;
+  const { dialContext, identity } = tls;
   return {
-    ...{ ca, key, cert },
+    secureContext: dialContext,
     checkServerIdentity: (host, certificate) =>
       checkServerIdentity(host, certificate) ?? checkNode(certificate, identity.clusterId, nodeId),
   };

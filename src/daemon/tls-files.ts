@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
-import { checkServerIdentity, createSecureContext, type SecureContextOptions } from 'node:tls';
+import { checkServerIdentity, createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { parseAddress } from '../base/address.js';
 import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
@@ -16,6 +16,8 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly ca: Buffer;
   readonly cert: Buffer;
   readonly key: Buffer;
+  /** For dialling peers. Creating one blocks the loop for milliseconds, and a dead peer is dialled twice a second. */
+  readonly dialContext: SecureContext;
   readonly identity: NodeIdentityOfCertificate;
   /** The facts that other nodes are told. */
   readonly shown: NodeCertificate;
@@ -32,15 +34,17 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   const [ca, cert, key] = await Promise.all([readPem(files.ca), readPem(files.cert), readPem(files.key)]);
   checkAuthorities({ name: files.ca, bytes: ca });
   const certificate = checkCertifiedKey({ name: files.cert, bytes: cert }, { name: files.key, bytes: key }, Date.now());
+  let dialContext: SecureContext;
   try {
-    createSecureContext({ ca, cert, key });
+    dialContext = createSecureContext({ ca, cert, key });
   } catch (cause) {
     throw new RaftctlError('E_TLS', `the certificate ${files.cert} cannot be used with the key ${files.key}`, {
       facts: [messageOf(cause)],
       cause,
     });
   }
-  return { ca, cert, key, identity: checkIdentity(files.cert, certificate, nodeId), shown: nodeCertificate({ cert }) };
+  const identity = checkIdentity(files.cert, certificate, nodeId);
+  return { ca, cert, key, dialContext, identity, shown: nodeCertificate({ cert }) };
 }
 
 /** The names and expiry of a certificate, and the host name check that TLS would make. */

@@ -1,4 +1,4 @@
-import type { PeerCertificate } from 'node:tls';
+import type { PeerCertificate, SecureContext } from 'node:tls';
 import { ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
 import { hostOf, serverNameFor } from '../base/address.js';
 import type { Logger } from '../base/logger.js';
@@ -41,9 +41,7 @@ export interface TransportContext extends GrpcTransportOptions {
 
 /** Mutual TLS credentials for dialling one peer. */
 export interface PeerTls {
-  readonly ca: Buffer;
-  readonly key: Buffer;
-  readonly cert: Buffer;
+  readonly secureContext: SecureContext;
   /** Returns an error unless the certificate belongs to the expected node. */
   readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
 }
@@ -54,7 +52,7 @@ export function channelTo(address: string, tls: PeerTls | undefined): [string, C
   const direct = { 'grpc.enable_http_proxy': 0 };
   if (tls === undefined) return [address, ChannelCredentials.createInsecure(), direct];
   const host = hostOf(address);
-  const credentials = ChannelCredentials.createSsl(tls.ca, tls.key, tls.cert, {
+  const credentials = ChannelCredentials.createFromSecureContext(tls.secureContext, {
     checkServerIdentity: (_, certificate) => tls.checkServerIdentity(host, certificate),
   });
   return [address, credentials, { ...direct, 'grpc.ssl_target_name_override': serverNameFor(host) }];
