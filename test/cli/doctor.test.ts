@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { assess } from '../../src/cli/findings/assess.js';
 import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
+import { toHealthData } from '../../src/cli/health/health.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
 import {
@@ -260,6 +261,18 @@ describe('between nodes', () => {
     const off = { connected: false };
     const view = saying(saying(steady(), 2, { links: [link(3, off)] }), 3, { links: [link(2, off)] });
     expect(ids(view)).toEqual([['broken-link', 'acts-now']]);
+  });
+
+  test('a cut between two voters degrades the cluster, because they could not elect a leader', () => {
+    const assessment = assess(saying(steady(), 2, { links: [link(3, { connected: false })] }), { now });
+    expect(assessment.health).toBe('degraded');
+    expect(toHealthData(assessment).checks.find(({ id }) => id === 'quorum')).toMatchObject({ code: 'W_LINK' });
+  });
+
+  test('a cut between a follower and a learner is only a warning', () => {
+    const view = saying(steady(), 2, { links: [link(4, { connected: false })] });
+    expect(ids(view)).toEqual([['broken-link', 'warning']]);
+    expect(assess(view, { now }).health).toBe('healthy');
   });
 
   test('there are many elections', () => {

@@ -73,8 +73,8 @@ function healthOf(findings: readonly Finding[], { data: { quorum } }: Facts): As
 }
 
 /**
- * Whether a finding means that some member does not replicate the log. `cluster health` is stricter, but
- * `wait healthy` must also succeed under load and in the middle of an upgrade.
+ * Whether a finding means that some member does not replicate the log, or that an election could fail.
+ * `cluster health` is stricter, but `wait healthy` must also succeed under load and in the middle of an upgrade.
  */
 export function degrades({ id, checks = {} }: Finding): boolean {
   if (id === 'alarm') return true;

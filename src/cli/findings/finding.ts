@@ -67,3 +67,8 @@ export function nodeLine({ name, address, reachable, role, term, error }: NodeDa
   const state = reachable ? `up, term ${term ?? '?'}, ${role}` : (error?.message ?? 'does not answer as a member');
   return `${name}  ${address}  ${state.startsWith(`${address} `) ? state.slice(address.length + 1) : state}`;
 }
+
+/** Whether a node is a voter, in either half of a joint configuration. */
+export function votes(id: number, { confState }: ClusterView): boolean {
+  return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
+}

@@ -1,9 +1,9 @@
-import type { NodeStatus } from '../../client/index.js';
+import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { formatDuration } from '../terminal/units.js';
-import { type Rules, shutOut } from './finding.js';
+import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;
 const hourMs = 3_600_000;
@@ -48,12 +48,10 @@ export const networkRules: Rules = {
         const [a, b] = [nameOf(node.id, view), nameOf(peer.id, view)];
         yield {
           id: isOneWay ? 'one-way-partition' : 'broken-link',
-          code: 'W_LINK',
-          severity: 'acts-now',
+          ...linkFinding(node.id, peer.id, view),
           what: isOneWay ? `${b} hears ${a}, but ${a} does not hear ${b}` : `${a} and ${b} do not hear each other`,
           evidence: [`${a} to ${b}: ${problem}`, ...(reverse === undefined ? [] : [`${b} to ${a}: ${reverse}`])],
           next: [`raftctl node show ${node.id}`, `raftctl node show ${peer.id}`],
-          nodes: [node.id, peer.id],
         };
       }
     }
@@ -70,12 +68,10 @@ export const networkRules: Rules = {
         const name = nameOf(node.id, view);
         yield {
           id: 'broken-link',
-          code: 'W_LINK',
-          severity: 'acts-now',
+          ...linkFinding(node.id, peer.id, view),
           what: `${name} does not hear ${peer.name}, but the leader does`,
           evidence: [`${name} to ${peer.name}: ${problem}`],
           next: ['raftctl check net'],
-          nodes: [node.id, peer.id],
         };
       }
     }
@@ -109,6 +105,13 @@ export const networkRules: Rules = {
     }
   },
 };
+
+/** Two voters that cannot talk may fail to elect a leader, so the cluster is degraded. Learners need only the leader. */
+function linkFinding(a: number, b: number, view: ClusterView): Pick<Finding, 'code' | 'nodes' | 'severity' | 'checks'> {
+  const finding = { code: 'W_LINK', nodes: [a, b] } as const;
+  if (!votes(a, view) || !votes(b, view)) return { ...finding, severity: 'warning' };
+  return { ...finding, severity: 'acts-now', checks: { quorum: 'warn' } };
+}
 
 /** Why a node does not hear a peer. Undefined if it does, or has no link to it. */
 export function linkProblem(node: NodeStatus, peer: Pick<NodeStatus, 'id'>): string | undefined {

@@ -2,7 +2,7 @@ import type { ClusterView } from '../../client/index.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatDuration } from '../terminal/units.js';
-import type { Facts, Finding, Rules } from './finding.js';
+import { type Facts, type Finding, type Rules, votes } from './finding.js';
 
 /** Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout. */
 const roundTripsWanted = 10;
@@ -97,8 +97,4 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
 
 function votersIn(view: ClusterView) {
   return statusesOf(view).filter(({ id }) => votes(id, view));
-}
-
-function votes(id: number, { confState }: ClusterView): boolean {
-  return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
 }
