@@ -169,6 +169,18 @@ test('a call that is open to anyone has little time to send its message', async 
   expect(await ending(halting)).toEqual({ code: status.DEADLINE_EXCEEDED, error: 'E_CONN_TIMEOUT' });
 });
 
+test('a request that is completed after its deadline does not run', async () => {
+  const { admission, session, waiting } = await start();
+  const late = begin(session, paths.put, { 'grpc-timeout': '50m' });
+  late.write(emptyMessage);
+  expect(await ending(late)).toMatchObject({ code: status.DEADLINE_EXCEEDED });
+  await until(() => admission.openCalls === 0);
+  await new Promise((resolve) => late.end(resolve));
+  // A later call on the same connection shows that the server has read the end of the first one.
+  expect(await call(session, '/raftctl.v1.KvService/Unknown')).toMatchObject({ code: status.UNIMPLEMENTED });
+  expect(waiting).toEqual([]);
+});
+
 test('a cancelled call is no longer counted', async () => {
   const { admission, session, waiting } = await start({ callsMax: 1 });
   const stream = begin(session, paths.put);

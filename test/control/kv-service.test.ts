@@ -56,7 +56,7 @@ describe('commands', () => {
     expect(proposals[0]).toMatchObject({ kind: CommandKind.MACHINE, session });
     expect(KvCommand.decode(proposals[0]?.payload ?? new Uint8Array()).op).toEqual({
       $case: 'put',
-      value: { key: 'a', value: '', valueBytes: new TextEncoder().encode('{"x":1}') },
+      value: { key: 'a', value: '{"x":1}' },
     });
   });
 

@@ -83,7 +83,9 @@ class UnaryStream extends EventEmitter implements CallStream {
     this.call.startRead();
   }
 
+  /** grpc-js also reports this after the deadline has ended the call. Its handler must not run then. */
   onReceiveHalfClose(): void {
+    if (this.cancelled) return;
     this.readableEnded = true;
     this.emit('end');
   }

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer';
 import { keyProblem } from '../../base/kv-limits.js';
 import { type RequestOp, TxnRequest } from '../../gen/etcdserverpb/etcd.js';
 import { KvAnswer, KvCommand, type KvExpectation, KvRefusal, KvResult } from '../../gen/raftctl/v1/kv.js';
@@ -168,8 +167,7 @@ function describeCommand(op: Operation): string | undefined {
 }
 
 function describeValue({ value, valueBytes }: { value: string; valueBytes?: Uint8Array | undefined }): string {
-  if (valueBytes === undefined) return oneLine(value);
-  return isUtf8(valueBytes) ? oneLine(Buffer.from(valueBytes).toString()) : describeBytes(valueBytes);
+  return valueBytes === undefined ? oneLine(value) : describeBytes(valueBytes);
 }
 
 function describeTxn({ compare, success, failure }: TxnRequest): string {
