@@ -69,7 +69,10 @@ export class KvStore {
 
   async put(value: PutRequest, call?: StoreCall): Promise<PutResponse> {
     const request = single({ $case: 'requestPut', value });
-    if (!value.prevKv) return { header: headerOf((await this.#write(request, call)).revision) };
+    if (!value.prevKv) {
+      checkTxn(request);
+      return { header: headerOf((await this.#write(request, call)).revision) };
+    }
     const response = (await this.txn(request, call)).responses[0]?.response;
     assert(response?.$case === 'responsePut', 'a response fits its request');
     return response.value;
@@ -83,8 +86,8 @@ export class KvStore {
 
   /** A transaction without writes does not enter the log. */
   async txn(request: TxnRequest, call?: StoreCall): Promise<TxnResponse> {
+    checkTxn(request);
     if (!hasOperation(request, 'requestPut') && !hasOperation(request, 'requestDeleteRange')) {
-      checkTxn(request);
       await this.#beforeRead(isSerializable(request), call);
       return this.#read((view) => answerReadOnlyTxn(view, request), call);
     }
@@ -155,7 +158,6 @@ export class KvStore {
   }
 
   #write(request: TxnRequest, call: StoreCall | undefined) {
-    checkTxn(request);
     return this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
   }
 

@@ -67,8 +67,7 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
     put: unary('changes', async ({ key, value, valueBytes, session, omitPrev, ttlSeconds }) => {
       check('key', keyProblem(key));
       checkValue(value, valueBytes);
-      // As bytes, the value is converted once, and not by every replica.
-      const put = { key, value: '', valueBytes: valueBytes ?? Buffer.from(value), omitPrev, ttlSeconds };
+      const put = { key, value, valueBytes, omitPrev, ttlSeconds };
       const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
       return { index, term, version: result.version, prev: result.prev, duplicate };
     }),
