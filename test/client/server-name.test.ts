@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createSecureServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { checkServerIdentity } from 'node:tls';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { describe, expect, test } from 'vitest';
 import { createClient } from '../../src/client/library/index.js';
 import { forwardAudit } from '../../src/daemon/peers.js';
@@ -40,7 +40,7 @@ const callers: Record<string, (address: string) => Promise<unknown>> = {
   },
   'a node'(address) {
     const { cert, key } = authority.certify(undefined);
-    const tls = { ca, cert: Buffer.from(cert), key: Buffer.from(key), checkServerIdentity };
+    const tls = { secureContext: createSecureContext({ ca, cert, key }), checkServerIdentity };
     return forwardAudit(address, HistoryEvent.create(), 'a'.repeat(32), tls);
   },
   'a client of etcd'(address) {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { checkServerIdentity } from 'node:tls';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { expect, test } from 'vitest';
 import { createClient } from '../../src/client/library/index.js';
 import { ForwardChannels } from '../../src/daemon/relay/forward-channels.js';
@@ -66,7 +66,8 @@ test("a node that is not a member cannot forward commands, even with a member's 
   const { instance } = JSON.parse(readFileSync(`${options.dataDir}/identity.json`, 'utf8'));
   const forwardAs = (id: number) => {
     const { ca, key, cert } = authority.issueNode(temporaryFolder(), id);
-    const tls = { ca: readFileSync(ca), key: readFileSync(key), cert: readFileSync(cert), checkServerIdentity };
+    const files = { ca: readFileSync(ca), key: readFileSync(key), cert: readFileSync(cert) };
+    const tls = { secureContext: createSecureContext(files), checkServerIdentity };
     const stream = new ForwardStream(node.address, new ForwardChannels(() => tls).take(node), instance, () => {});
     const proposal = { kind: CommandKind.MACHINE, payload: Buffer.from(`"from ${id}"`) };
     return new Promise((resolve) => stream.proposeMany([proposal], resolve)).finally(() => stream.close('done'));
