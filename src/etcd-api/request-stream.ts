@@ -12,7 +12,7 @@ const unansweredMax = 1024;
  * @param answer called in the order of the requests; resolves when the response has left
  */
 export function serveRequests<Request>(
-  { duplex: stream, signal }: Pick<Call, 'duplex' | 'signal'>,
+  { stream, signal }: Pick<Call, 'stream' | 'signal'>,
   decode: (bytes: Buffer) => Request,
   answer: (request: Request) => Promise<void> | undefined,
 ): Promise<void> {

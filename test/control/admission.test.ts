@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { ServerCredentials, status } from '@grpc/grpc-js';
+import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
 import { Callers, Dispatcher } from '../../src/control/index.js';
 import { Admission, defaultAdmissionLimits } from '../../src/control/server/admission.js';
@@ -51,9 +51,9 @@ async function start(limits: Partial<typeof defaultAdmissionLimits> = {}) {
     },
     { ...defaultAdmissionLimits, ...limits },
   );
+  const server = new Server();
   const callers = new Callers({ wallClock: Date.now });
-  const dispatcher = new Dispatcher({ logger: new RecordingLogger(), callers, admission });
-  const { server } = dispatcher;
+  const dispatcher = new Dispatcher(server, { logger: new RecordingLogger(), callers, admission });
   const waiting: ((bytes?: number) => void)[] = [];
   const wait = () => new Promise<Buffer>((resolve) => waiting.push((bytes = 0) => resolve(Buffer.alloc(bytes))));
   const { connect: peerPath, ...clientPaths } = paths;

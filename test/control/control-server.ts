@@ -4,6 +4,7 @@ import {
   credentials,
   Metadata,
   type MethodDefinition,
+  Server,
   ServerCredentials,
   type ServiceDefinition,
   type ServiceError,
@@ -65,6 +66,7 @@ interface ControlOptions {
 export class ControlServer {
   readonly logger = new RecordingLogger();
   readonly #clients: Client[] = [];
+  readonly #server = new Server();
   readonly admission = new Admission(unloaded);
   readonly dispatcher: Dispatcher;
   readonly services: ControlServices;
@@ -76,7 +78,7 @@ export class ControlServer {
     const { callers = new Callers({ wallClock: Date.now }), limits, forwardAudit: forward } = options;
     const { logger, admission } = this;
     const observerOf = () => (result: string) => void this.results.push(result);
-    this.dispatcher = new Dispatcher({ logger, callers, admission, observerOf }, limits);
+    this.dispatcher = new Dispatcher(this.#server, { logger, callers, admission, observerOf }, limits);
     const trail = new AuditTrail({ node, logger, wallClock: Date.now, ...(forward && { forward }) });
     this.services = addControlServices(
       this.dispatcher,
@@ -95,7 +97,7 @@ export class ControlServer {
     const control = new ControlServer(node, options);
     addMore?.(control.dispatcher);
     control.port = await new Promise<number>((resolve, reject) => {
-      control.dispatcher.server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, port) =>
+      control.#server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, port) =>
         error === null ? resolve(port) : reject(error),
       );
     });
@@ -111,14 +113,14 @@ export class ControlServer {
   /** Resolves when no call is open any more. */
   tryShutdown(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.dispatcher.server.tryShutdown((error) => (error ? reject(error) : resolve()));
+      this.#server.tryShutdown((error) => (error ? reject(error) : resolve()));
     });
   }
 
   stop(): void {
     for (const client of this.#clients) client.close();
     this.services.endWatches();
-    this.dispatcher.server.forceShutdown();
+    this.#server.forceShutdown();
   }
 }
 

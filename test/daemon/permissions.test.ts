@@ -4,7 +4,7 @@ import {
   ChannelCredentials,
   Client,
   Metadata,
-  type Server,
+  Server,
   ServerCredentials,
   type ServiceDefinition,
   status,
@@ -83,9 +83,9 @@ describe('a server enforces the table of permissions', () => {
       isMember: (id) => id === 2,
       wallClock: Date.now,
     });
+    server = new Server();
     const admission = new Admission({ ...unloaded, onCall: (_, rank) => void ranks.push(rank) });
-    const dispatcher = new Dispatcher({ logger, callers, admission });
-    server = dispatcher.server;
+    const dispatcher = new Dispatcher(server, { logger, callers, admission });
     const add = (method: ServiceDefinition[string]) =>
       dispatcher.addService({ method: { ...method, requestStream: true } }, { method: answer });
     for (const service of services) Object.values(service).forEach(add);

@@ -1,7 +1,5 @@
-import type { EventEmitter } from 'node:events';
-import { Duplex } from 'node:stream';
-import type { ServerDuplexStream } from '@grpc/grpc-js';
-import { assert } from '../../base/assert.js';
+import type { Readable, Writable } from 'node:stream';
+import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
 import { deferred } from '../../base/deferred.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
@@ -28,12 +26,10 @@ export type Rank = 'stranger' | 'client' | 'admin' | 'peer';
 type Phase = 'receiving' | 'running' | 'streaming' | 'finished';
 
 /** A call as grpc-js or the JSON gateway hands it over. Requests are not decoded yet. */
-export type CallStream = EventEmitter &
+export type CallStream = Readable &
+  Writable &
   IncomingCall &
-  Pick<ServerDuplexStream<Buffer, unknown>, 'cancelled' | 'readableEnded' | 'getPath' | 'getDeadline'>;
-
-/** Ends a call with a failure, or with its only response. */
-export type Respond = (failure: Status | null, response?: unknown) => void;
+  Pick<ServerDuplexStream<Buffer, unknown>, 'cancelled' | 'getPath' | 'getDeadline'>;
 
 /** Counts the calls of one method. The result is `CANCELLED` if the caller has gone, as at the end of most watches. */
 export type CallObserver = (result: 'OK' | 'CANCELLED' | ErrorCode, elapsedMs: number) => void;
@@ -66,7 +62,7 @@ export class Call<Response = never> {
   /** @param respond undefined if the method has a stream of responses */
   constructor(
     readonly stream: CallStream,
-    private readonly respond: Respond | undefined,
+    private readonly respond: sendUnaryData<unknown> | undefined,
     readonly caller: Caller,
     readonly rank: Rank,
     readonly permits: ReadPermits,
@@ -78,12 +74,6 @@ export class Call<Response = never> {
 
   get hasOneResponse(): boolean {
     return this.respond !== undefined;
-  }
-
-  /** Only for methods with a stream of requests or responses. */
-  get duplex(): Duplex {
-    assert(this.stream instanceof Duplex, 'a unary call is not a stream');
-    return this.stream;
   }
 
   get isFinished(): boolean {
@@ -124,7 +114,7 @@ export class Call<Response = never> {
   /** Ends the call with OK. Like `fail` and `refuse`, it does nothing if the call is finished. */
   succeed(response: unknown): void {
     if (!this.#finish('ok')) return;
-    if (this.respond === undefined) this.duplex.end();
+    if (this.respond === undefined) this.stream.end();
     else this.respond(null, response);
   }
 
@@ -163,7 +153,7 @@ export class Call<Response = never> {
     const { promise, resolve, reject } = deferred<void>();
     this.#writes ??= new Set();
     this.#writes.add(reject);
-    if (performance.now() < this.deadlineMs - timerSlackMs) this.duplex.write(response, () => resolve());
+    if (performance.now() < this.deadlineMs - timerSlackMs) this.stream.write(response, () => resolve());
     try {
       await promise;
     } finally {

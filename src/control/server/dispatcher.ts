@@ -1,9 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import {
   type MethodDefinition,
-  Server,
-  type ServerOptions,
+  type Server,
   type ServiceDefinition,
+  type sendUnaryData,
   status,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
@@ -17,10 +17,9 @@ import type { Callers } from '../callers/callers.js';
 import { callerError, overloaded, stopping, toStatus } from '../error-status.js';
 import { decodeRequest } from '../request-checks.js';
 import { type Admission, rankOf } from './admission.js';
-import { Call, type CallObserver, type Respond, type StatusOf } from './call.js';
+import { Call, type CallObserver, type CallStream, type StatusOf } from './call.js';
 import type { Effect, Handler, Handlers } from './handler.js';
 import { ReadTurns } from './read-turns.js';
-import { type Begin, unaryInterceptor } from './unary-stream.js';
 
 export const defaultCallLimits = {
   /** Timeout of a unary call without a deadline. */
@@ -42,7 +41,6 @@ const ownStatus: StatusOf = (error, { role }) =>
   toStatus(error, error.code === 'E_PERMISSION' && role === undefined ? status.UNAUTHENTICATED : undefined);
 
 interface DispatcherOptions {
-  readonly serverOptions?: ServerOptions;
   readonly logger: Logger;
   readonly callers: Callers;
   readonly admission: Admission;
@@ -52,22 +50,22 @@ interface DispatcherOptions {
 
 type Method = MethodDefinition<unknown, unknown>;
 type AnyHandler = Handler<unknown, never>;
+type Respond = sendUnaryData<unknown> | undefined;
 
 /** A registered method, and the wrapper that begins its calls. */
 interface Entry {
   readonly method: Method;
-  readonly begin: Begin;
+  begin(stream: CallStream, respond: Respond): void;
 }
 
 /**
- * The grpc-js server, with one wrapper around every handler: authorization, admission, deadline, errors.
+ * Registers services with grpc-js, with one wrapper around every handler: authorization, admission, deadline, errors.
  *
- * The wrapper runs when the headers arrive, so it can refuse a call before its message is read. For that, a method with
- * a stream of responses is registered as if it took a stream of requests too, which is the same on the wire. Unary
- * calls arrive through `unary-stream.ts`.
+ * grpc-js calls a unary handler only after it has buffered the whole request. So every method is registered as if it
+ * took a stream of requests, which is the same on the wire. The wrapper then runs when the headers arrive, and can
+ * refuse a call before its message is read. Interceptors could do the same, but they cost far more.
  */
 export class Dispatcher {
-  readonly server: Server;
   /** Open streams of authenticated callers. The health service limits and ends its own. */
   readonly #streams = new Map<Call, AnyHandler>();
   readonly #entries = new Map<string, Entry>();
@@ -75,14 +73,10 @@ export class Dispatcher {
   readonly #quietLog: QuietLog;
 
   constructor(
+    private readonly server: Server,
     private readonly options: DispatcherOptions,
     readonly limits = defaultCallLimits,
   ) {
-    const interceptor = unaryInterceptor((path) => {
-      const entry = this.#entries.get(path);
-      return entry?.method.requestStream || entry?.method.responseStream ? undefined : entry?.begin;
-    });
-    this.server = new Server({ ...options.serverOptions, interceptors: [interceptor] });
     this.#readTurns = new ReadTurns(() => options.admission.refusalOfRead());
     this.#quietLog = new QuietLog(options.logger, () => performance.now());
   }
@@ -102,7 +96,7 @@ export class Dispatcher {
   addService(service: ServiceDefinition, implementation: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(service)) {
       assert(method.requestStream, 'a plain handler reads its own requests');
-      const handle = implementation[name] as (stream: unknown, respond?: Respond) => void;
+      const handle = implementation[name] as (stream: unknown, respond: Respond) => void;
       this.#register(method, ownStatus, (call, respond) => {
         handle(call.stream, respond);
         this.options.admission.meterStream(call);
@@ -145,10 +139,10 @@ export class Dispatcher {
     }
   }
 
-  #register(method: Method, statusOf: StatusOf, serve: (call: Call, respond?: Respond) => void): void {
+  #register(method: Method, statusOf: StatusOf, serve: (call: Call, respond: Respond) => void): void {
     const { callers, admission } = this.options;
     const observe = this.options.observerOf?.(method);
-    const wrapper: Begin = (stream, respond) => {
+    const wrapper = (stream: CallStream, respond?: Respond) => {
       const { caller, denial } = authorize(method.path, stream, callers);
       const rank = rankOf(method.path, caller, callers);
       const permits = {

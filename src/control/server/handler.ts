@@ -14,7 +14,7 @@ export interface Handler<Request, Response> {
   run(request: Request, call: Call<Response>): unknown;
 }
 
-/** A handler for each method of a generated service. A handler reads a stream of requests from `call.duplex`. */
+/** A handler for each method of a generated service. A handler reads a stream of requests from `call.stream`. */
 export type Handlers<Service> = {
   readonly [Name in keyof Service]: Service[Name] extends {
     requestStream: infer IsStream;

@@ -62,7 +62,7 @@ class ProposeStream {
 
   /** Resolves when the caller has ended its side and every proposal is answered. */
   run(): Promise<void> {
-    const { duplex: stream, signal } = this.call;
+    const { stream, signal } = this.call;
     stream.on('data', (message: Buffer) => {
       if (signal.aborted || this.call.isFinished) return;
       try {
@@ -149,7 +149,7 @@ class ProposeStream {
   }
 
   #advance(): void {
-    const stream = this.call.duplex;
+    const { stream } = this.call;
     const isIdle = this.#outstanding === 0 && this.#unsentResponses === 0 && !this.#isFlushScheduled;
     const isFull = this.#outstanding >= outstandingMax || this.#outstandingBytes >= outstandingBytesMax;
     if (stream.readableEnded && isIdle) this.#finished.resolve();

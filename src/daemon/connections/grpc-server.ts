@@ -1,6 +1,6 @@
 import type { RequestListener } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ConnectionInjector, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { hostOf, networkOf } from '../../base/address.js';
 import type { Logger } from '../../base/logger.js';
 import type { ClientRole } from '../../base/permissions.js';
@@ -36,8 +36,10 @@ export class GrpcServer {
   readonly listener: Listener;
   readonly admission: Admission;
   readonly dispatcher: Dispatcher;
-  readonly #injector: ConnectionInjector;
-  readonly #windows: ReceiveWindows;
+  readonly #server = new Server(serverOptions);
+  /** The listener does the TLS handshake. */
+  readonly #injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+  readonly #windows = new ReceiveWindows(this.#server);
   readonly #pacer = new ReadPacer(monotonicClock);
   #http: HttpConnections | undefined;
   #drained: Promise<void> | undefined;
@@ -85,16 +87,12 @@ export class GrpcServer {
       wallClock: Date.now,
     });
     this.admission = admission;
-    this.dispatcher = new Dispatcher({
-      serverOptions,
+    this.dispatcher = new Dispatcher(this.#server, {
       logger,
       callers,
       admission,
       observerOf: (method) => metrics?.observerOf(method),
     });
-    // The listener does the TLS handshake.
-    this.#injector = this.dispatcher.server.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#windows = new ReceiveWindows(this.dispatcher.server);
   }
 
   /** Also answers HTTP/1.1 on the same port. */
@@ -118,7 +116,7 @@ export class GrpcServer {
   /** Waits for drained connections to end, and destroys those that are left after the timeout. */
   async close(timeoutMs: number): Promise<void> {
     await Promise.race([this.#drained, pause(timeoutMs, undefined, { ref: false })]);
-    this.dispatcher.server.forceShutdown();
+    this.#server.forceShutdown();
     this.listener.destroy();
   }
 

@@ -1,11 +1,8 @@
-import { EventEmitter } from 'node:events';
-import type { Http2Server, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { Http2Server, IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { Server } from '@grpc/grpc-js';
 import { FlowWindow, type WindowLimits, windowSampleMs } from '../../transport/index.js';
 import { monotonicClock } from '../host.js';
 import { nameOf } from './read-pacer.js';
-
-const { removeAllListeners } = EventEmitter.prototype;
 
 /** Open calls on a new connection. HTTP/2 refuses further ones before they cost anything. */
 export const strangerStreamsMax = 16;
@@ -34,7 +31,7 @@ export class ReceiveWindows {
     const servers: Map<Http2Server, unknown> | undefined = Reflect.get(server, 'http2Servers');
     for (const http2Server of servers?.keys() ?? []) {
       http2Server.on('session', (session) => this.#add(session));
-      superviseStreams(http2Server);
+      skipClosedStreams(http2Server);
     }
   }
 
@@ -69,6 +66,7 @@ export class ReceiveWindows {
   #add(session: ServerHttp2Session): void {
     const from = nameOf(session.socket);
     this.#narrow.set(from, session);
+    session.on('stream', superviseStream);
     session.once('close', () => {
       if (this.#narrow.get(from) === session) this.#narrow.delete(from);
       if (this.#limited.get(from) === session) this.#limited.delete(from);
@@ -77,31 +75,35 @@ export class ReceiveWindows {
 }
 
 /**
- * Adds what grpc-js omits for the HTTP/2 stream under a call.
- *
- * - Node parses the bytes that the listener has peeked at all at once. So a stream may be reset before it is announced,
- *   and grpc-js would end the process by answering it.
- * - The gRPC specification ("gRPC over HTTP2") requires POST, and forbids the compressed flag if the call names no
- *   encoding. A stream that breaks either rule is reset, which clients report as INTERNAL.
+ * Node parses the bytes that the listener has peeked at all at once. So a stream may be reset before it is announced,
+ * and grpc-js would end the process by answering it.
  */
-function superviseStreams(server: Http2Server): void {
+function skipClosedStreams(server: Http2Server): void {
   const listeners = server.listeners('stream');
   server.removeAllListeners('stream').on('stream', (stream, headers) => {
-    if (stream.closed || stream.destroyed) return void stream.on('error', () => {}).destroy();
-    for (const listener of listeners) listener(stream, headers);
-    stream.on('close', releaseCall);
-    if (headers[':method'] !== 'POST') stream.destroy(new Error('the method is not POST'));
-    else if ((headers['grpc-encoding'] ?? 'identity') === 'identity') refuseCompressed(stream);
+    if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
+    else for (const listener of listeners) listener(stream, headers);
   });
 }
 
+/**
+ * Adds what grpc-js omits for the HTTP/2 stream under a call. It runs after grpc-js has taken the stream.
+ *
+ * The gRPC specification ("gRPC over HTTP2") requires POST, and forbids the compressed flag if the call names no
+ * encoding. A stream that breaks either rule is reset, which clients report as INTERNAL.
+ */
+function superviseStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+  stream.on('close', releaseCall);
+  if (headers[':method'] !== 'POST') {
+    stream.destroy(new Error('the method is not POST'));
+  } else if ((headers['grpc-encoding'] ?? 'identity') === 'identity') {
+    stream.prependOnceListener('data', refuseCompressed);
+  }
+}
+
 /** The first byte of a stream is the compressed flag of its first message. */
-function refuseCompressed(stream: ServerHttp2Stream): void {
-  let flag: number | undefined;
-  stream.prependListener('data', (chunk: Buffer) => {
-    flag ??= chunk[0];
-    if (flag) stream.destroy(new Error('the message is compressed, but the call names no encoding'));
-  });
+function refuseCompressed(this: ServerHttp2Stream, chunk: Buffer): void {
+  if (chunk[0] !== 0) this.destroy(new Error('the message is compressed, but the call names no encoding'));
 }
 
 /**
@@ -109,7 +111,5 @@ function refuseCompressed(stream: ServerHttp2Stream): void {
  * there too. Removing them raises the rate of writes by a tenth on Node 20.
  */
 function releaseCall(this: ServerHttp2Stream): void {
-  // This listener, and the method of `Readable`, would make the removal five times as slow.
-  this.removeAllListeners('removeListener');
-  removeAllListeners.call(this);
+  this.removeAllListeners();
 }
