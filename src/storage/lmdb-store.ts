@@ -26,7 +26,7 @@ import {
   hardStateRecord,
   type StoredState,
 } from './database/meta-records.js';
-import { sealRecord } from './database/sealed-record.js';
+import { keyBytes, sealRecord } from './database/sealed-record.js';
 import type { Table } from './database/table.js';
 import type { DiskSpace } from './directory/disk-space.js';
 import {
@@ -321,7 +321,8 @@ export class LmdbStore implements LogStore {
   #writeState(batch: WriteBatch): () => void {
     const { environment } = this.parts;
     const { index } = this.applied;
-    for (const { key, value } of this.#overlay.seal()) {
+    for (const [text, { value }] of this.#overlay.seal()) {
+      const key = keyBytes(text);
       if (value === undefined) batch.remove(this.#liveTable, key);
       else batch.put(this.#liveTable, key, sealRecord(key, value));
     }

@@ -98,7 +98,7 @@ export class GrpcTransport implements Transport {
         continue;
       }
       link.push(message);
-      if (this.unflushed.size === 0) void Promise.resolve().then(() => this.flush());
+      if (this.unflushed.size === 0) queueMicrotask(() => this.flush());
       this.unflushed.add(link);
     }
   }

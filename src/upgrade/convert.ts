@@ -20,7 +20,7 @@ import {
   WriteBatch,
 } from '../storage/database/environment.js';
 import { appliedRecord, boundsRecord, readStoredState } from '../storage/database/meta-records.js';
-import { sealRecord } from '../storage/database/sealed-record.js';
+import { keyBytes, sealRecord } from '../storage/database/sealed-record.js';
 import type { Table } from '../storage/database/table.js';
 import { writeIdentity } from '../storage/directory/identity.js';
 import { removeAll, syncPath } from '../storage/directory/small-files.js';
@@ -147,7 +147,8 @@ class Target {
     change(txn, new OldKeys(scopedTxn(txn, KeyspacePrefix.machine)));
     overlay.mark();
     const batch = new WriteBatch();
-    for (const { key, value } of overlay.seal()) {
+    for (const [text, { value }] of overlay.seal()) {
+      const key = keyBytes(text);
       if (value !== undefined) batch.put(this.table, key, sealRecord(key, value));
     }
     return this.write(batch);

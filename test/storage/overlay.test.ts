@@ -41,7 +41,7 @@ test('readers see the newest writes, and the database gets exactly those up to a
       } else if (transaction === undefined) {
         transaction = { writes: overlay.seal(), expected: marked };
       } else {
-        for (const { key, value } of transaction.writes) database.set(key[0] ?? 0, value?.[0]);
+        for (const [text, { value }] of transaction.writes) database.set(text.charCodeAt(0), value?.[0]);
         overlay.onSettled();
         expect(listed(database)).toEqual(transaction.expected);
         transaction = undefined;

@@ -171,7 +171,7 @@ export class Relay {
   #schedule(): void {
     if (this.#isScheduled || this.#queued.size + this.#failed.size === 0) return;
     this.#isScheduled = true;
-    void Promise.resolve().then(() => {
+    queueMicrotask(() => {
       this.#isScheduled = false;
       if (this.#pause === undefined) this.#send(this.#takeBatch());
     });

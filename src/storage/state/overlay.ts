@@ -1,20 +1,10 @@
 import { RenewedMap } from '../../base/renewed-map.js';
-import { countWhile, keyBytes, keyText } from '../database/sealed-record.js';
+import { countWhile, keyText } from '../database/sealed-record.js';
 import { RECENT_STATE_BYTES } from '../limits.js';
 
 /** The newest value of a key; undefined if the key is deleted. */
 export interface OverlayEntry {
   readonly value: Uint8Array | undefined;
-}
-
-/** A key that the database does not have yet in its newest form. */
-interface Held {
-  readonly text: string;
-  value: Uint8Array | undefined;
-  /** The value as of the last `mark`, while the key is due. */
-  dueValue: Uint8Array | undefined;
-  isOpen: boolean;
-  isDue: boolean;
 }
 
 /**
@@ -24,18 +14,18 @@ interface Held {
  * A write is *open* until `mark`, *due* until `seal`, and *settling* until `onSettled`.
  */
 export class Overlay {
-  readonly #held = new RenewedMap<string, Held>();
+  readonly #held = new RenewedMap<string, OverlayEntry>();
   /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
   #order: SortedKeys | undefined;
-  #open: Held[] = [];
-  #due: Held[] = [];
-  #settling: readonly Held[] = [];
+  #open = new Map<string, OverlayEntry>();
+  #due = new Map<string, OverlayEntry>();
+  #settling: ReadonlyMap<string, OverlayEntry> = new Map();
   /** Cache of recently settled values. Most writes read the old value first, which is slow in LMDB. */
   readonly #settled = new RecentMap<OverlayEntry>(RECENT_STATE_BYTES);
 
   /** Whether something was set since the last `mark`. */
   get hasOpenWrites(): boolean {
-    return this.#open.length > 0;
+    return this.#open.size > 0;
   }
 
   /** The unsettled keys, as `keyText`. */
@@ -44,7 +34,7 @@ export class Overlay {
     return this.#order;
   }
 
-  /** Returns undefined if the caller must ask the database. A later `set` may change the entry. */
+  /** Returns undefined if the caller must ask the database. */
   get(key: Uint8Array): OverlayEntry | undefined {
     const text = keyText(key);
     return this.#held.get(text) ?? this.#settled.get(text);
@@ -53,46 +43,38 @@ export class Overlay {
   /** @param value undefined deletes the key */
   set(key: Uint8Array, value: Uint8Array | undefined): void {
     const text = keyText(key);
-    const held = this.#held.get(text) ?? this.#add(text, value);
-    held.value = value;
-    if (!held.isOpen) this.#open.push(held);
-    held.isOpen = true;
+    const held: OverlayEntry = { value };
+    if (!this.#held.has(text)) this.#order?.add(text);
+    this.#held.set(text, held);
+    this.#open.set(text, held);
   }
 
   /** Marks the open writes as complete, so that they may go to the database. Returns their size in bytes. */
   mark(): number {
     let bytes = 0;
-    for (const held of this.#open) {
-      if (!held.isDue) this.#due.push(held);
-      held.dueValue = held.value;
-      held.isDue = true;
-      held.isOpen = false;
-      bytes += bytesOf(held);
+    for (const [text, held] of this.#open) {
+      this.#due.set(text, held);
+      bytes += bytesOf(text, held);
     }
-    this.#open = [];
+    this.#open = new Map();
     return bytes;
   }
 
   /** Returns the writes for the next transaction: all up to the last `mark`. */
-  seal(): { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[] {
+  seal(): ReadonlyMap<string, OverlayEntry> {
     this.#settling = this.#due;
-    this.#due = [];
-    return this.#settling.map((held) => {
-      const value = held.dueValue;
-      held.dueValue = undefined;
-      held.isDue = false;
-      return { key: keyBytes(held.text), value };
-    });
+    this.#due = new Map();
+    return this.#settling;
   }
 
   /** The database has the sealed writes. Drops those that were not overwritten since. */
   onSettled(): void {
-    for (const held of this.#settling) {
-      if (held.isOpen || held.isDue) continue;
-      this.#held.delete(held.text);
-      this.#settled.set(held.text, held, bytesOf(held));
+    for (const [text, held] of this.#settling) {
+      if (this.#held.get(text) !== held) continue;
+      this.#held.delete(text);
+      this.#settled.set(text, held, bytesOf(text, held));
     }
-    this.#settling = [];
+    this.#settling = new Map();
     this.#order = undefined;
   }
 
@@ -100,28 +82,20 @@ export class Overlay {
   clear(): void {
     this.#held.clear();
     this.#order = undefined;
-    this.#open = [];
-    this.#due = [];
-    this.#settling = [];
+    this.#open.clear();
+    this.#due.clear();
     this.#settled.clear();
   }
 
   /** A copy for reading, which later writes do not change. */
   copy(): Overlay {
     const copy = new Overlay();
-    for (const { text, value } of this.#held.values()) copy.#add(text, value);
+    for (const [text, held] of this.#held) copy.#held.set(text, held);
     return copy;
-  }
-
-  #add(text: string, value: Uint8Array | undefined): Held {
-    const held = { text, value, dueValue: undefined, isOpen: false, isDue: false };
-    this.#held.set(text, held);
-    this.#order?.add(text);
-    return held;
   }
 }
 
-function bytesOf({ text, value }: Held): number {
+function bytesOf(text: string, { value }: OverlayEntry): number {
   return text.length + (value?.length ?? 0);
 }
 
