@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { type LeaderHint, RaftctlError } from '../../base/errors.js';
-import { RenewedMap } from '../../base/renewed-map.js';
 import { CommandKind, type Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposalResult, QueryResult } from '../../node/api.js';
 import { tooLarge } from '../../node/calls/proposing.js';
@@ -24,11 +23,10 @@ interface Pending {
   readonly payload: Uint8Array;
   readonly settle: (outcome: ProposalResult | RaftctlError) => void;
   /** Assigned at the first attempt, and kept for retries. */
-  slot: { readonly window: SessionWindow; readonly session: Session } | undefined;
+  slot?: { readonly window: SessionWindow; readonly session: Session } | undefined;
   /** Attempts that are in flight, or whose outcome is unknown. */
   openAttempts: number;
-  lastError: RaftctlError | undefined;
-  isSettled: boolean;
+  lastError?: RaftctlError;
 }
 
 /**
@@ -38,9 +36,9 @@ interface Pending {
  * leader puts it straight into its inbox, and other nodes send it on one stream. Reads run on this node (ReadIndex).
  */
 export class Relay {
-  #pendingCount = 0;
+  readonly #pending = new Set<Pending>();
   /** The pending proposals that wait for a sequence, and those that wait for a retry. */
-  readonly #queued = new RenewedMap<Pending, Pending>();
+  readonly #queued = new Set<Pending>();
   readonly #failed = new Set<Pending>();
   readonly #leaderListeners: ((leader: LeaderHint | undefined) => void)[] = [];
   #window = new SessionWindow();
@@ -79,7 +77,7 @@ export class Relay {
     return new Promise((resolve, reject) => {
       const { callsMax, proposalBytesMax } = this.config;
       if (payload.length > proposalBytesMax) throw tooLarge(payload.length, proposalBytesMax);
-      if (this.#pendingCount >= callsMax) {
+      if (this.#pending.size >= callsMax) {
         throw new RaftctlError('E_OVERLOADED', `${callsMax} proposals are waiting already`, { retryable: true });
       }
       const settle = (outcome: ProposalResult | RaftctlError) => {
@@ -88,17 +86,10 @@ export class Relay {
         if ('result' in outcome) resolve(outcome);
         else reject(pending.openAttempts > 0 ? outcomeUnknown(outcome) : outcome);
       };
-      const pending: Pending = {
-        payload,
-        settle,
-        slot: undefined,
-        openAttempts: 0,
-        lastError: undefined,
-        isSettled: false,
-      };
+      const pending: Pending = { payload, settle, openAttempts: 0 };
       const release = limitCall(options, () => pending.lastError ?? this.#refusal(), settle);
-      this.#pendingCount++;
-      this.#queued.set(pending, pending);
+      this.#pending.add(pending);
+      this.#queued.add(pending);
       this.#schedule();
     });
   }
@@ -140,8 +131,7 @@ export class Relay {
   }
 
   #forget(pending: Pending): void {
-    pending.isSettled = true;
-    this.#pendingCount--;
+    this.#pending.delete(pending);
     this.#queued.delete(pending);
     this.#failed.delete(pending);
     pending.slot?.window.release(pending.slot.session);
@@ -179,9 +169,10 @@ export class Relay {
 
   /** All retries, then as many new proposals as fit. */
   #takeBatch(): Pending[] {
-    const batch = this.#failed.size === 0 ? [] : this.#takeFailed();
+    const batch = [...this.#failed].sort((a, b) => (a.slot?.session.sequence ?? 0) - (b.slot?.session.sequence ?? 0));
+    this.#failed.clear();
     for (const { payload } of batch) this.#sentBytes += payload.length;
-    for (const pending of this.#queued.values()) {
+    for (const pending of this.#queued) {
       if (this.#window.isFull || this.#sentBytes >= sentBytesMax) break;
       this.#queued.delete(pending);
       pending.slot = { window: this.#window, session: this.#window.take() };
@@ -189,12 +180,6 @@ export class Relay {
       batch.push(pending);
     }
     return batch;
-  }
-
-  #takeFailed(): Pending[] {
-    const failed = [...this.#failed];
-    this.#failed.clear();
-    return failed.sort((a, b) => (a.slot?.session.sequence ?? 0) - (b.slot?.session.sequence ?? 0));
   }
 
   #send(batch: readonly Pending[]): void {
@@ -229,7 +214,7 @@ export class Relay {
   #onOutcome(pending: Pending, outcome: ProposalResult | RaftctlError, isLocal: boolean): void {
     this.#sentBytes -= pending.payload.length;
     this.#schedule();
-    if (pending.isSettled) return;
+    if (!this.#pending.has(pending)) return;
     if ('result' in outcome) {
       pending.slot?.window.confirm();
       pending.settle(outcome);
@@ -237,7 +222,7 @@ export class Relay {
       // The cluster has evicted the session. A new one is safe only if no earlier attempt can have been applied.
       if (pending.slot?.window === this.#window) this.#window = new SessionWindow();
       if (--pending.openAttempts > 0) pending.settle(outcome);
-      else this.#queued.set(pending, pending);
+      else this.#queued.add(pending);
       this.#schedule();
     } else {
       if (outcome.changed === 'no') pending.openAttempts--;
