@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 
@@ -19,8 +20,14 @@ const shared = {
 /** Tests of code without I/O. */
 const core = ['test/{base,membership,raft,state-machine,transcripts,wire}/**/*.test.ts'];
 
-/** Files that mock modules or measure memory. Each needs its own process. */
+/** In a shared process, a fake clock would also run the timers that earlier files have left, such as grpc-js's. */
+const withFakeClock = readdirSync('test', { recursive: true, encoding: 'utf8' })
+  .map((file) => `test/${file}`)
+  .filter((file) => file.endsWith('.test.ts') && readFileSync(file, 'utf8').includes('useFakeTimers'));
+
+/** Files that fake the clock, mock modules or measure memory. Each needs its own process. */
 const alone = [
+  ...withFakeClock,
   'test/base/renewed-map.test.ts',
   'test/bench/core.test.ts',
   'test/daemon/run-daemon.test.ts',
