@@ -51,11 +51,11 @@ export interface NodeConfig {
   /** Ticks without a leader before a node campaigns. The actual timeout is random, from one to two times this. */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** A snapshot is due after this many applied entries. */
+  /** The log is compacted after this many applied entries. A large state waits longer (`Snapshots`). */
   readonly snapshotEntries: number;
-  /** A snapshot is also due after the log has grown by this many bytes. */
+  /** The log is also compacted after it has grown by this many bytes. */
   readonly snapshotLogBytes: number;
-  /** Entries that an automatic snapshot leaves in the log for slow followers. */
+  /** Entries that an automatic compaction leaves in the log for slow followers. */
   readonly keepEntries: number;
   /** Rate limit shared by all snapshots sent to peers. */
   readonly snapshotBytesPerSecondMax: number;

@@ -5,9 +5,9 @@ import type { NodeContext } from './context.js';
 import type { SnapshotSink, SnapshotSource } from './ports.js';
 
 const pauseAfterFailureMs = 30_000;
-/** Slow peers hold back compaction until the log is this many times the size that triggers a snapshot. */
+/** Slow peers hold back compaction until the log is this many times the size that triggers it. */
 const keptForPeersMax = 2;
-/** The largest share of `snapshotLogBytes` that a snapshot leaves in the log. */
+/** The largest share of `snapshotLogBytes` that a compaction leaves in the log. */
 const keptShare = 0.25;
 const smallStateBytes = 32 * 1024 * 1024;
 const enoughLogBytes = 256 * 1024 * 1024;
@@ -23,7 +23,7 @@ interface SnapshotHooks {
 export class Snapshots {
   private running = false;
   private notBeforeMs = Number.NEGATIVE_INFINITY;
-  /** Log bytes left after the last snapshot. They do not count towards the next one. */
+  /** Log bytes left after the last compaction. They do not count towards the next one. */
   private keptBytes = 0;
   /** Log growth at which the size of the state is checked again. */
   private dueBytes = 0;
@@ -38,7 +38,12 @@ export class Snapshots {
     snapshots.guard(() => context.space.requireForSnapshot(snapshots.stateBytes));
   }
 
-  /** Takes a snapshot if the log has grown enough since the last one. Called after each turn. */
+  /**
+   * Compacts the log if it has grown enough. Called after each turn.
+   *
+   * A node restarts from its database, so only peers need a snapshot file. A small state gets one now. A large state
+   * gets one when a peer needs it: rewriting it here would cost more than the writes themselves.
+   */
   maybeTake(): void {
     const { store, config, clock, logger } = this.context.options;
     if (this.running || !this.context.isBootstrapped || clock() < this.notBeforeMs) return;
@@ -54,7 +59,9 @@ export class Snapshots {
     this.dueBytes = Math.min(worthBytes, grownBytes + smallStateBytes);
     if (grownBytes < worthBytes) return;
     this.running = true;
-    this.take(this.keepEntries)
+    const { keepEntries } = this;
+    const work = worthBytes === 0 ? this.take(keepEntries) : this.compact(store.flushedApplied - keepEntries);
+    work
       .catch((thrown: unknown) => {
         this.notBeforeMs = clock() + pauseAfterFailureMs;
         logger.error('the snapshot failed', { reason: messageOf(thrown) });
@@ -64,19 +71,25 @@ export class Snapshots {
       });
   }
 
-  /** Takes a snapshot and compacts the log. Keeps `keepEntries` and, within a limit, what connected peers need. */
+  /** Takes a snapshot, and compacts the log up to `keepEntries` before it. */
   async take(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
-    const { store, config, clock, metrics } = this.context.options;
+    const { store, clock, metrics } = this.context.options;
     const startedMs = clock();
     const snapshot = await this.create();
     metrics.snapshotCreated(clock() - startedMs, snapshot.bytes);
+    await this.compact(snapshot.index - keepEntries);
+    return { snapshot, logFirst: store.firstIndex() };
+  }
+
+  /** Compacts up to an applied index. Within a limit, it keeps the entries that connected peers need. */
+  private async compact(index: number): Promise<void> {
+    const { store, config } = this.context.options;
     const logBytesMax = keptForPeersMax * Math.max(config.snapshotLogBytes, this.worthBytes);
     const peerMatches = store.logBytes < logBytesMax ? activeMatches(this.context) : [];
-    const upTo = Math.min(snapshot.index - keepEntries, ...peerMatches);
+    const upTo = Math.min(index, ...peerMatches);
     if (upTo >= store.firstIndex()) await store.compact(upTo);
     this.keptBytes = store.logBytes;
     this.dueBytes = 0;
-    return { snapshot, logFirst: store.firstIndex() };
   }
 
   private create(): Promise<SnapshotInfo> {
@@ -85,8 +98,8 @@ export class Snapshots {
   }
 
   /**
-   * The log growth that justifies writing a large state again: twice the state, so that snapshots write half as much as
-   * clients. It is capped at `enoughLogBytes`, but is at least half the state.
+   * The log growth between two compactions of a large state; 0 for a small one. The log must outlast the transfer of a
+   * snapshot. It may grow to twice the state, capped at `enoughLogBytes`, and always to half the state.
    */
   private get worthBytes(): number {
     const { stateBytes } = this.context.options.store.snapshots;

@@ -4,11 +4,12 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { silentLogger } from '../../src/base/logger.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
+import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import type { NodeContext } from '../../src/node/context.js';
 import { defaultNodeConfig, type NodeConfig, noMetrics } from '../../src/node/options.js';
 import type { LogStore, Transport } from '../../src/node/ports.js';
 import { Snapshots } from '../../src/node/snapshots.js';
-import { put } from './calls.js';
+import { get, put } from './calls.js';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
@@ -139,10 +140,10 @@ it('takes snapshots at the usual interval while a slow peer holds the log back, 
 it.each([
   { state: 800_000_000, log: 400_000_000, why: 'half as much' },
   { state: 40_000_000, log: 80_000_000, why: 'twice as much, where that is little' },
-])('snapshots a large state only after the log has grown by $why', async ({ state, log }) => {
+])('compacts the log of a large state only after it has grown by $why', async ({ state, log }) => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const { store } = await cluster.leader();
-  const create = vi.spyOn(store.snapshots, 'create').mockRejectedValue(new Error('none is wanted'));
+  const compact = vi.spyOn(store, 'compact').mockResolvedValue();
   vi.spyOn(store, 'flushedApplied', 'get').mockReturnValue(defaultNodeConfig.snapshotEntries * 2);
   const stateBytes = vi.spyOn(store.snapshots, 'stateBytes', 'get').mockReturnValue(state);
   const logBytes = vi.spyOn(store, 'logBytes', 'get').mockReturnValue(30_000_000);
@@ -155,10 +156,31 @@ it.each([
   expect(stateBytes).toHaveBeenCalledOnce();
   logBytes.mockReturnValue(log - 1_000_000);
   snapshots.maybeTake();
-  expect(create).not.toHaveBeenCalled();
+  expect(compact).not.toHaveBeenCalled();
   logBytes.mockReturnValue(log + 1_000_000);
   snapshots.maybeTake();
-  expect(create).toHaveBeenCalledOnce();
+  expect(compact).toHaveBeenCalledOnce();
+});
+
+it('compacts a large state without a snapshot file, and writes one when a follower needs it', async () => {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3], { keepEntries: 2 });
+  const leader = await cluster.leader();
+  const lagging = (leader.id % 3) + 1;
+  await cluster.crash(lagging);
+  for (let count = 0; count < 10; count++) await put(leader, `key-${count}`, String(count));
+  const { store } = leader;
+  await cluster.until(() => store.flushedApplied === store.lastIndex() || undefined);
+
+  vi.spyOn(store.snapshots, 'stateBytes', 'get').mockReturnValue(40_000_000);
+  const logBytes = vi.spyOn(store, 'logBytes', 'get').mockReturnValue(90_000_000);
+  await cluster.until(() => store.firstIndex() >= store.lastIndex() - 1 || undefined);
+  logBytes.mockRestore();
+  expect(store.snapshots.list()).toEqual([]);
+
+  const follower = await cluster.start(lagging);
+  await cluster.untilCaughtUp(leader, lagging);
+  expect(store.snapshots.list()).toHaveLength(1);
+  expect(await get(follower, 'key-0', Consistency.LINEARIZABLE)).toBe('0');
 });
 
 it('takes no snapshot right after installing one, although its own newest file is much older', async () => {

@@ -33,7 +33,11 @@ export const writeScenarios: Record<string, Scenario> = {
 function replication(valueBytes: number): Scenario {
   return {
     summary: `${writers} writers of ${valueBytes} bytes; the quorum is 240 ms away`,
-    prepare: needDistantVoter,
+    async prepare(cluster) {
+      await needDistantVoter(cluster);
+      // At these rates V8 needs half a minute to optimise the nodes, and this process too.
+      await measureWrites(cluster, valueBytes, 30_000);
+    },
     measure: (cluster) => measureWrites(cluster, valueBytes, 5000),
   };
 }
