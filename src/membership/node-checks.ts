@@ -11,7 +11,7 @@ import { amount, braces, byteSize, listIds, nodeName } from './words.js';
 /** Total snapshot traffic that causes a warning. */
 const DISK_TRAFFIC_WARN_BYTES = 64 * 1024 * 1024;
 
-/** A receiver needs space for two snapshots: the loaded data, and the next snapshot that it takes itself. */
+/** A receiver needs space for two snapshots: the loaded data, and a file of its own. */
 const SNAPSHOTS_FREE_MIN = 2;
 
 /** Wall clocks are used only for timestamps, which become misleading at this skew. */

@@ -167,8 +167,8 @@ export interface SnapshotStore {
   readonly stateBytes: number;
   /** Writes the flushed state to a file and flushes it. Concurrent calls share one snapshot. */
   create(): Promise<SnapshotInfo>;
-  /** Registers a check that runs before each snapshot and may throw to prevent it. */
-  guard(check: () => void): void;
+  /** Calls `onStart` before each snapshot, and its result afterwards. `onStart` may throw to prevent the snapshot. */
+  onCreate(onStart: () => (created: SnapshotInfo) => void): void;
   /** Opens the newest snapshot if its index is at least `index`. */
   open(index: number): SnapshotSource | undefined;
   /** Starts receiving a snapshot from a peer, and aborts any earlier transfer. */

@@ -1,6 +1,7 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../gen/raftctl/v1/cluster.js';
+import type { Progress } from '../raft/tracker/progress.js';
 import type { NodeContext } from './context.js';
 import type { SnapshotSink, SnapshotSource } from './ports.js';
 
@@ -34,16 +35,15 @@ export class Snapshots {
     private readonly context: NodeContext,
     private readonly hooks: SnapshotHooks,
   ) {
-    const { snapshots } = context.options.store;
-    snapshots.guard(() => context.space.requireForSnapshot(snapshots.stateBytes));
+    const { store, clock, metrics } = context.options;
+    store.snapshots.onCreate(() => {
+      this.requireSpace();
+      const startedMs = clock();
+      return ({ bytes }) => metrics.snapshotCreated(clock() - startedMs, bytes);
+    });
   }
 
-  /**
-   * Compacts the log if it has grown enough. Called after each turn.
-   *
-   * A node restarts from its database, so only peers need a snapshot file. A small state gets one now. A large state
-   * gets one when a peer needs it: rewriting it here would cost more than the writes themselves.
-   */
+  /** Compacts the log if it has grown enough. Called after each turn. */
   maybeTake(): void {
     const { store, config, clock, logger } = this.context.options;
     if (this.running || !this.context.isBootstrapped || clock() < this.notBeforeMs) return;
@@ -59,8 +59,7 @@ export class Snapshots {
     this.dueBytes = Math.min(worthBytes, grownBytes + smallStateBytes);
     if (grownBytes < worthBytes) return;
     this.running = true;
-    const { keepEntries } = this;
-    const work = worthBytes === 0 ? this.take(keepEntries) : this.compact(store.flushedApplied - keepEntries);
+    const work = worthBytes === 0 ? this.take(this.keepEntries) : this.compactWithoutFile();
     work
       .catch((thrown: unknown) => {
         this.notBeforeMs = clock() + pauseAfterFailureMs;
@@ -73,23 +72,36 @@ export class Snapshots {
 
   /** Takes a snapshot, and compacts the log up to `keepEntries` before it. */
   async take(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
-    const { store, clock, metrics } = this.context.options;
-    const startedMs = clock();
     const snapshot = await this.create();
-    metrics.snapshotCreated(clock() - startedMs, snapshot.bytes);
-    await this.compact(snapshot.index - keepEntries);
-    return { snapshot, logFirst: store.firstIndex() };
+    const matches = connectedPeers(this.context).flatMap(({ state, matched }) =>
+      state === 'replicate' ? matched : [],
+    );
+    await this.compact(snapshot.index - keepEntries, matches);
+    return { snapshot, logFirst: this.context.options.store.firstIndex() };
   }
 
-  /** Compacts up to an applied index. Within a limit, it keeps the entries that connected peers need. */
-  private async compact(index: number): Promise<void> {
+  /**
+   * Rewriting a large state would cost more than the writes themselves, and a node restarts from its database. So the
+   * file is written only if a peer needs it. There must be space for that, and the log must outlast it.
+   */
+  private async compactWithoutFile(): Promise<void> {
+    this.requireSpace();
+    const matches = connectedPeers(this.context).map(({ state, matched }) => (state === 'replicate' ? matched : 0));
+    await this.compact(this.context.options.store.flushedApplied - this.keepEntries, matches);
+  }
+
+  /** Compacts up to an applied index. @param matches indexes after which peers need the log; heeded within a limit */
+  private async compact(index: number, matches: readonly number[]): Promise<void> {
     const { store, config } = this.context.options;
     const logBytesMax = keptForPeersMax * Math.max(config.snapshotLogBytes, this.worthBytes);
-    const peerMatches = store.logBytes < logBytesMax ? activeMatches(this.context) : [];
-    const upTo = Math.min(index, ...peerMatches);
+    const upTo = store.logBytes < logBytesMax ? Math.min(index, ...matches) : index;
     if (upTo >= store.firstIndex()) await store.compact(upTo);
     this.keptBytes = store.logBytes;
     this.dueBytes = 0;
+  }
+
+  private requireSpace(): void {
+    this.context.space.requireForSnapshot(this.context.options.store.snapshots.stateBytes);
   }
 
   private create(): Promise<SnapshotInfo> {
@@ -207,10 +219,10 @@ async function verify(source: SnapshotSource): Promise<void> {
   for await (const _ of source.chunks());
 }
 
-/** Match indexes of the connected peers that this leader is replicating to. */
-function activeMatches(context: NodeContext): number[] {
+/** The progress of the peers that are connected to this leader. */
+function connectedPeers(context: NodeContext): Progress[] {
   if (!context.isLeader) return [];
   return [...context.core.raft.tracker.progress]
-    .filter(([id, { state }]) => context.linkTo(id)?.connected && state === 'replicate')
-    .map(([, { matched }]) => matched);
+    .filter(([id]) => context.linkTo(id)?.connected)
+    .map(([, progress]) => progress);
 }

@@ -21,6 +21,7 @@ interface Fakes {
   commit?: number;
   /** Makes the node a leader with one peer at this match index. */
   peerMatch?: number;
+  peerState?: 'probe' | 'snapshot';
   sendSnapshot?: Transport['sendSnapshot'];
   isInstalling?(): boolean;
   requireSpace?(bytes: number): void;
@@ -36,7 +37,7 @@ function snapshotsOf(store: LogStore, fakes: Fakes): Snapshots {
       return fakes.isInstalling?.() ? {} : undefined;
     },
   };
-  const progress = new Map([[2, { state: 'replicate', matched: fakes.peerMatch }]]);
+  const progress = new Map([[2, { state: fakes.peerState ?? 'replicate', matched: fakes.peerMatch }]]);
   const context: NodeContext = Object.create({
     options: { config, store, transport: { sendSnapshot }, clock: () => 0, logger: silentLogger, metrics: noMetrics },
     core: {
@@ -160,6 +161,39 @@ it.each([
   logBytes.mockReturnValue(log + 1_000_000);
   snapshots.maybeTake();
   expect(compact).toHaveBeenCalledOnce();
+});
+
+/** A store whose state is large, and whose log is due for compaction. */
+async function largeStore() {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const { store } = await cluster.leader();
+  cluster.clock.tickerOf(1).stop();
+  vi.spyOn(store, 'flushedApplied', 'get').mockReturnValue(50_000);
+  vi.spyOn(store.snapshots, 'stateBytes', 'get').mockReturnValue(40_000_000);
+  const logBytes = vi.spyOn(store, 'logBytes', 'get').mockReturnValue(90_000_000);
+  return { store, logBytes, compact: vi.spyOn(store, 'compact').mockResolvedValue() };
+}
+
+it.each(['probe', 'snapshot'] as const)('keeps the log of a large state for a peer in state %s', async (peerState) => {
+  const { store, logBytes, compact } = await largeStore();
+  const snapshots = snapshotsOf(store, { peerMatch: 40_000, peerState });
+  snapshots.maybeTake();
+  await new Promise(setImmediate);
+  expect(compact).not.toHaveBeenCalled();
+  // A peer that never catches up must not fill the disk.
+  logBytes.mockReturnValue(180_000_000);
+  snapshots.maybeTake();
+  expect(compact).toHaveBeenCalledOnce();
+});
+
+it('keeps the log of a large state if there is no space for the snapshot that would replace it', async () => {
+  const { store, compact } = await largeStore();
+  const requireSpace = vi.fn(() => {
+    throw new RaftctlError('E_NO_SPACE', 'no space');
+  });
+  snapshotsOf(store, { requireSpace }).maybeTake();
+  expect(requireSpace).toHaveBeenCalledWith(40_000_000);
+  expect(compact).not.toHaveBeenCalled();
 });
 
 it('compacts a large state without a snapshot file, and writes one when a follower needs it', async () => {

@@ -114,7 +114,7 @@ export const nodeRules = {
         };
       } else if (diskFreeBytes !== null && diskFreeBytes < diskFreeBytesMin) {
         const severity = diskFreeBytes < diskFreeBytesMin / 8 ? 'acts-now' : 'warning';
-        const next = [`free some space in ${dataDir} on ${name}`, 'raftctl snapshot trigger --all'];
+        const next = [`free some space in ${dataDir} on ${name}`];
         yield { ...finding, code: 'W_DISK', severity, what: free, next, checks: { storage: 'warn' } };
       }
     }

@@ -41,7 +41,7 @@ export class NodeSnapshots implements SnapshotStore {
   /** Header of the received snapshot that is complete in the idle keyspace. */
   #staged: SnapshotFileHeader | undefined;
   #closed = false;
-  #mayCreate: () => void = () => {};
+  #onStart: () => (created: SnapshotInfo) => void = () => () => {};
   /** The core asks for a snapshot several times a second. A repeated failure is logged only once. */
   #loggedFailure: string | undefined;
 
@@ -73,8 +73,8 @@ export class NodeSnapshots implements SnapshotStore {
     return this.#next;
   }
 
-  guard(check: () => void): void {
-    this.#mayCreate = check;
+  onCreate(onStart: () => (created: SnapshotInfo) => void): void {
+    this.#onStart = onStart;
   }
 
   /** Starts a snapshot unless one is running. */
@@ -129,11 +129,12 @@ export class NodeSnapshots implements SnapshotStore {
   }
 
   async #start(): Promise<SnapshotInfo> {
-    this.#mayCreate();
+    const onCreated = this.#onStart();
     const done = this.parts.failure.watch(this.#writeFile()).finally(() => {
       this.#creating = undefined;
     });
     this.#creating = { index: this.store.flushedApplied, done };
+    onCreated(await done);
     return done;
   }
 
