@@ -33,17 +33,20 @@ const method = (path: string) => ({
 let close = () => {};
 afterEach(() => close());
 
-async function start(limits: Partial<typeof defaultAdmissionLimits> = {}) {
+async function start(limits: Partial<typeof defaultAdmissionLimits> = {}, bytesAtStart = 0) {
   const pacer = { isRefusing: false, spent: 0, spend: () => void pacer.spent++ };
   const refused: string[] = [];
-  const memory = { bytes: 0 };
+  const memory = { bytes: bytesAtStart, reads: 0 };
   const cut: string[] = [];
   const crowd: { reason?: string } = {};
   const socket: { bytesRead?: number } = {};
   const admission = new Admission(
     {
       pacer,
-      messageMemory: () => memory.bytes,
+      messageMemory: () => {
+        memory.reads++;
+        return memory.bytes;
+      },
       onCall: () => crowd.reason,
       strangerBytes: () => socket.bytesRead,
       disconnect: (from) => cut.push(from),
@@ -264,6 +267,17 @@ test('garbage does not keep the memory full while a watch is open, but further g
   expect(admission.openCalls).toBe(1);
   memory.bytes = 2001;
   await until(() => admission.refusalOfRead() !== undefined);
+});
+
+test('buffers from before the start do not count, as long as they exist', async () => {
+  const { admission, memory, session } = await start({ messageMemoryMax: 1000, harmlessCallsMax: 0 }, 5000);
+  begin(session, watchPath).end(emptyMessage);
+  const isFullAt = async (bytes: number) => {
+    Object.assign(memory, { bytes, reads: 0 });
+    await until(() => memory.reads > 0);
+    return admission.refusalOfRead() !== undefined;
+  };
+  expect([await isFullAt(6000), await isFullAt(2000), await isFullAt(3001)]).toEqual([false, false, true]);
 });
 
 test('a caller that does not read its response is disconnected, sooner if memory is full', async () => {

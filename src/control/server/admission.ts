@@ -65,11 +65,14 @@ export class Admission {
   #isMemoryFull = false;
   /** Buffers that were left after the calls that filled the memory had ended. */
   #garbageBytes = 0;
+  /** Buffers that the process had before the server started, such as those of a program that embeds the node. */
+  #foreignBytes: number;
 
   constructor(
     private readonly options: AdmissionOptions,
     private readonly limits = defaultAdmissionLimits,
   ) {
+    this.#foreignBytes = options.messageMemory();
     const mebibytes = Math.round(limits.messageMemoryMax / 1024 ** 2);
     this.#errors = {
       tooMany: overloaded(`this node is at its limit of ${limits.callsMax} open calls`),
@@ -233,7 +236,9 @@ export class Admission {
     const { harmlessCallsMax, messageMemoryMax: bytesMax } = this.limits;
     const isHarmless = this.openCalls <= harmlessCallsMax;
     if (isHarmless && !this.#isMemoryFull) return false;
-    const bytes = this.options.messageMemory();
+    const allBytes = this.options.messageMemory();
+    this.#foreignBytes = Math.min(this.#foreignBytes, allBytes);
+    const bytes = allBytes - this.#foreignBytes;
     const hasDrained = this.#isMemoryFull && this.#unaryCalls() <= harmlessCallsMax;
     this.#garbageBytes = hasDrained ? bytes : Math.min(this.#garbageBytes, bytes);
     return !isHarmless && bytes > Math.max(bytesMax, Math.min(this.#garbageBytes + bytesMax / 3, 2 * bytesMax));
