@@ -166,8 +166,9 @@ it.each([
 /** A store whose state is large, and whose log is due for compaction. */
 async function largeStore() {
   cluster = await MemoryCluster.bootstrapped([1]);
-  const { store } = await cluster.leader();
-  cluster.clock.tickerOf(1).stop();
+  const { store, node } = await cluster.leader();
+  // The node would otherwise compact this store too.
+  await node.stop();
   vi.spyOn(store, 'flushedApplied', 'get').mockReturnValue(50_000);
   vi.spyOn(store.snapshots, 'stateBytes', 'get').mockReturnValue(40_000_000);
   const logBytes = vi.spyOn(store, 'logBytes', 'get').mockReturnValue(90_000_000);
@@ -203,11 +204,12 @@ it('compacts a large state without a snapshot file, and writes one when a follow
   await cluster.crash(lagging);
   for (let count = 0; count < 10; count++) await put(leader, `key-${count}`, String(count));
   const { store } = leader;
-  await cluster.until(() => store.flushedApplied === store.lastIndex() || undefined);
+  const last = store.lastIndex();
+  await cluster.until(() => store.flushedApplied >= last || undefined);
 
   vi.spyOn(store.snapshots, 'stateBytes', 'get').mockReturnValue(40_000_000);
   const logBytes = vi.spyOn(store, 'logBytes', 'get').mockReturnValue(90_000_000);
-  await cluster.until(() => store.firstIndex() >= store.lastIndex() - 1 || undefined);
+  await cluster.until(() => store.firstIndex() >= last - 1 || undefined);
   logBytes.mockRestore();
   expect(store.snapshots.list()).toEqual([]);
 

@@ -27,8 +27,8 @@ export const storageMutants: readonly Mutant[] = [
       // A snapshot is read from the database, so its index is a second guard against this bug.
       {
         file: 'node/snapshots',
-        from: 'Math.min(snapshot.index - keepEntries, ...peerMatches)',
-        to: 'Math.min(store.applied.index, ...peerMatches)',
+        from: 'this.compact(snapshot.index - keepEntries, matches)',
+        to: 'this.compact(this.context.options.store.applied.index, matches)',
       },
     ],
   },
@@ -61,8 +61,8 @@ export const storageMutants: readonly Mutant[] = [
     changes: [
       {
         file: 'node/snapshots',
-        from: 'const upTo = Math.min(snapshot.index - keepEntries, ...peerMatches);',
-        to: 'const upTo = store.lastIndex();',
+        from: 'this.compact(snapshot.index - keepEntries, matches)',
+        to: 'this.compact(this.context.options.store.lastIndex(), [])',
       },
       {
         file: 'storage/lmdb-store',
