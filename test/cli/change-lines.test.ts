@@ -84,6 +84,15 @@ describe('a change without a terminal', () => {
     expect(heartbeatLine(progress.advance(catchingUp(1100), 41_000), 41_000)).not.toContain('no progress');
   });
 
+  test('counts the snapshot that the leader is writing as progress', () => {
+    const writing = (mebibytes: number) => {
+      const four = { id: 4, match: 0, lag: 2000, state: 'probe', snapshotBytesWritten: mebibytes * 1024 ** 2 };
+      return event(ChangePhase.CATCHING_UP, 'waiting for 4', { catchUp: [four] });
+    };
+    const progress = watched(writing(10)).advance(writing(700), 41_000);
+    expect(heartbeatLine(progress, 41_000)).toBe('  catching-up      n4 writing a snapshot, 700 MiB');
+  });
+
   test('prints one line for each phase after the plan', () => {
     const written: string[] = [];
     const report = reportFor(changeId, { quiet: false, verbose: false }, { write: (text) => written.push(text) }, {});

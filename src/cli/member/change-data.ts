@@ -139,7 +139,7 @@ export function toChangeStatusData(record: ChangeRecord, answer: GetChangeRespon
 /** Progress of a node that is catching up. Unknown values are null. */
 export function toCatchUpData(node: CatchUp) {
   const { id, state, match, lag, rate, etaMs, snapshotBytesSent, snapshotBytesTotal, required } = node;
-  const { rounds, roundMs, ready } = node;
+  const { snapshotBytesWritten, rounds, roundMs, ready } = node;
   return {
     id,
     state,
@@ -147,6 +147,7 @@ export function toCatchUpData(node: CatchUp) {
     lag,
     rate: rate ?? null,
     etaMs: etaMs ?? null,
+    snapshotBytesWritten: snapshotBytesWritten ?? null,
     snapshotBytesSent: snapshotBytesSent ?? null,
     snapshotBytesTotal: snapshotBytesTotal ?? null,
     required: required ?? null,

@@ -5,6 +5,8 @@ import { fitMessage, fitSentence } from '../terminal/table.js';
 import { formatBytes, formatDuration, formatIds } from '../terminal/units.js';
 import { type ChangeStatusData, hasEnded, outlineOf, type SetsData } from './change-data.js';
 
+const snapshotCounters = ['snapshotBytesWritten', 'snapshotBytesSent'] as const;
+
 /** The progress of a change, built from its events. */
 export class ChangeProgress {
   plan: ReturnType<typeof outlineOf> | undefined;
@@ -36,7 +38,7 @@ export class ChangeProgress {
     }
     this.catchUp = event.catchUp.map((node) => {
       const known = this.catchUp.find(({ id }) => id === node.id);
-      const gotBytes = (node.snapshotBytesSent ?? 0) > (known?.snapshotBytesSent ?? 0);
+      const gotBytes = snapshotCounters.some((counter) => (node[counter] ?? 0) > (known?.[counter] ?? 0));
       if (known === undefined || node.match > known.match || gotBytes) this.movedMs = nowMs;
       return { ...node, lagMax: Math.max(known?.lagMax ?? 0, node.lag) };
     });
@@ -169,7 +171,8 @@ function shareOf({ snapshotBytesSent, snapshotBytesTotal, lag, lagMax }: CatchUp
 
 /** `lag 1204, 86/s, eta 14.0s, round 2`, or `292 MiB of 812 MiB` for a snapshot. */
 export function catchUpNumbers(numbers: CatchUp | ChangeStatusData['catchUp'][number]): string {
-  const { lag, rate, etaMs, snapshotBytesSent, snapshotBytesTotal, rounds, ready } = numbers;
+  const { lag, rate, etaMs, snapshotBytesWritten, snapshotBytesSent, snapshotBytesTotal, rounds, ready } = numbers;
+  if (snapshotBytesWritten) return `writing a snapshot, ${formatBytes(snapshotBytesWritten)}`;
   const parts = snapshotBytesTotal
     ? [`${formatBytes(snapshotBytesSent ?? 0)} of ${formatBytes(snapshotBytesTotal)}`]
     : [`lag ${lag}`];

@@ -16,6 +16,8 @@ interface Tracked {
   rounds: number;
   /** Match index plus snapshot bytes sent. Any change counts as progress. */
   reached?: number;
+  /** The largest snapshot file begun for it. A file that fails again and again is not progress. */
+  writtenBytes: number;
   movedAtMs: number;
   sample: { readonly lag: number; readonly atMs: number };
   rate: number;
@@ -90,13 +92,14 @@ export class CatchUpWatch {
   private measure(id: number): CatchUp {
     const { core, options, snapshotTransfers, electionTimeoutMs } = this.context;
     const now = options.clock();
-    const { matched: match = 0, state = 'unknown' } = core.raft.tracker.get(id) ?? {};
+    const { matched: match = 0, state = 'unknown', nextIdx = 0 } = core.raft.tracker.get(id) ?? {};
     const lag = Math.max(0, core.raft.raftLog.committed - match);
     const transfer = snapshotTransfers.get(id);
     const round = { roundEnd: core.raft.raftLog.lastIndex(), roundBeganAtMs: now };
     let node: Tracked = this.tracked.get(id) ?? {
       ...round,
       rounds: 0,
+      writtenBytes: 0,
       movedAtMs: now,
       sample: { lag, atMs: now },
       rate: 0,
@@ -105,9 +108,13 @@ export class CatchUpWatch {
       node = { ...node, ...round, rounds: node.rounds + 1, lastRoundMs: now - node.roundBeganAtMs };
     }
     const reached = match + (transfer?.sent ?? 0);
-    const isAbsent = reached === 0 && this.required.includes(id) && !this.context.linkTo(id)?.connected;
+    const isConnected = this.context.linkTo(id)?.connected === true;
+    const isAbsent = reached === 0 && this.required.includes(id) && !isConnected;
     if (reached !== node.reached || (isAbsent && this.record.request?.waitForStart))
       node = { ...node, reached, movedAtMs: now };
+    const awaitsFile = isConnected && state === 'probe' && nextIdx < options.store.firstIndex();
+    const { writtenBytes } = options.store.snapshots;
+    if (awaitsFile && writtenBytes > node.writtenBytes) node = { ...node, writtenBytes, movedAtMs: now };
     if (now - node.sample.atMs >= SAMPLE_MS) {
       node.rate = Math.max(0, ((node.sample.lag - lag) * 1000) / (now - node.sample.atMs));
       node.sample = { lag, atMs: now };
@@ -123,17 +130,19 @@ export class CatchUpWatch {
       state,
       rate,
       etaMs: lag === 0 ? 0 : rate > 0 ? Math.round((lag / rate) * 1000) : undefined,
+      snapshotBytesWritten: awaitsFile ? writtenBytes : undefined,
       snapshotBytesSent: transfer?.sent,
       snapshotBytesTotal: transfer?.total,
       rounds,
       roundMs: lastRoundMs && Math.round(lastRoundMs),
-      ready: this.context.linkTo(id)?.connected === true && state === 'replicate' && lag <= maxLag && isQuick,
+      ready: isConnected && state === 'replicate' && lag <= maxLag && isQuick,
     };
   }
 }
 
 function stallCause(node: CatchUp, link: LinkStatus | undefined): string {
   if (!link?.connected) return link?.error || 'not connected';
+  if (node.snapshotBytesWritten !== undefined) return 'the leader has not written the snapshot for it: see its log';
   if (node.state === 'probe') return 'it does not respond to appends';
   if (node.state !== 'snapshot') return `it stopped acknowledging, ${node.lag} entries behind`;
   if (node.snapshotBytesTotal === undefined) return 'it has not acknowledged the snapshot';

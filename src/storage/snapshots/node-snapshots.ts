@@ -35,6 +35,7 @@ export interface SnapshotParts {
 
 /** Creates, lists and receives the snapshots of a node. */
 export class NodeSnapshots implements SnapshotStore {
+  writtenBytes = 0;
   #creating: { readonly index: number; readonly done: Promise<SnapshotInfo> } | undefined;
   #next: Promise<SnapshotInfo> | undefined;
   #incoming: IncomingSnapshot | undefined;
@@ -132,6 +133,7 @@ export class NodeSnapshots implements SnapshotStore {
     const onCreated = this.#onStart();
     const done = this.parts.failure.watch(this.#writeFile()).finally(() => {
       this.#creating = undefined;
+      this.writtenBytes = 0;
     });
     this.#creating = { index: this.store.flushedApplied, done };
     onCreated(await done);
@@ -160,6 +162,7 @@ export class NodeSnapshots implements SnapshotStore {
     for (const chunk of chunksOf(new KeyspaceReader(() => table, held))) {
       if (this.#closed) throw storeClosed();
       yield chunk;
+      for (const { key, value } of chunk) this.writtenBytes += key.length + value.length;
     }
     // Flushing the file takes long, and the database need not grow meanwhile.
     held.release();

@@ -1,4 +1,5 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { type FileHandle, open } from 'node:fs/promises';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ProgressState } from '../../../src/gen/raftctl/v1/cluster.js';
 import { ChangePhase, ChangeResult } from '../../../src/gen/raftctl/v1/member.js';
 import { put } from '../calls.js';
@@ -165,6 +166,45 @@ describe('a joint configuration without one of its majorities', () => {
     // Its first action as leader is in its log by then.
     for (const value of ['one', 'two']) await put(leader, value);
     expect(leader.node.getChange(id).change).toMatchObject({ result: ChangeResult.RUNNING, abortRequested: false });
+  });
+});
+
+describe('a new voter that waits for the leader to write a snapshot', () => {
+  const wanted = { voters: sets(1, 2, 3, 4), peers: peers(4), stallMs: 500 };
+
+  /** The state has twelve frames. Each takes 100 ms, and then `afterFrame` runs. */
+  async function leaderWithSlowDisk(afterFrame: (position: number) => void): Promise<TestNode> {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await cluster.start(4);
+    const leader = await cluster.leader();
+    for (let i = 0; i < 12; i++) await put(leader, `key-${i}`, 'x'.repeat(200_000));
+    await leader.node.triggerSnapshot(0);
+    const handle = await open(process.execPath);
+    const files: FileHandle = Object.getPrototypeOf(handle);
+    await handle.close();
+    const { appendFile } = files;
+    const spy = vi.spyOn(files, 'appendFile').mockImplementation(async function (this: FileHandle, bytes) {
+      await appendFile.call(this, bytes);
+      cluster.clock.nowMs += 100;
+      // The leader checks its change after each turn.
+      put(leader, 'meanwhile').catch(() => {});
+      afterFrame((await this.stat()).size);
+    });
+    onTestFinished(() => spy.mockRestore());
+    return leader;
+  }
+
+  it('is promoted, even if the file takes longer than the stall timeout', async () => {
+    const leader = await leaderWithSlowDisk(() => {});
+    await change(leader, wanted);
+    expect(shape(leader)).toBe('1234///');
+  });
+
+  it('stalls if the file fails again and again, and the error points to the leader', async () => {
+    const leader = await leaderWithSlowDisk((position) => {
+      if (position > 500_000) throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+    });
+    await expect(change(leader, wanted)).rejects.toThrow('node 4: the leader has not written the snapshot for it');
   });
 });
 
