@@ -6,7 +6,7 @@ import { checkNetError, netLinksText, sampleViews, toCheckNetData } from '../../
 export default class CheckNet extends ClusterCommand<typeof CheckNet> {
   static override summary = 'check whether the network is good enough for the cluster';
   static override description =
-    'Samples the round-trip times from here to each node and between all nodes. Exits with 5 if a connection is missing or breaks, or if two round trips between voters take longer than an election timeout. Warns if ten do. Needs no leader, and changes nothing.';
+    'Samples the round-trip times from here to each node and between all nodes. The table includes delays from load; the check of the timeout uses the shortest recent times. Exits with 5 if a connection is missing or breaks, or if two round trips between voters take longer than an election timeout. Warns if ten do. Needs no leader, and changes nothing.';
   static override examples = [
     'raftctl check net',
     'raftctl check net --duration 1m',

@@ -7,7 +7,7 @@ import type { Member } from '../gen/raftctl/v1/member.js';
 import type { ClientContext } from './routing/context.js';
 import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
 import type { Answer, LedBy, Probe } from './routing/survey.js';
-import { errorAt, isAnswer, isRunning, leaderIn, newestFirst, probe, survey } from './routing/survey.js';
+import { errorAt, isAnswer, isJoining, isRunning, leaderIn, newestFirst, probe, survey } from './routing/survey.js';
 
 /** One node as this client sees it: its own status, or an error. */
 export interface NodeView {
@@ -139,7 +139,9 @@ function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSig
   const newest = newestFirst(probes)[0]?.status;
   if (newest === undefined || newest.clusterId === '') return explainAbsence(probes, everyVoterAsked);
   const { clusterId, incarnation } = newest;
-  const belongs = ({ status }: Answer) => status.clusterId === clusterId && status.incarnation === incarnation;
+  const belongs = ({ address, status }: Answer) =>
+    (status.clusterId === clusterId && status.incarnation === incarnation) ||
+    newest.members.some((member) => member.id === status.id && member.address === address && isJoining(status, member));
   const answers = probes.filter(isAnswer).filter(belongs);
   const strangers = probes.filter(isAnswer).filter((answer) => !belongs(answer));
 
@@ -172,7 +174,7 @@ function nodeView(id: number, member: Member | undefined, probes: readonly Probe
   const { status, rttMs, clockAheadMs } = answers.find((answer) => answer.status.id === id) ?? {};
   const address = member?.address ?? status?.address ?? '';
   const name = member?.name || status?.name || `n${id}`;
-  const runs = isRunning(id, address, probes);
+  const runs = status !== undefined || isRunning(id, address, probes);
   const failure = status === undefined ? errorAt(address, probes) : undefined;
   const error = failure && runs ? ofRunningNode(name, failure) : failure;
   return { id, name, address, member, status, isRunning: runs, rttMs, clockAheadMs, error };

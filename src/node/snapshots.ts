@@ -148,18 +148,19 @@ export class Snapshots {
   }
 
   private async stream(message: Message, source: SnapshotSource): Promise<'finish' | 'failure'> {
-    const { store, transport, logger, metrics } = this.context.options;
+    const { store, transport, logger, metrics, clock } = this.context.options;
     const { to } = message;
     // The file may be newer than the core asked for. The message must describe the file.
     const { index, term, confState, bytes } = source.info;
     const snapshot = { data: new Uint8Array(0), metadata: { index, term, confState } };
-    const transfer = { total: bytes, sent: 0 };
+    const transfer = { total: bytes, sent: 0, movedAtMs: clock() };
     this.context.snapshotTransfers.set(to, transfer);
     logger.info('sending a snapshot', { to, index, bytes });
     let failure: string | undefined;
     try {
       await transport.sendSnapshot({ ...message, snapshot }, source, (sent) => {
         transfer.sent = sent;
+        transfer.movedAtMs = clock();
       });
       metrics.snapshotSent(bytes);
     } catch (thrown) {

@@ -145,18 +145,18 @@ describe('single nodes', () => {
     });
   });
 
-  test('a stalled snapshot is critical, a moving one is a warning', () => {
-    const sending = (bytes: number) => {
+  test('a stalled snapshot is critical, a slow one is a warning', () => {
+    const sending = (snapshotStillMs: number) => {
       const view = steady();
       const progress = (view.leader?.progress ?? []).map((peer) =>
         peer.id === 4
-          ? { ...peer, state: ProgressState.SNAPSHOT, match: 0, snapshotBytesSent: bytes, snapshotBytesTotal: 900 }
+          ? { ...peer, state: ProgressState.SNAPSHOT, match: 0, snapshotStillMs, snapshotBytesTotal: 900 }
           : peer,
       );
       return saying(view, 1, { progress });
     };
-    expect(ids(sending(300), { before: sending(300) })).toEqual([['snapshot-standing-still', 'acts-now']]);
-    expect(ids(sending(300), { before: sending(100) })).toEqual([['snapshot-running', 'warning']]);
+    expect(ids(sending(20_000))).toEqual([['snapshot-standing-still', 'acts-now']]);
+    expect(ids(sending(4000), { before: sending(3000) })).toEqual([['snapshot-running', 'warning']]);
   });
 
   const space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { startAdvice } from '../../src/base/peer-facts.js';
+import { toQuorumData } from '../../src/cli/cluster/configuration.js';
 import { withRecoveryHint } from '../../src/cli/command/errors.js';
 import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import { assess } from '../../src/cli/findings/assess.js';
@@ -40,6 +41,27 @@ test('a cut between two followers is reported although this client reaches only 
   const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
   const nodes = view.nodes.map((node) => (node.id === 3 ? { ...node, ...hidden } : node));
   expect(found({ ...view, nodes })).toContain('n2 does not hear n3, but the leader does');
+});
+
+test('if the leader is hidden from this client, a voter that does not follow it is not live', () => {
+  const view = steady();
+  const link = { ...view.leader!.links[0]!, id: 1 };
+  view.nodes[1]!.status!.links = [link];
+  Object.assign(view.nodes[2]!.status!, { leader: 0, links: [{ ...link, connected: false, error: 'no answer' }] });
+  const hidden = { status: undefined, error: new RaftctlError('E_CONN_TIMEOUT', 'no answer') };
+  const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...hidden } : node));
+  const fromAfar = { ...view, nodes, leader: undefined };
+  expect(toQuorumData(fromAfar)).toMatchObject({ available: true, tolerates: 0 });
+  expect(found(fromAfar)).toContain('n3 does not hear n1, but n2 does');
+});
+
+test('the doctor does not point to a recovery if the other voters may be cut off', () => {
+  const view = leaderless();
+  const error = new RaftctlError('E_CONN_TIMEOUT', 'no answer');
+  const nodes = view.nodes.map((node) => (node.status ? node : { ...node, error }));
+  const next = assess({ ...view, nodes }).findings[0]?.next?.join('\n');
+  expect(next).toMatch(/^the network may be cut/);
+  expect(next).not.toContain('raftctl recover');
 });
 
 test('the advice says how many nodes a majority lacks', () => {

@@ -265,6 +265,19 @@ describe('a client of three nodes', () => {
     expect(await client.view()).toMatchObject({ clusterId: 'a'.repeat(32), strangers: [{ id: 3 }] });
   });
 
+  test.each([
+    ['has not had any data', undefined, []],
+    ['has lost its data directory', 'c'.repeat(32), [{ id: 3 }]],
+  ])('a node without a cluster is a stranger only if it is not joining: it %s', async (_, instance, strangers) => {
+    const members = nodes.map(({ address }, at) => ({ id: at + 1, address, instance }));
+    for (const node of nodes)
+      node.status = NodeStatus.fromPartial({ ...node.status, clusterId: 'a'.repeat(32), members });
+    nodes[2].status = NodeStatus.fromPartial({ id: 3, instance: 'd'.repeat(32) });
+    const view = await client.view();
+    expect(view.strangers).toMatchObject(strangers);
+    expect(view.nodes[2]?.status !== undefined).toBe(strangers.length === 0);
+  });
+
   test('changes nothing if the endpoints belong to two clusters', async () => {
     const members = nodes.slice(0, 2).map(({ address }, at) => ({ id: at + 1, address }));
     for (const node of nodes.slice(0, 2)) {

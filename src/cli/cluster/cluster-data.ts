@@ -113,7 +113,7 @@ function provenSkewMs({ clockAheadMs, rttMs = 0 }: NodeView): number | null {
 
 /** The role of a node other than the leader. The node may not know yet that it was deposed or removed. */
 function roleOf(status: NodeStatus | undefined, set: SetName): string {
-  if (status === undefined || status.clusterId === '') return 'unknown';
+  if (status === undefined) return 'unknown';
   if (status.supersededBy !== undefined) return 'fenced';
   if (set === '-') return 'removed';
   if (status.lost !== undefined) return 'lost';
@@ -139,6 +139,8 @@ export function toProgressData(peer: PeerProgress, leader: NodeStatus) {
     caughtUpAgoMs: peer.caughtUpAgoMs ?? null,
     snapshotBytesSent: peer.snapshotBytesTotal === 0 ? null : peer.snapshotBytesSent,
     snapshotBytesTotal: peer.snapshotBytesTotal || null,
+    /** Time since the transfer last sent a chunk. */
+    snapshotStillMs: peer.snapshotStillMs ?? null,
   };
 }
 

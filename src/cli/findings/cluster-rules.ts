@@ -157,7 +157,10 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
     next: [
       ...(mayBeCut ? [cutHint] : []),
       ...(startable.length === 0 ? [] : [startAdvice(startable, shortfall)]),
-      'gone for good? raftctl recover --help',
+      // A recovery beside a majority that is only cut off would make a second cluster.
+      mayBeCut
+        ? 'only if their machines are destroyed: see docs/lost-quorum.md'
+        : 'gone for good? raftctl recover --help',
     ],
     explains: ['W_UNREACHABLE'],
     nodes: missing.map(({ id }) => id),

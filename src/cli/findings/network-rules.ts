@@ -1,7 +1,7 @@
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { compareClocks } from '../cluster/clocks.js';
-import { nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { formatDuration } from '../terminal/units.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
@@ -61,7 +61,8 @@ export const networkRules: Rules = {
   *linksToHiddenNodes({ view, members }) {
     const nodes = statusesOf(view).filter((status) => members.some(({ id }) => id === status.id) && !status.lost);
     for (const peer of members) {
-      if (peer.reachable || !peer.running || !peer.progress?.recentActive) continue;
+      const witness = peer.reachable || !peer.running ? undefined : witnessOf(peer, nodes, view);
+      if (witness === undefined) continue;
       for (const node of nodes) {
         const problem = linkProblem(node, peer);
         if (problem === undefined || node.id === view.leader?.id) continue;
@@ -69,7 +70,7 @@ export const networkRules: Rules = {
         yield {
           id: 'broken-link',
           ...linkFinding(node.id, peer.id, view),
-          what: `${name} does not hear ${peer.name}, but the leader does`,
+          what: `${name} does not hear ${peer.name}, but ${witness} does`,
           evidence: [`${name} to ${peer.name}: ${problem}`],
           next: ['raftctl check net'],
         };
@@ -105,6 +106,13 @@ export const networkRules: Rules = {
     }
   },
 };
+
+/** A node that hears a peer: the leader or, if that is hidden too, any other. */
+function witnessOf(peer: NodeData, nodes: readonly NodeStatus[], view: ClusterView): string | undefined {
+  if (view.leader) return peer.progress?.recentActive ? 'the leader' : undefined;
+  const hears = (node: NodeStatus) => node.links.some(({ id }) => id === peer.id) && !linkProblem(node, peer);
+  return view.ledBy && nodes.find(hears)?.name;
+}
 
 /** Two voters that cannot talk may fail to elect a leader, so the cluster is degraded. Learners need only the leader. */
 function linkFinding(a: number, b: number, view: ClusterView): Pick<Finding, 'code' | 'nodes' | 'severity' | 'checks'> {

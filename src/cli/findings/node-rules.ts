@@ -9,6 +9,8 @@ import { linkProblem } from './network-rules.js';
 export const diskFreeBytesMin = 1024 ** 3;
 /** A certificate is reported this long before it expires. */
 export const certificateNoticeMs = 14 * 24 * 3_600_000;
+/** On a slow line, one chunk of a snapshot takes seconds. */
+const snapshotStillMsMax = 15_000;
 
 /** Findings about single members: down, lagging, disk full, drained, certificates. */
 export const nodeRules = {
@@ -175,13 +177,13 @@ function* linkProblems(id: number, view: ClusterView): Iterable<string> {
 
 /** Why a node is behind the leader. An `earlier` tracker shows whether it makes progress. */
 function replicationProblem(
-  { state, lag, match, needsSnapshot, snapshotBytesSent, snapshotBytesTotal }: ProgressData,
+  { state, lag, match, needsSnapshot, snapshotBytesSent, snapshotBytesTotal, snapshotStillMs }: ProgressData,
   earlier: ProgressData | null | undefined,
   maxLag: number,
 ): Pick<Finding, 'id' | 'severity' | 'what'> | undefined {
   if (state === 'snapshot') {
     const sent = `${formatBytes(snapshotBytesSent ?? 0)} of ${formatBytes(snapshotBytesTotal ?? 0)}`;
-    return earlier?.state === 'snapshot' && earlier.snapshotBytesSent === snapshotBytesSent
+    return (snapshotStillMs ?? 0) > snapshotStillMsMax
       ? { id: 'snapshot-standing-still', severity: 'acts-now', what: `has a snapshot transfer stalled at ${sent}` }
       : { id: 'snapshot-running', severity: 'warning', what: `is receiving a snapshot: ${sent}` };
   }

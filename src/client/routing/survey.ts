@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
+import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Connection } from './connection.js';
 import type { ClientContext } from './context.js';
 import type { Directory, KnownLeader } from './directory.js';
@@ -185,12 +186,18 @@ export function namedLeader(probes: readonly Probe[], directory: Directory): Kno
 /** Errors that prove that the node is running. */
 const refusals: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_OVERLOADED', 'E_TLS', 'E_TLS_REQUIRED']);
 
+/**
+ * Whether a node without a cluster still waits for its first data. A node that has lost its data directory is no
+ * longer the member, and cannot vote.
+ */
+export function isJoining({ clusterId, instance }: NodeStatus, member: Member | undefined): boolean {
+  return clusterId === '' && (!member?.instance || member.instance === instance);
+}
+
 /** Whether a node answers or refuses this client, or is connected to a node that answers. */
 export function isRunning(id: number, address: string | undefined, probes: readonly Probe[]): boolean {
-  // A node that has lost its data directory is no longer the member, and cannot vote.
-  const instance = newestFirst(probes)[0]?.status.members.find((member) => member.id === id)?.instance;
-  const isMember = (status: NodeStatus) =>
-    status.id === id && (status.clusterId !== '' || !instance || status.instance === instance);
+  const member = newestFirst(probes)[0]?.status.members.find((other) => other.id === id);
+  const isMember = (status: NodeStatus) => status.id === id && (status.clusterId !== '' || isJoining(status, member));
   const isSeen = answersOf(probes).some(
     ({ status }) => isMember(status) || status.links.some((link) => link.id === id && link.connected),
   );

@@ -76,6 +76,7 @@ export class PeerProgresses {
         caughtUpAgoMs: sample?.caughtUpAtMs === undefined ? undefined : Math.round(now - sample.caughtUpAtMs),
         snapshotBytesSent: transfer?.sent ?? 0,
         snapshotBytesTotal: transfer?.total ?? 0,
+        snapshotStillMs: transfer && Math.round(now - transfer.movedAtMs),
       };
     });
   }
@@ -90,4 +91,5 @@ export function knownMatch(peer: Pick<ProgressStatus, 'matched' | 'nextIdx' | 's
 export interface SnapshotTransfer {
   readonly total: number;
   sent: number;
+  movedAtMs: number;
 }
