@@ -22,7 +22,7 @@
  */
 export type { CheckId } from './checks.js';
 export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';
-export { idsIn, reachesMajority } from './placement/distances.js';
+export { idsIn, lacksRoundTrips, reachesMajority } from './placement/distances.js';
 export { rankSuccessors, type Succession } from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';

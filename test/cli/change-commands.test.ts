@@ -57,6 +57,13 @@ describe('member change', () => {
     });
   });
 
+  test('says that the leader stays if there is nothing to change', async () => {
+    nodes[0].onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan, unchanged: true })));
+    const run = await change('--leader-after', '3');
+    expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('raftctl leader transfer 3') });
+    expect((await change('--leader-after', '1')).stderr).not.toContain('leader transfer');
+  });
+
   test('follows a new leader, and prints the plan once', async () => {
     const [planned, added, ...rest] = storyOf();
     if (planned === undefined || added === undefined) throw new Error('the story has a beginning');

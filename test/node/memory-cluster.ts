@@ -27,7 +27,7 @@ import { ClusterClock, tickMs } from './cluster-clock.js';
 class MemoryNetwork {
   readonly ends = new Map<number, MemoryTransport>();
   /** The round trip that links report. Messages are not delayed. */
-  rttMs: ((from: number, to: number) => number) | undefined;
+  rttMs: ((from: number, to: number) => number | undefined) | undefined;
   private readonly cuts = new Set<string>();
   private readonly silenced = new Set<string>();
   private readonly lost = new Set<string>();

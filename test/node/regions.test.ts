@@ -127,6 +127,21 @@ describe('the successor', () => {
     expect([3, 4]).toContain(await leaderAfter(5));
   });
 
+  it('is chosen only after the links of a new voter are measured; until then the plan names no time', async () => {
+    await inZones('abc');
+    await cluster.start(4);
+    const known = cluster.network.rttMs!;
+    cluster.network.rttMs = (from, to) => (from === 4 || to === 4 ? undefined : known(from, to));
+    const wanted = { voters: sets(2, 3, 4), peers: peers(4) };
+    const [first] = await change(cluster.at(1), { ...wanted, dryRun: true });
+    expect(first?.plan?.latency?.writes[0]).toEqual({ zone: '', beforeMs: 10, afterMs: undefined });
+    await begin(cluster.at(1), wanted, ChangePhase.HANDING_OVER);
+    expect(await leaderAfter(3)).toBe(1);
+    // Node 4 turns out to be beside node 3.
+    cluster.network.rttMs = (from, to) => known(Math.min(from, 3), Math.min(to, 3));
+    expect([3, 4]).toContain(await leaderAfter(5));
+  });
+
   it('is chosen by zone before priority, and by priority before distance', async () => {
     await inZones('abbac');
     await update({ id: 5, priority: 1 });

@@ -78,6 +78,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');
     if (plan === undefined) return this.#fromRecord(request.requestId, detached);
     const data = toChangeData(plan, last, request.dryRun);
+    if (data.unchanged && request.leaderAfter) await this.#warnOfOtherLeader(request.leaderAfter);
     return request.dryRun ? this.output(data) : this.#ended(data, detached);
   }
 
@@ -155,6 +156,14 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     // A change that waits for the operator is not an error.
     if (detached || end?.code !== 'E_PENDING') this.fail(end);
     return this.output(recordedChange(record));
+  }
+
+  /** A repeated command must not move a leader that has changed since. */
+  async #warnOfOtherLeader(wanted: number): Promise<void> {
+    const { leader } = await (await this.connect()).leader();
+    if (leader.id === wanted) return;
+    const message = `node ${leader.id} still leads; to change that: raftctl leader transfer ${wanted}`;
+    this.caution({ code: 'W_LEADER_STAYS', message });
   }
 
   #showStartHint(): void {

@@ -16,6 +16,9 @@ interface Led {
   readonly voters: readonly number[];
 }
 
+/** Nodes with this round trip are in different regions. */
+const regionMs = 20;
+
 /** False if a node reports that it is not connected to a majority of `voters`. */
 export function reachesMajority({ distances }: Topology, { leader, voters }: Led): boolean {
   const peers = distances.get(leader)?.map(({ id }) => id) ?? voters;
@@ -26,6 +29,16 @@ export function reachesMajority({ distances }: Topology, { leader, voters }: Led
 export function commitMs(topology: Topology, { leader, voters }: Led): number {
   const trips = voters.filter((id) => topology.live.has(id)).map((id) => roundTripMs(topology, leader, id));
   return trips.sort((a, b) => a - b)[majority(voters.length) - 1] ?? Infinity;
+}
+
+/**
+ * Whether the cluster spans regions, and a round trip between two live voters is unknown. A new link takes some seconds
+ * to measure. Until then, neither the best leader nor the time of a commit can be told.
+ */
+export function lacksRoundTrips(topology: Topology, voters: readonly number[]): boolean {
+  const isSpread = [...topology.distances.values()].flat().some(({ baseRttMs = 0 }) => baseRttMs >= regionMs);
+  const live = voters.filter((id) => topology.live.has(id));
+  return isSpread && live.some((from) => live.some((to) => roundTripMs(topology, from, to) === Infinity));
 }
 
 /** The network time of a write beside the leader and from each zone: a round trip to the leader, and the commit. */
@@ -39,7 +52,7 @@ export function writeLatency(topology: Topology, before: Led, after: Led): PlanL
   const writes = ['', ...zones].map((zone) => ({
     zone,
     beforeMs: writeMs(zone, before),
-    afterMs: writeMs(zone, after),
+    afterMs: lacksRoundTrips(topology, after.voters) ? undefined : writeMs(zone, after),
   }));
   return { leaderBefore: before.leader, leaderAfter: after.leader, writes };
 }

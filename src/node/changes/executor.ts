@@ -6,11 +6,18 @@ import {
   MembershipContext,
   PromoteWhen,
 } from '../../gen/raftctl/v1/member.js';
-import { isBeyondAbort, isTarget, type NextStep, nextStep, watchedVoters } from '../../membership/index.js';
+import {
+  isBeyondAbort,
+  isTarget,
+  lacksRoundTrips,
+  type NextStep,
+  nextStep,
+  watchedVoters,
+} from '../../membership/index.js';
 import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
-import { bestSuccessor, transferLeadership } from '../leadership/transfer.js';
+import { bestSuccessor, successionOf, transferLeadership } from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { encodeCommands } from '../loop/proposals.js';
 import { unrecordedInstance } from '../members/updates.js';
@@ -21,6 +28,8 @@ import { CatchUpWatch } from './catch-up.js';
 import type { ChangeEvents } from './events.js';
 import { isAcknowledged, quorumAcks } from './situation.js';
 
+/** A link needs four pings, a second apart, and one more to report its round trip. */
+const MEASURING_MS_MAX = 7000;
 /** Interval between two progress events. */
 const PROGRESS_EVENT_MS = 500;
 
@@ -66,6 +75,7 @@ class ChangeRun {
   private awaited = 0;
   private isHandingOver = false;
   private waitingSinceMs: number | undefined;
+  private measuringSinceMs: number | undefined;
   private reportedAtMs = Number.NEGATIVE_INFINITY;
   /** When each watched voter lost its link. A new leader starts again, so it promotes late rather than needlessly. */
   private readonly downSinceMs = new Map<number, number>();
@@ -98,7 +108,15 @@ class ChangeRun {
     if (step.kind === 'end') this.end(step.result, step.errorCode, step.text);
     else if (step.kind === 'wait') this.wait(record, step);
     else if (step.kind === 'propose') this.proposeConfiguration(record, step);
-    else if (this.enterPhase(record, step)) void this.handOver(record, step.candidates);
+    else if (this.enterPhase(record, step) && !this.isMeasuring(step.candidates))
+      void this.handOver(record, step.candidates);
+  }
+
+  /** Whether the choice of a successor still waits for the round trips of a new voter. */
+  private isMeasuring(candidates: readonly number[]): boolean {
+    const now = this.context.options.clock();
+    this.measuringSinceMs ??= now;
+    return now - this.measuringSinceMs < MEASURING_MS_MAX && lacksRoundTrips(successionOf(this.context), candidates);
   }
 
   /**
