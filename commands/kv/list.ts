@@ -2,11 +2,12 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { toKvValueData } from '../../src/cli/kv/kv.js';
-import { afterFlagFor, hexFlag, keyText, valueText } from '../../src/cli/kv/values.js';
-import { renderTable } from '../../src/cli/terminal/table.js';
+import { afterFlagFor, hexFlag, keyText, pairsTable } from '../../src/cli/kv/values.js';
 
 export default class KvList extends ClusterCommand<typeof KvList> {
   static override summary = 'list keys in order';
+  static override description =
+    'A terminal shows the start of long values, and -o wide all of them. --json also has the revision of the list, after which a watch can start.';
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',
@@ -27,8 +28,8 @@ export default class KvList extends ClusterCommand<typeof KvList> {
     const last = pairs.at(-1);
     if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
     const data = { pairs: pairs.map((pair) => toKvValueData(pair.key, pair)), more, revision };
-    const rows = pairs.map((pair) => [keyText(pair), String(pair.version), valueText(pair)]);
-    const text = () => renderTable(['KEY', 'VERSION', 'VALUE'], rows, this.tableOptions);
+    const width = this.format === 'wide' ? undefined : this.tableOptions.width;
+    const text = () => pairsTable(pairs, { ...this.tableOptions, width });
     return { data, text, names: pairs.map((pair) => `key/${keyText(pair)}`) };
   }
 }

@@ -10,7 +10,7 @@ import { escapeControl } from '../../src/cli/terminal/style.js';
 export default class KvWatch extends ClusterCommand<typeof KvWatch> {
   static override summary = 'print changes of keys as they happen';
   static override description =
-    'Prints the revision, put or delete, the key and the value, until Ctrl-C. If its node fails, another one continues without a gap or a duplicate. Exits with 1 if the next revision has been compacted.';
+    'Prints the revision, put or delete, the key and the value, until Ctrl-C. For scripts, -o ndjson keeps key and value apart. If its node fails, another one continues without a gap or a duplicate. Exits with 9 if the next revision has been compacted.';
   static override examples = [
     'raftctl kv watch ships/',
     'raftctl kv watch ships/1 --exact',

@@ -56,6 +56,7 @@ export const errorCodes = {
   E_TARGET_DECLINES: { exit: ExitCode.refused },
   E_JOINT: { exit: ExitCode.refused },
   E_NOT_JOINT: { exit: ExitCode.refused },
+  E_NO_REVISION: { exit: ExitCode.refused },
   E_WRONG_STATE_MACHINE: { exit: ExitCode.refused },
   E_SESSION_EXPIRED: { exit: ExitCode.refused },
   E_SESSION_REUSED: { exit: ExitCode.refused },

@@ -8,6 +8,8 @@ export const KV_LIST_LIMIT_MAX = 1000;
 export const KV_LIST_BYTES_MAX = 1024 * 1024;
 /** Keys that one command may compare or delete, and that one lease may have. Must be the same on all nodes. */
 export const KV_COMMAND_KEYS_MAX = 100_000;
+/** etcd's limit for each list of a transaction. A nested transaction gets what the longest list leaves. */
+export const KV_TXN_OPS_MAX = 128;
 /** Maximum size of the pairs in the response to a range or a transaction. */
 export const KV_ANSWER_BYTES_MAX = 256 * 1024 * 1024;
 

@@ -49,6 +49,12 @@ const textOfCode: Partial<Record<ErrorCode, EtcdText>> = {
   E_STOPPED: 'server stopped',
 };
 
+/** After UNAVAILABLE, etcd's clients try another endpoint. */
+const statusOfCode: Partial<Record<ErrorCode, status>> = {
+  E_WRONG_STATE_MACHINE: status.UNIMPLEMENTED,
+  E_NOT_BOOTSTRAPPED: status.UNAVAILABLE,
+};
+
 /** One of etcd's errors. @param code for metrics, and for raftctl's own client */
 export function etcdError(code: ErrorCode, text: EtcdText): RaftctlError {
   return new RaftctlError(code, text, { retryable: statusOfText[text] === status.UNAVAILABLE });
@@ -58,8 +64,11 @@ export function etcdError(code: ErrorCode, text: EtcdText): RaftctlError {
 export function toEtcdStatus(error: RaftctlError, caller: Caller): Status {
   const text = etcdText(error, caller);
   if (text !== undefined) return toStatus(error, statusOfText[text], `etcdserver: ${text}`);
-  const code = error.code === 'E_WRONG_STATE_MACHINE' ? status.UNIMPLEMENTED : undefined;
-  return toStatus(error, code, `raftctl: ${error.message}${error.hint ? ` (hint: ${error.hint})` : ''}`);
+  return toStatus(
+    error,
+    statusOfCode[error.code],
+    `raftctl: ${error.message}${error.hint ? ` (hint: ${error.hint})` : ''}`,
+  );
 }
 
 function etcdText(error: RaftctlError, caller: Caller): EtcdText | undefined {

@@ -71,6 +71,11 @@ export class RaftNode implements NodeApi {
     return member && { id, address: member.address, term };
   }
 
+  /** @throws RaftctlError E_NOT_BOOTSTRAPPED if this node has no state of a cluster yet */
+  requireBootstrapped(): void {
+    if (!this.context.isBootstrapped) throw this.context.notLeaderError();
+  }
+
   /** The current Raft term. */
   term(): number {
     return this.context.core.raft.term;

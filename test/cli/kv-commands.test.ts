@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
+import { pairsTable } from '../../src/cli/kv/values.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { unary } from '../control/control-server.js';
@@ -99,9 +100,29 @@ test('an old revision can be read until it is compacted', async () => {
   const get = (offset: number) => kv('get', 'old', '--rev', String(version + offset));
   expect((await get(0)).stdout).toBe('one\n');
   expect((await get(-1)).stderr).toContain('there was no key "old"');
-  expect((await get(9)).stderr).toContain(`there is no revision ${version + 9} yet`);
+  expect((await get(9)).stderr).toContain(`revision ${version + 9} does not exist yet`);
   await unary(running.clientOf(KVClient, node), KVService.compact, { revision: String(version + 1), physical: false });
-  const compacted = { exitCode: 1, stderr: expect.stringContaining(`revision ${version} has been compacted`) };
+  const compacted = { exitCode: 9, stderr: expect.stringContaining(`revision ${version} has been compacted`) };
   expect(await get(0)).toMatchObject(compacted);
   expect(await kv('watch', 'old', '--rev', String(version))).toMatchObject({ ...compacted, stdout: '' });
+});
+
+test('a refused transaction says what is wrong with it', async () => {
+  const refusalOf = async (lines: string) => (await kv('txn', fileWith(`\n${lines}`))).stderr;
+  expect(await refusalOf('put a 1\nput a 2')).toContain('the transaction puts a key twice');
+  expect(await refusalOf('get a\n'.repeat(129))).toContain('more than 128 items');
+  expect(await refusalOf('get a --rev 99999')).toContain('a revision that the transaction reads does not exist yet');
+});
+
+test('a node without a cluster refuses a watch, which would otherwise continue in any cluster', async () => {
+  const fresh = await running.start(2);
+  const run = await runCommand(commands.get('kv:watch')!, 'kv:watch', ['-e', fresh.address]);
+  expect(run).toMatchObject({ exitCode: 9, stderr: expect.stringContaining('belongs to no cluster yet') });
+});
+
+test('a list cuts long values to the width of a terminal, and not in a pipe', async () => {
+  const pairs = [{ key: 'long', value: 'x'.repeat(500), version: 7 }];
+  const rowAt = async (width?: number) => (await pairsTable(pairs, { headers: true, width })).split('\n')[1];
+  expect(await rowAt(40)).toBe(`long  7        ${'x'.repeat(22)}...`);
+  expect(await rowAt()).toContain(pairs[0]!.value);
 });

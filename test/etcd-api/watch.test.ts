@@ -75,7 +75,11 @@ class Client {
     const caller = { name, from: '10.0.0.1:5000' } as Caller;
     const permits = { ask: () => undefined, found() {} };
     const call = new Call<WatchResponse>(stream, undefined, caller, 'client', permits, undefined, toEtcdStatus);
-    const context = { header: (revision = 0) => ResponseHeader.create({ revision }), logger: silentLogger };
+    const context = {
+      header: (revision = 0) => ResponseHeader.create({ revision }),
+      logger: silentLogger,
+      node: { requireBootstrapped() {} },
+    };
     call.stallMs = 600_000;
     stream.on('error', () => {});
     this.ended = Promise.resolve(watchService(context, hub).watch.run(undefined, call)).catch(({ message }) => message);

@@ -20,7 +20,7 @@ async function lock(key = '', owner = '') {
       await untilChange(key, header.revision);
     }
   } catch (error) {
-    await lease.revoke();
+    await lease.revoke().catch(() => {});
     throw error;
   }
 }
@@ -35,7 +35,7 @@ async function deposit(owner = '') {
       .commit();
     if (!succeeded) throw new Error(`${owner} has lost the lock`);
   } finally {
-    await lease.revoke();
+    await lease.revoke().catch(() => {});
   }
 }
 
@@ -86,7 +86,7 @@ async function work(worker = '') {
       await untilChange('queue/', header.revision);
     }
   } finally {
-    await lease.revoke();
+    await lease.revoke().catch(() => {});
   }
 }
 

@@ -17,7 +17,7 @@ async function lock(key = '', owner = '') {
       for await (const { type } of changes) if (type === 'delete') break;
     }
   } catch (error) {
-    await release();
+    await release().catch(() => {});
     throw error;
   }
 }
@@ -32,7 +32,7 @@ async function deposit(owner = '') {
     });
     if (!succeeded) throw new Error(`${owner} has lost the lock`);
   } finally {
-    await release();
+    await release().catch(() => {});
   }
 }
 
@@ -82,7 +82,7 @@ async function work(worker = '') {
       for await (const _ of kv.watch({ prefix: 'queue/' }, options)) break;
     }
   } finally {
-    await release();
+    await release().catch(() => {});
   }
 }
 

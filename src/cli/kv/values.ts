@@ -8,15 +8,16 @@ import { parseDuration } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
+import { renderTable, type TableOptions } from '../terminal/table.js';
 import { isJson, readPayload, standardInput } from './payload.js';
 
 export const valueArg = Args.string({ description: 'text, @FILE, or - for standard input', required: true });
 export const rawFlag = Flags.boolean({ description: 'print the exact value: add no newline, escape nothing' });
 /** The value is in seconds. */
-export const ttlFlag = flagType('DURATION', parseTtl)({ description: 'delete the key after this time' });
+export const ttlFlag = flagType('DURATION', parseTtl)({ description: 'delete the key after this time, at most 24d' });
 
 function parseTtl(text: string): number {
-  const seconds = parseDuration(text) / 1000;
+  const seconds = /^[\d.]+$/.test(text) ? 0 : parseDuration(text) / 1000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;
   throw usageError(`"${text}" is not a time in whole seconds, such as 30s`);
 }
@@ -71,6 +72,19 @@ export function keyText({ key, keyBytes }: PlainPair): string {
 /** The value of a pair, on one line that is safe to show. */
 export function valueText({ value, valueBytes }: PlainPair): string {
   return valueBytes ? escapeBytes(valueBytes) : escapeControl(value);
+}
+
+/** Beside long keys, a value still gets this many columns. */
+const valueWidthMin = 20;
+
+/** The table of `kv list`. Values are cut to fit the width. */
+export function pairsTable(pairs: readonly PlainPair[], options: TableOptions): Promise<string> {
+  const keyWidth = Math.max('KEY'.length, ...pairs.map((pair) => keyText(pair).length));
+  const versionWidth = Math.max('VERSION'.length, ...pairs.map(({ version }) => String(version).length));
+  const width = Math.max(valueWidthMin, (options.width ?? Infinity) - keyWidth - versionWidth - 4);
+  const cut = (text: string) => (text.length <= width ? text : `${text.slice(0, width - 3).toWellFormed()}...`);
+  const rows = pairs.map((pair) => [keyText(pair), String(pair.version), cut(valueText(pair))]);
+  return renderTable(['KEY', 'VERSION', 'VALUE'], rows, options);
 }
 
 /** Writes `\xff` for each byte that is not plain ASCII. `kv txn` reads this form in double quotes. */

@@ -32,7 +32,7 @@ export class Kv {
 
   /**
    * Reads a key. Resolves to undefined if it does not exist.
-   * @throws RaftctlError E_NOT_FOUND for a compacted or future `revision`
+   * @throws RaftctlError E_NO_REVISION for a compacted or future `revision`
    */
   get(key: string, options: KvGetOptions = {}): Promise<KvPair | undefined> {
     return this.#runner.call(options, getFields, async (wire) => {
@@ -124,7 +124,7 @@ export class Kv {
 
   /**
    * Yields each change of the keys once, in order. If its node fails, it resumes on another one, however long that takes.
-   * @throws RaftctlError E_NOT_FOUND if the next revision has been compacted
+   * @throws RaftctlError E_NO_REVISION if the next revision has been compacted
    */
   watch(keys: KvKeys, options: KvWatchOptions = {}): AsyncGenerator<KvEvent> {
     return this.#runner.watch(options, { fromRevision: check.integer(1) }, async function* (wire, signal) {

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
 import { KVService, RangeRequest, TxnRequest, TxnResponse } from '../../gen/etcdserverpb/etcd.js';
 import { KvServiceService } from '../../gen/raftctl/v1/kv.js';
 import { proposeOnce, type ReadConsistency } from '../kv-client.js';
@@ -17,20 +18,13 @@ export class StoreClient {
     this.leases = new LeaseClient(context);
   }
 
-  /** Reads a key as it was. @throws RaftctlError E_NOT_FOUND for a compacted or future revision */
+  /** Reads a key as it was. @throws RaftctlError E_NO_REVISION for a compacted or future revision */
   async getAt(key: string, revision: number, consistency?: ReadConsistency): Promise<KvPair | undefined> {
     const serializable = consistency === 'local';
     const request = RangeRequest.create({ ...toRange({ key }), revision: String(revision), serializable });
-    try {
-      const { kvs } = await (serializable ? callNearest : callLeader)(this.context, unary(KVService.range, request));
-      return kvs.map(toPair)[0];
-    } catch (thrown) {
-      if (!(thrown instanceof RaftctlError) || !thrown.message.startsWith('mvcc: required revision')) throw thrown;
-      if (thrown.message.includes('future'))
-        throw new RaftctlError(thrown.code, `there is no revision ${revision} yet`);
-      const hint = 'read a later revision; old ones end with a compaction, a restore, or the --history of the nodes';
-      throw new RaftctlError(thrown.code, `revision ${revision} has been compacted`, { hint });
-    }
+    const read = (serializable ? callNearest : callLeader)(this.context, unary(KVService.range, request));
+    const { kvs } = await read.catch((thrown) => rethrowInOwnWords(thrown, `revision ${revision}`));
+    return kvs.map(toPair)[0];
   }
 
   async count(keys: KvKeys): Promise<number> {
@@ -38,8 +32,12 @@ export class StoreClient {
     return (await callLeader(this.context, unary(KVService.range, request))).count;
   }
 
+  txn(txn: KvTxn): Promise<KvTxnResult> {
+    return this.#txn(txn).catch((thrown) => rethrowInOwnWords(thrown, 'a revision that the transaction reads'));
+  }
+
   /** A transaction without writes does not enter the log, so it must not use the session. */
-  async txn(txn: KvTxn): Promise<KvTxnResult> {
+  async #txn(txn: KvTxn): Promise<KvTxnResult> {
     const request = toTxnRequest(txn);
     if ([txn.success ?? [], txn.failure ?? []].flat().every(({ op }) => op === 'get')) {
       return toTxnResult(await callLeader(this.context, unary(KVService.txn, request)), false);
@@ -57,4 +55,29 @@ export class StoreClient {
   watch(keys: KvKeys, options: KeyWatchOptions, signal: AbortSignal): AsyncGenerator<KvEvent> {
     return watchKeys(this.context, keys, options, signal);
   }
+}
+
+/** The store refuses in etcd's words, which do not say what to do. */
+function rethrowInOwnWords(thrown: unknown, revision: string): never {
+  if (!(thrown instanceof RaftctlError)) throw thrown;
+  const words: Record<string, readonly [message: string, hint: string]> = {
+    'mvcc: required revision is a future revision': [
+      `${revision} does not exist yet`,
+      'for the current revision: raftctl kv list --json',
+    ],
+    'mvcc: required revision has been compacted': [
+      `${revision} has been compacted`,
+      'read a later revision; old ones end with a compaction, a restore, or the --history of the nodes',
+    ],
+    'duplicate key given in txn request': [
+      'the transaction puts a key twice, or puts and deletes it',
+      'change each key once',
+    ],
+    'too many operations in txn request': [
+      `a part of the transaction has more than ${KV_TXN_OPS_MAX} items`,
+      'split it into several transactions',
+    ],
+  };
+  const [message, hint] = words[thrown.message] ?? [];
+  throw message === undefined ? thrown : new RaftctlError(thrown.code, message, { ...thrown, hint });
 }

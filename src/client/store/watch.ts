@@ -18,7 +18,7 @@ export interface KeyWatchOptions {
 /**
  * Yields each change once and in order, until the signal is aborted. Revisions are the same on all nodes, so the watch
  * can resume on any node. Once it has started, it waits through outages of any length.
- * @throws RaftctlError E_NOT_FOUND if the next revision has been compacted
+ * @throws RaftctlError E_NO_REVISION if the next revision has been compacted
  */
 export async function* watchKeys(
   context: ClientContext,
@@ -50,7 +50,10 @@ export async function* watchKeys(
     } catch (thrown) {
       if (signal.aborted) return;
       const cannotStart = state === 'new' && (!hasNode || performance.now() >= startDeadlineMs);
-      if (cannotStart || !mayPass(thrown)) throw thrown;
+      if (cannotStart || !(thrown instanceof RaftctlError)) throw thrown;
+      // A wiped node may be the first to come back.
+      const isWiped = state !== 'new' && thrown.code === 'E_NOT_BOOTSTRAPPED';
+      if (!isWiped && !mayPass(thrown)) throw thrown;
       if (state === 'running') {
         state = 'lost';
         onLoss?.(thrown);
@@ -80,8 +83,8 @@ async function* joinFragments(responses: AsyncIterable<WatchResponse>) {
 
 function cancellation({ compactRevision, cancelReason }: WatchResponse, next: number): RaftctlError {
   if (compactRevision === 0) return new RaftctlError('E_REFUSED', `the node refused the watch: ${cancelReason}`);
-  return new RaftctlError('E_NOT_FOUND', `revision ${next} has been compacted, so the watch could miss changes`, {
+  return new RaftctlError('E_NO_REVISION', `revision ${next} has been compacted, so the watch could miss changes`, {
     facts: [`the history begins at revision ${compactRevision}`],
-    hint: 'list the keys again, and watch from the revision after that list',
+    hint: 'list the keys again, and watch from after the revision of that list: raftctl kv list --json',
   });
 }

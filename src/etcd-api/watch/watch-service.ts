@@ -31,7 +31,9 @@ const tickMs = 5000;
 const noWatch = '-1';
 const emptyResponse = WatchResponse.create();
 
-type Context = Pick<EtcdContext, 'header' | 'logger'>;
+type Context = Pick<EtcdContext, 'header' | 'logger'> & {
+  readonly node: Pick<EtcdContext['node'], 'requireBootstrapped'>;
+};
 
 export const watchDefinition: WatchService = {
   watch: { ...WatchService.watch, ...pooledCodecs(WatchRequest, WatchResponse) },
@@ -67,6 +69,8 @@ class WatchStream implements Subscriber {
 
   async run(): Promise<void> {
     const { call, hub } = this;
+    // The watch would otherwise continue in whichever cluster this node joins.
+    this.context.node.requireBootstrapped();
     hub.open(this);
     const timer = setInterval(() => this.#onTick(), tickMs).unref();
     try {

@@ -7,8 +7,8 @@ import { KvRefusal } from '../../gen/raftctl/v1/kv.js';
 const refusals: Record<KvRefusal, readonly [ErrorCode, string]> = {
   [KvRefusal.UNSPECIFIED]: ['E_REFUSED', 'the store refused the request'],
   [KvRefusal.MALFORMED]: ['E_USAGE', 'the command is malformed'],
-  [KvRefusal.COMPACTED]: ['E_NOT_FOUND', 'mvcc: required revision has been compacted'],
-  [KvRefusal.FUTURE_REVISION]: ['E_NOT_FOUND', 'mvcc: required revision is a future revision'],
+  [KvRefusal.COMPACTED]: ['E_NO_REVISION', 'mvcc: required revision has been compacted'],
+  [KvRefusal.FUTURE_REVISION]: ['E_NO_REVISION', 'mvcc: required revision is a future revision'],
   [KvRefusal.LEASE_NOT_FOUND]: ['E_NOT_FOUND', 'requested lease not found'],
   [KvRefusal.LEASE_EXISTS]: ['E_CONFLICT', 'lease already exists'],
   [KvRefusal.LEASE_TTL_TOO_LARGE]: ['E_USAGE', 'too large lease TTL'],

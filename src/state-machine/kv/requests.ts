@@ -1,4 +1,4 @@
-import { KV_KEY_BYTES_MAX } from '../../base/kv-limits.js';
+import { KV_KEY_BYTES_MAX, KV_TXN_OPS_MAX } from '../../base/kv-limits.js';
 import {
   type PutRequest,
   type RangeRequest,
@@ -12,8 +12,6 @@ import { inRange, type KeyRange } from './history.js';
 import { NO_BYTES, NO_LEASE } from './records.js';
 import { KvError } from './refusals.js';
 
-/** etcd's limit for each list of a transaction. A nested transaction gets what the longest list leaves. */
-const LIST_OPS_MAX = 128;
 /** Limit for all levels together, because nesting multiplies the limit of a list. */
 const TOTAL_OPS_MAX = 10_000;
 
@@ -26,7 +24,7 @@ export function checkRange({ key, sortOrder, sortTarget }: RangeRequest): void {
 
 /** The checks of a transaction that need no state, in etcd's order. @throws KvError */
 export function checkTxn(txn: TxnRequest): void {
-  const total = checkLists(txn, LIST_OPS_MAX);
+  const total = checkLists(txn, KV_TXN_OPS_MAX);
   if (total > TOTAL_OPS_MAX) throw new KvError(KvRefusal.TOO_MANY_OPS);
   if (total === 1) return;
   distinctWrites(txn.success);
