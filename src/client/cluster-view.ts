@@ -139,9 +139,11 @@ function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSig
   const newest = newestFirst(probes)[0]?.status;
   if (newest === undefined || newest.clusterId === '') return explainAbsence(probes, everyVoterAsked);
   const { clusterId, incarnation } = newest;
+  // Only a learner can join: peers refuse a voter without data.
+  const learners = newest.members.filter(({ id }) => newest.confState?.learners.includes(id));
   const belongs = ({ address, status }: Answer) =>
     (status.clusterId === clusterId && status.incarnation === incarnation) ||
-    newest.members.some((member) => member.id === status.id && member.address === address && isJoining(status, member));
+    learners.some((member) => member.id === status.id && member.address === address && isJoining(status, member));
   const answers = probes.filter(isAnswer).filter(belongs);
   const strangers = probes.filter(isAnswer).filter((answer) => !belongs(answer));
 

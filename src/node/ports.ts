@@ -165,7 +165,7 @@ export interface SnapshotStore {
   list(): readonly SnapshotInfo[];
   /** Size of the state, an estimate for the next snapshot. */
   readonly stateBytes: number;
-  /** Approximate size so far of the snapshot that is being written; 0 if there is none. */
+  /** Approximate size so far of the snapshot that is being written, or else 0. */
   readonly writtenBytes: number;
   /** Writes the flushed state to a file and flushes it. Concurrent calls share one snapshot. */
   create(): Promise<SnapshotInfo>;

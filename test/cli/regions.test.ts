@@ -55,6 +55,14 @@ test('if the leader is hidden from this client, a voter that does not follow it 
   expect(found(fromAfar)).toContain('n3 does not hear n1, but n2 does');
 });
 
+test('without a leader, a voter that runs with an empty data directory is not live', () => {
+  const view = leaderless();
+  const nodes = view.nodes.map((node) => (node.id === 2 ? { ...node, isRunning: true } : node));
+  const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: '', incarnation: 0 }];
+  expect(toQuorumData({ ...view, nodes }).available).toBe(true);
+  expect(toQuorumData({ ...view, nodes, strangers }).available).toBe(false);
+});
+
 test('the doctor does not point to a recovery if the other voters may be cut off', () => {
   const view = leaderless();
   const error = new RaftctlError('E_CONN_TIMEOUT', 'no answer');

@@ -266,12 +266,14 @@ describe('a client of three nodes', () => {
   });
 
   test.each([
-    ['has not had any data', undefined, []],
-    ['has lost its data directory', 'c'.repeat(32), [{ id: 3 }]],
-  ])('a node without a cluster is a stranger only if it is not joining: it %s', async (_, instance, strangers) => {
+    ['a new learner', [3], undefined, []],
+    ['a learner that has lost its data directory', [3], 'c'.repeat(32), [{ id: 3 }]],
+    ['a voter', [], undefined, [{ id: 3 }]],
+  ])('a node without a cluster is a stranger unless it is joining: %s', async (_, learners, instance, strangers) => {
     const members = nodes.map(({ address }, at) => ({ id: at + 1, address, instance }));
+    const confState = { voters: [1, 2, 3].filter((id) => id !== learners[0]), learners };
     for (const node of nodes)
-      node.status = NodeStatus.fromPartial({ ...node.status, clusterId: 'a'.repeat(32), members });
+      node.status = NodeStatus.fromPartial({ ...node.status, clusterId: 'a'.repeat(32), members, confState });
     nodes[2].status = NodeStatus.fromPartial({ id: 3, instance: 'd'.repeat(32) });
     const view = await client.view();
     expect(view.strangers).toMatchObject(strangers);

@@ -81,12 +81,13 @@ export function toQuorumData(view: ClusterView) {
  * The input for quorum arithmetic. A node is live if it answers the leader. Without the leader's word, a running node
  * is live unless it says that it cannot vote, or that it does not follow the leader.
  */
-export function situationOf({ confState, leader, ledBy, nodes, etcd }: ClusterView): Situation {
+export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }: ClusterView): Situation {
   const takesPart = (status: NodeStatus) =>
     status.lost === undefined && status.supersededBy === undefined && (!ledBy || status.leader === ledBy.id);
+  const isEmpty = (id: number) => strangers.some((node) => node.id === id && node.clusterId === '');
   const live = leader
     ? [leader, ...leader.progress.filter((peer) => isActive(peer, leader))]
-    : nodes.filter(({ isRunning, status }) => isRunning && (status === undefined || takesPart(status)));
+    : nodes.filter(({ id, isRunning, status }) => isRunning && (status ? takesPart(status) : !isEmpty(id)));
   const logs = nodes.flatMap(({ id, status }) =>
     status?.log === undefined ? [] : [[id, { term: status.log.lastTerm, index: status.log.last }] as const],
   );

@@ -16,7 +16,7 @@ interface Tracked {
   rounds: number;
   /** Match index plus snapshot bytes sent. Any change counts as progress. */
   reached?: number;
-  /** The largest snapshot file begun for it. A file that fails again and again is not progress. */
+  /** The largest snapshot file begun since it last moved. A file that keeps failing is not progress. */
   writtenBytes: number;
   movedAtMs: number;
   sample: { readonly lag: number; readonly atMs: number };
@@ -111,7 +111,7 @@ export class CatchUpWatch {
     const isConnected = this.context.linkTo(id)?.connected === true;
     const isAbsent = reached === 0 && this.required.includes(id) && !isConnected;
     if (reached !== node.reached || (isAbsent && this.record.request?.waitForStart))
-      node = { ...node, reached, movedAtMs: now };
+      node = { ...node, reached, writtenBytes: 0, movedAtMs: now };
     const awaitsFile = isConnected && state === 'probe' && nextIdx < options.store.firstIndex();
     const { writtenBytes } = options.store.snapshots;
     if (awaitsFile && writtenBytes > node.writtenBytes) node = { ...node, writtenBytes, movedAtMs: now };
@@ -142,7 +142,7 @@ export class CatchUpWatch {
 
 function stallCause(node: CatchUp, link: LinkStatus | undefined): string {
   if (!link?.connected) return link?.error || 'not connected';
-  if (node.snapshotBytesWritten !== undefined) return 'the leader has not written the snapshot for it: see its log';
+  if (node.snapshotBytesWritten !== undefined) return 'it has not got its snapshot: see the log of the leader';
   if (node.state === 'probe') return 'it does not respond to appends';
   if (node.state !== 'snapshot') return `it stopped acknowledging, ${node.lag} entries behind`;
   if (node.snapshotBytesTotal === undefined) return 'it has not acknowledged the snapshot';

@@ -204,7 +204,9 @@ describe('a new voter that waits for the leader to write a snapshot', () => {
     const leader = await leaderWithSlowDisk((position) => {
       if (position > 500_000) throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
     });
-    await expect(change(leader, wanted)).rejects.toThrow('node 4: the leader has not written the snapshot for it');
+    await expect(change(leader, wanted)).rejects.toThrow(
+      'node 4: it has not got its snapshot: see the log of the leader',
+    );
   });
 });
 
