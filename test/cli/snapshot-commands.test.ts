@@ -124,7 +124,7 @@ describe('snapshot diff', () => {
   test('lists the differences, and exits with 13 with --detailed-exitcode', async () => {
     const run = await runCommand(SnapshotDiff, 'snapshot diff', [monday, tuesday]);
     expect(run.exitCode).toBe(0);
-    expect(run.stdout).toMatch(/^~ kv {2}app\/colour .*\n\+ kv {2}app\/shape .*\n- kv {2}app\/size .*\n1 key added/);
+    expect(run.stdout).toMatch(/^~ kv {2}app\/colour .*\n\+ kv {2}app\/shape .*\n- kv {2}app\/size .*\n1 record added/);
     const asked = await runCommand(SnapshotDiff, 'snapshot diff', [monday, tuesday, '--detailed-exitcode', '--json']);
     expect(asked.exitCode).toBe(13);
     expect(documentOf(asked).data).toMatchObject({ same: false, added: 1, removed: 1, changed: 1, truncated: false });

@@ -45,5 +45,5 @@ export function diffSummary({ same, added, removed, changed, before, after }: Sn
   const strangers =
     before.clusterId === after.clusterId ? '' : `   of two clusters: ${before.clusterId}, ${after.clusterId}`;
   if (same) return `no differences   ${between}${strangers}`;
-  return `${counted(added, 'key')} added, ${removed} removed, ${changed} changed   ${between}${strangers}`;
+  return `${counted(added, 'record')} added, ${removed} removed, ${changed} changed   ${between}${strangers}`;
 }
