@@ -7,7 +7,7 @@ import { printable, rawFlag } from '../../src/cli/kv/values.js';
 export default class KvGet extends ClusterCommand<typeof KvGet> {
   static override summary = 'read a key';
   static override description =
-    'Prints the value as it was stored. Exits with 1 if the key does not exist, and with 9 if the revision of --rev does not. --json shows a JSON value parsed, and binary data in base64; valueEncoding says which.';
+    'Prints the value as it was stored. Exits with 1 if the key does not exist, and with 9 if --rev is compacted or in the future. --json shows a JSON value parsed, and binary data in base64; valueEncoding says which.';
   static override examples = [
     'raftctl kv get greeting',
     'raftctl kv get greeting --consistency local --node 2',

@@ -7,7 +7,7 @@ import { afterFlagFor, hexFlag, keyText, pairsTable } from '../../src/cli/kv/val
 export default class KvList extends ClusterCommand<typeof KvList> {
   static override summary = 'list keys in order';
   static override description =
-    'A terminal shows the start of long values, and -o wide all of them. --json also has the revision of the list, after which a watch can start.';
+    'On a terminal, long values are cut unless you give -o wide. --json also shows the revision of the list.';
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',

@@ -78,8 +78,8 @@ export function toQuorumData(view: ClusterView) {
 }
 
 /**
- * The input for quorum arithmetic. A node is live if it answers the leader. Without the leader's word, a running node
- * is live unless it says that it cannot vote, or that it does not follow the leader.
+ * The input for quorum arithmetic. A node is live if it answers the leader. If the leader's status is missing, a
+ * running node is live unless it has no data, cannot vote, or does not follow the leader.
  */
 export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }: ClusterView): Situation {
   const takesPart = (status: NodeStatus) =>

@@ -17,6 +17,7 @@ export const rawFlag = Flags.boolean({ description: 'print the exact value: add 
 export const ttlFlag = flagType('DURATION', parseTtl)({ description: 'delete the key after this time, at most 24d' });
 
 function parseTtl(text: string): number {
+  // For a bare number, `parseDuration` would suggest 500ms, which is refused here.
   const seconds = /^[\d.]+$/.test(text) ? 0 : parseDuration(text) / 1000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;
   throw usageError(`"${text}" is not a time in whole seconds, such as 30s`);

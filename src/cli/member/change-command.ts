@@ -158,7 +158,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     return this.output(recordedChange(record));
   }
 
-  /** A repeated command must not move a leader that has changed since. */
+  /** Only warns, so that a repeated command does not undo a later transfer. */
   async #warnOfOtherLeader(wanted: number): Promise<void> {
     const { leader } = await (await this.connect()).leader();
     if (leader.id === wanted) return;

@@ -85,6 +85,6 @@ function cancellation({ compactRevision, cancelReason }: WatchResponse, next: nu
   if (compactRevision === 0) return new RaftctlError('E_REFUSED', `the node refused the watch: ${cancelReason}`);
   return new RaftctlError('E_NO_REVISION', `revision ${next} has been compacted, so the watch could miss changes`, {
     facts: [`the history begins at revision ${compactRevision}`],
-    hint: 'list the keys again, and watch from after the revision of that list: raftctl kv list --json',
+    hint: 'list the keys again, and watch from the revision of the list plus 1: raftctl kv list --json',
   });
 }

@@ -33,7 +33,7 @@ export function commitMs(topology: Topology, { leader, voters }: Led): number {
 
 /**
  * Whether the cluster spans regions, and a round trip between two live voters is unknown. A new link takes some seconds
- * to measure. Until then, neither the best leader nor the time of a commit can be told.
+ * to measure. Until then, the best leader and the time of a commit are unknown.
  */
 export function lacksRoundTrips(topology: Topology, voters: readonly number[]): boolean {
   const isSpread = [...topology.distances.values()].flat().some(({ baseRttMs = 0 }) => baseRttMs >= regionMs);
@@ -49,10 +49,11 @@ export function writeLatency(topology: Topology, before: Led, after: Led): PlanL
     const ms = Math.min(...clients.map((id) => roundTripMs(topology, id, led.leader))) + commitMs(topology, led);
     return ms < 2 ** 32 ? ms : undefined;
   };
+  const isUnknown = lacksRoundTrips(topology, after.voters);
   const writes = ['', ...zones].map((zone) => ({
     zone,
     beforeMs: writeMs(zone, before),
-    afterMs: lacksRoundTrips(topology, after.voters) ? undefined : writeMs(zone, after),
+    afterMs: isUnknown ? undefined : writeMs(zone, after),
   }));
   return { leaderBefore: before.leader, leaderAfter: after.leader, writes };
 }

@@ -16,7 +16,7 @@ interface Tracked {
   rounds: number;
   /** Match index plus snapshot bytes sent. Any change counts as progress. */
   reached?: number;
-  /** The largest snapshot file begun since it last moved. A file that keeps failing is not progress. */
+  /** The most snapshot bytes written since `reached` changed, so that failed attempts do not count as progress. */
   writtenBytes: number;
   movedAtMs: number;
   sample: { readonly lag: number; readonly atMs: number };
