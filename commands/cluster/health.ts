@@ -1,6 +1,7 @@
+import { MAX_LAG_DEFAULT } from '../../src/base/limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { assess, maxLagDefault } from '../../src/cli/findings/assess.js';
+import { assess } from '../../src/cli/findings/assess.js';
 import { healthError, healthText, toHealthData } from '../../src/cli/health/health.js';
 
 export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> {
@@ -16,7 +17,7 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
   static override baseFlags = wholeClusterFlags;
   static override flags = {
     'require-tolerance': numberFlag({ description: 'voter failures that the cluster must tolerate' }),
-    'max-lag': numberFlag({ description: 'entries that a member may lag', default: maxLagDefault }),
+    'max-lag': numberFlag({ description: 'entries that a member may lag', default: MAX_LAG_DEFAULT }),
   };
   static override kind = 'Health';
 

@@ -1,7 +1,7 @@
+import { formatBytes } from '../../src/base/words.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
-import { formatBytes } from '../../src/cli/terminal/units.js';
 
 export default class OfflineHash extends BaseCommand<typeof OfflineHash> {
   static override summary = 'hash the state of a stopped node';

@@ -79,3 +79,8 @@ export function failureFields(thrown: unknown): { reason: string; code: ErrorCod
 export function usageError(message: string, hint?: string): RaftctlError {
   return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
 }
+
+/** The code of a thrown error, such as `ENOENT`; undefined if it has none. */
+export function codeOf(thrown: unknown): string | undefined {
+  return thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
+}

@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
 import { describeFormat, sameReleaseHint } from '../base/peer-facts.js';
+import { nameOrDefault } from '../base/words.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { ClientContext } from './routing/context.js';
@@ -60,7 +61,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   const nodes = planned.map(({ id, address, name, zone }) => ({
     id,
     address: normalizeAddress(address),
-    name: name ?? `n${id}`,
+    name: nameOrDefault(id, name),
     ...(zone && { zone }),
   }));
   const probed = await onEach(nodes, 'no', async (node) => {

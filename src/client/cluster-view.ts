@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deferred } from '../base/deferred.js';
 import { RaftctlError } from '../base/errors.js';
+import { nameOrDefault } from '../base/words.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
@@ -175,7 +176,7 @@ function toStranger({ address, status: { id, clusterId, incarnation } }: Answer)
 function nodeView(id: number, member: Member | undefined, probes: readonly Probe[], answers: Answer[]): NodeView {
   const { status, rttMs, clockAheadMs } = answers.find((answer) => answer.status.id === id) ?? {};
   const address = member?.address ?? status?.address ?? '';
-  const name = member?.name || status?.name || `n${id}`;
+  const name = nameOrDefault(id, member?.name || status?.name);
   const runs = status !== undefined || isRunning(id, address, probes);
   const failure = status === undefined ? errorAt(address, probes) : undefined;
   const error = failure && runs ? ofRunningNode(name, failure) : failure;

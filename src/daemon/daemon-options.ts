@@ -2,6 +2,7 @@ import { createRequire } from 'node:module';
 import { formatAddress, isLoopback, isUnspecified, parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { etcdRoles } from '../base/permissions.js';
+import { nameOrDefault } from '../base/words.js';
 import { checkName } from '../control/request-checks.js';
 import { defaultNodeConfig, type NodeConfig, PROPOSAL_BYTES_LIMIT } from '../node/options.js';
 import type { UnknownMachine } from '../state-machine/machine-interface.js';
@@ -88,7 +89,7 @@ export function checkOptions(options: DaemonOptions): CheckedOptions {
   checkEtcdRole(options);
   const given = Object.entries(options.config ?? {}).filter(([, value]) => value !== undefined);
   const config = checkConfig({ ...defaultNodeConfig, ...Object.fromEntries(given) });
-  return { ...options, name: options.name ?? `n${options.id}`, config };
+  return { ...options, name: nameOrDefault(options.id, options.name), config };
 }
 
 function readAddress(flag: string, text: string) {

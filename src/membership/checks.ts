@@ -1,11 +1,11 @@
 import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
+import { counted } from '../base/words.js';
 import { CheckStatus, type PlanCheck } from '../gen/raftctl/v1/member.js';
 import type { CheckInput, Verdict } from './check-input.js';
 import * as cluster from './cluster-checks.js';
 import * as nodes from './node-checks.js';
 import { ID_REUSE } from './target.js';
-import { amount } from './words.js';
 
 /** The checks in display order. Scripts rely on their ids. */
 const checks = {
@@ -85,14 +85,14 @@ export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): Ra
   const hint = ids.some(isFinal)
     ? `fix the cause: this cannot be accepted${wait}`
     : `fix the cause, or accept the risk: --accept-risk ${ids.join()}${wait}`;
-  return new RaftctlError('E_REFUSED', `${amount(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });
+  return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });
 }
 
 function warningRefusal(verdicts: readonly PlanCheck[]): RaftctlError | undefined {
   const warnings = verdicts.filter(({ status }) => status === CheckStatus.WARN);
   if (warnings.length === 0) return undefined;
   const ids = warnings.map(({ id }) => id).join(', ');
-  const message = `not confirmed, and ${amount(warnings.length, 'check warns', 'checks warn')}: ${ids}`;
+  const message = `not confirmed, and ${counted(warnings.length, 'check warns', 'checks warn')}: ${ids}`;
   return new RaftctlError('E_NOT_CONFIRMED', message, { hint: 'to continue anyway, add --yes' });
 }
 

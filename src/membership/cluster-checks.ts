@@ -1,22 +1,24 @@
 /** Checks of the quorums, the leader, and whether the cluster is ready for a change. */
 
 import { majority } from '../base/majority.js';
+import { counted } from '../base/words.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
 import { idsIn } from './placement/distances.js';
 import { preferredVoters, successor } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
 import { quorumSets, STOPPED, voterSets } from './tolerance.js';
-import { amount, braces, counted, describeCuts, listIds, nodeName } from './words.js';
+import { braces, describeCuts, listIds, nodeName, nounWithIds } from './words.js';
 
 export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   const [now, ...ahead] = safety;
   const before = now?.tolerates ?? STOPPED;
   const worst = ahead.find((phase) => phase.tolerates === Math.min(...ahead.map(({ tolerates }) => tolerates)));
   if (worst === undefined || worst.tolerates >= before) {
-    return ok(`every phase tolerates ${amount(Math.max(before, 0), 'failure')} or more, as now`);
+    return ok(`every phase tolerates ${counted(Math.max(before, 0), 'failure')} or more, as now`);
   }
-  const when = worst.phase === 'joint' ? 'during the change' : `with ${counted('voter', worst.sets[0]?.voters ?? [])}`;
+  const when =
+    worst.phase === 'joint' ? 'during the change' : `with ${nounWithIds('voter', worst.sets[0]?.voters ?? [])}`;
   const drop = `failure tolerance drops ${before} -> ${Math.max(worst.tolerates, 0)}`;
   if (worst.tolerates === STOPPED) return warn(`${drop}: ${when}, too few voters are live, and writes stop`);
   const cuts = worst.minimalCuts.map(({ ids }) => ids);
@@ -28,10 +30,10 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
 /** An even number of voters needs one more acknowledgement, but tolerates no more failures. */
 export function evenVoters({ now, target }: CheckInput): Verdict {
   const count = target.voters.length;
-  if (count % 2 === 1) return ok(`${amount(count, 'voter')}, an odd number`);
+  if (count % 2 === 1) return ok(`${counted(count, 'voter')}, an odd number`);
   if (target.voters.join() === now.voters.join()) return ok(`${count} voters, an even number, as now`);
   const lost = count - majority(count);
-  return warn(`${count} voters tolerate ${amount(lost, 'failure')}, the same as ${count - 1}`);
+  return warn(`${count} voters tolerate ${counted(lost, 'failure')}, the same as ${count - 1}`);
 }
 
 /** Whether a majority of the new voters is live and caught up. New nodes count, as the change waits for them. */
@@ -90,7 +92,9 @@ export function learnerReady(input: CheckInput): Verdict {
     return ok(`${problems.join('; ')}: the change waits until ${learners.length === 1 ? 'it is' : 'they are'} ready`);
   }
   if (problems.length > 0) return fail(problems.join('; '));
-  return ok(`${counted('learner', learners)} replicating, within ${amount(maxLag, 'entry', 'entries')} of the leader`);
+  return ok(
+    `${nounWithIds('learner', learners)} replicating, within ${counted(maxLag, 'entry', 'entries')} of the leader`,
+  );
 }
 
 /** A new leader may soon be replaced. That only delays the change, so it is a warning. */
@@ -131,12 +135,12 @@ export function configIndex({ facts, request }: CheckInput): Verdict {
 
 /** Always passes: `resolveTarget` refuses a target without voters. */
 export function targetNonempty({ target }: CheckInput): Verdict {
-  return ok(`${amount(target.voters.length, 'voter')}: ${listIds(target.voters)}`);
+  return ok(`${counted(target.voters.length, 'voter')}: ${listIds(target.voters)}`);
 }
 
 /** Always passes: `resolveTarget` refuses a node without an address. */
 export function targetKnown({ target }: CheckInput): Verdict {
-  return ok(`the addresses of all ${amount(memberIds(target).length, 'node')} are known`);
+  return ok(`the addresses of all ${counted(memberIds(target).length, 'node')} are known`);
 }
 
 /** Whether the leader can hand over, if it leaves the voters or the request names a successor. */

@@ -1,12 +1,14 @@
 /** Checks of the identity and resources of each node. A fact that is unknown never fails a check. */
 
+import { CLOCK_SKEW_MS_MAX } from '../base/limits.js';
 import { majority } from '../base/majority.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
+import { counted, formatBytes } from '../base/words.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
 import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';
 import { except, memberIds, type TargetSets } from './target.js';
-import { amount, braces, byteSize, listIds, nodeName } from './words.js';
+import { braces, listIds, nodeName } from './words.js';
 
 /** Total snapshot traffic that causes a warning. */
 const DISK_TRAFFIC_WARN_BYTES = 64 * 1024 * 1024;
@@ -14,8 +16,8 @@ const DISK_TRAFFIC_WARN_BYTES = 64 * 1024 * 1024;
 /** A receiver needs space for two snapshots: the loaded data, and a file of its own. */
 const SNAPSHOTS_FREE_MIN = 2;
 
-/** Wall clocks are used only for timestamps, which become misleading at this skew. */
-const CLOCK_SKEW_WARN_MS = 1000;
+/** The margin is for the delay of the network, which these offsets include. */
+const CLOCK_SKEW_WARN_MS = CLOCK_SKEW_MS_MAX + 500;
 
 /**
  * A removed voter may return only with its old data directory, which the transport then enforces. With an empty disk it
@@ -25,7 +27,7 @@ export function idReuse(input: CheckInput): Verdict {
   const { facts } = input;
   const added = addedIds(input);
   const returning = facts.removed.filter(({ member }) => member !== undefined && added.includes(member.id));
-  if (returning.length === 0) return ok(`${amount(added.length, 'id')} added, none of which was a voter before`);
+  if (returning.length === 0) return ok(`${counted(added.length, 'id')} added, none of which was a voter before`);
   const problems = returning.flatMap(({ member, removedIndex }) => {
     const id = member?.id ?? 0;
     const said = facts.said.get(id)?.instance;
@@ -100,11 +102,11 @@ export function diskTraffic(input: CheckInput): Verdict {
   if (receivers.length === 0) return ok('no snapshot has to be sent');
   const bytes = facts.snapshotBytes * receivers.length;
   const sender = facts.leader === 0 ? 'the leader' : nodeName(facts, facts.leader);
-  const size = facts.snapshotBytes === 0 ? 'unknown size' : byteSize(facts.snapshotBytes);
-  const message = `${sender} must send a snapshot of ${size} to ${listIds(receivers)}, ${byteSize(bytes)} in all`;
+  const size = facts.snapshotBytes === 0 ? 'unknown size' : formatBytes(facts.snapshotBytes);
+  const message = `${sender} must send a snapshot of ${size} to ${listIds(receivers)}, ${formatBytes(bytes)} in all`;
   if (bytes < DISK_TRAFFIC_WARN_BYTES) return ok(message);
   const perSecond = facts.snapshotBytesPerSecondMax;
-  const atLimit = `${Math.ceil(bytes / perSecond)} s at the limit of ${byteSize(perSecond)}/s`;
+  const atLimit = `${Math.ceil(bytes / perSecond)} s at the limit of ${formatBytes(perSecond)}/s`;
   if (perSecond <= SLOW_LINE_BYTES_PER_SECOND) return warn(`${message}: ${atLimit}`);
   return warn(`${message}: ${atLimit}, but ${Math.ceil(bytes / SLOW_LINE_BYTES_PER_SECOND)} s on a line of 10 Mbit/s`);
 }
@@ -116,13 +118,13 @@ export function diskSpace(input: CheckInput): Verdict {
   const receivers = snapshotReceivers(input).map((id) => ({ id, free: facts.said.get(id)?.diskFreeBytes }));
   const short = receivers.filter(({ free }) => free !== undefined && free < needed);
   if (short.length > 0) {
-    const each = short.map(({ id, free = 0 }) => `${nodeName(facts, id)} has ${byteSize(free)} free`).join('; ');
-    return fail(`${each}, and needs ${byteSize(needed)} for a snapshot of ${byteSize(facts.snapshotBytes)}`);
+    const each = short.map(({ id, free = 0 }) => `${nodeName(facts, id)} has ${formatBytes(free)} free`).join('; ');
+    return fail(`${each}, and needs ${formatBytes(needed)} for a snapshot of ${formatBytes(facts.snapshotBytes)}`);
   }
   const unknown = receivers.filter(({ free }) => free === undefined).map(({ id }) => id);
   if (receivers.length === 0) return ok('no snapshot has to be sent');
   if (unknown.length === 0) return ok('all nodes that need a snapshot have space for it');
-  return ok(`the free space of ${listIds(unknown)} is not known; ${byteSize(needed)} are needed`);
+  return ok(`the free space of ${listIds(unknown)} is not known; ${formatBytes(needed)} are needed`);
 }
 
 export function clockSkew({ facts, target }: CheckInput): Verdict {
@@ -131,7 +133,7 @@ export function clockSkew({ facts, target }: CheckInput): Verdict {
     return offsetMs === undefined ? [] : { id, offsetMs };
   });
   const off = offsets.filter(({ offsetMs }) => Math.abs(offsetMs) >= CLOCK_SKEW_WARN_MS);
-  if (off.length === 0) return ok(`${amount(offsets.length, 'clock')} compared, none is off by a second`);
+  if (off.length === 0) return ok(`${counted(offsets.length, 'clock')} compared, none is off by a second`);
   const each = off.map(({ id, offsetMs }) => {
     const seconds = (Math.abs(offsetMs) / 1000).toFixed(1);
     return `the clock of ${nodeName(facts, id)} is ${seconds} s ${offsetMs > 0 ? 'ahead of' : 'behind'} the leader's`;
@@ -150,7 +152,7 @@ function okIfReported(input: CheckInput, what: keyof SaidFacts, sentence: string
   const known = saidByAdded(input).flatMap(({ id, said }) => (said[what] === undefined ? [] : id));
   const silent = except(added, known);
   const parts = [
-    ...(known.length > 0 || added.length === 0 ? [`${amount(known.length, 'new node')}, ${sentence}`] : []),
+    ...(known.length > 0 || added.length === 0 ? [`${counted(known.length, 'new node')}, ${sentence}`] : []),
     ...(silent.length > 0 ? [`${listIds(silent)} did not report this yet`] : []),
   ];
   return ok(parts.join('; '));
@@ -178,7 +180,7 @@ export function featureCompat(input: CheckInput): Verdict {
     ...except(featuresOf(request), inUse).flatMap((feature) => describe(all, feature, 'this change writes')),
   ];
   if (problems.length > 0) return fail(`${problems.join('; ')}: upgrade first`);
-  return okIfReported(input, 'abilities', `with the ${amount(inUse.length, 'feature')} that the cluster uses`);
+  return okIfReported(input, 'abilities', `with the ${counted(inUse.length, 'feature')} that the cluster uses`);
 }
 
 /** Whether the certificates of new or moved nodes match their addresses. */
@@ -198,7 +200,7 @@ export function tlsIdentity({ facts, target }: CheckInput): Verdict {
   });
   if (problems.length > 0) return fail(problems.join('; '));
   const silent = dialled.filter(({ id }) => !known.some((other) => other.id === id)).map(({ id }) => id);
-  const fit = `${amount(known.length, 'certificate')} compared with the address`;
+  const fit = `${counted(known.length, 'certificate')} compared with the address`;
   return ok(silent.length === 0 ? fit : `${fit}; ${listIds(silent)} did not report this yet`);
 }
 

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../base/errors.js';
 import { type ChangeMembersRequest, ChangePhase, type ChangeRecord, PromoteWhen } from '../gen/raftctl/v1/member.js';
 import { ascending, except, memberIds, settledSets, type TargetSets } from './target.js';
-import { counted, listIds } from './words.js';
+import { listIds, nounWithIds } from './words.js';
 
 /** Whether the promotion policy lets new voters be promoted as soon as they have caught up. */
 export function isReleased({ request, promotionRequested }: ChangeRecord): boolean {
@@ -31,7 +31,7 @@ export function promotionText(
     return `until an operator promotes ${listIds(newVoters)}: raftctl member promote ${newVoters.join(' ')}`;
   }
   if (promotion?.when !== PromoteWhen.VOTER_DOWN) return undefined;
-  const voters = `${watched.length === 1 ? '' : 'one of '}${counted('voter', watched)}`;
+  const voters = `${watched.length === 1 ? '' : 'one of '}${nounWithIds('voter', watched)}`;
   return `until ${voters} has been down for ${promotion.voterDownMs / 1000}s`;
 }
 
@@ -50,7 +50,7 @@ export function checkPromotion(request: ChangeMembersRequest, now: TargetSets, t
   }
   if (keepSpare !== true) return;
   if (newVoters.length > 0) {
-    const message = `${counted('node', newVoters)} would become a voter: a spare stays a learner`;
+    const message = `${nounWithIds('node', newVoters)} would become a voter: a spare stays a learner`;
     throw new RaftctlError('E_USAGE', message, { hint: 'name it among the learners' });
   }
   if (except(target.learners, memberIds(now)).length === 0) {

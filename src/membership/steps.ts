@@ -1,11 +1,12 @@
 import { majority } from '../base/majority.js';
+import { counted } from '../base/words.js';
 import { type ConfChangeSingle, ConfChangeType } from '../gen/raft/v1/raft.js';
 import { ChangePhase, type PlanStep } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, maxLagOf } from './check-input.js';
 import { successor } from './placement/successors.js';
 import { promotionText, watchedVoters } from './promotion.js';
 import { except, memberIds, type TargetSets } from './target.js';
-import { amount, braces, counted, listIds, nodeName } from './words.js';
+import { braces, listIds, nodeName, nounWithIds } from './words.js';
 
 /** Describes the steps of a change, in order. */
 export function stepsOf(input: CheckInput): PlanStep[] {
@@ -16,8 +17,8 @@ function* preparationSteps(input: CheckInput): Iterable<PlanStep> {
   const { request, now, target, changes } = input;
   const ids = changes.learnersFirst.flatMap((change) => change.changes.map((single) => single.nodeId));
   if (ids.length > 0) {
-    const how = `${amount(ids.length, 'simple change')}, committed by ${quorum(now.voters)}`;
-    yield { phase: ChangePhase.ADDING_LEARNERS, text: `add ${counted('learner', ids)}: ${how}` };
+    const how = `${counted(ids.length, 'simple change')}, committed by ${quorum(now.voters)}`;
+    yield { phase: ChangePhase.ADDING_LEARNERS, text: `add ${nounWithIds('learner', ids)}: ${how}` };
   }
   if (changes.catchUp.length > 0) {
     const text = `wait until ${listIds(changes.catchUp)} ${caughtUp(input, changes.catchUp)}`;
@@ -53,7 +54,7 @@ function* closingSteps(input: CheckInput): Iterable<PlanStep> {
   const { facts, request, now, target } = input;
   if (request.keepSpare === true) {
     const spares = except(target.learners, memberIds(now));
-    const wait = `wait until ${counted('spare', spares)} ${caughtUp(input, spares)}`;
+    const wait = `wait until ${nounWithIds('spare', spares)} ${caughtUp(input, spares)}`;
     yield { phase: ChangePhase.CATCHING_UP, text: `${wait}: promoted later, by raftctl member promote` };
   }
   for (const id of except(memberIds(now), memberIds(target))) {
@@ -70,7 +71,7 @@ function handOver(input: CheckInput): PlanStep[] {
 }
 
 function caughtUp(input: CheckInput, ids: readonly number[]): string {
-  return `${ids.length === 1 ? 'is' : 'are'} within ${amount(maxLagOf(input), 'entry', 'entries')} of the leader`;
+  return `${ids.length === 1 ? 'is' : 'are'} within ${counted(maxLagOf(input), 'entry', 'entries')} of the leader`;
 }
 
 function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets): string {
@@ -85,7 +86,7 @@ function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets):
     ['remove learner', idsOf(ConfChangeType.REMOVE_NODE, (id) => !isVoter(id))],
     ['update member', idsOf(ConfChangeType.UPDATE_NODE, () => true)],
   ];
-  return parts.flatMap(([what, ids]) => (ids.length === 0 ? [] : counted(what, ids))).join('; ');
+  return parts.flatMap(([what, ids]) => (ids.length === 0 ? [] : nounWithIds(what, ids))).join('; ');
 }
 
 /** `2 of {1,2,3}` */

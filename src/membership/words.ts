@@ -1,3 +1,4 @@
+import { nameIn } from '../base/words.js';
 import type { PlanningFacts } from './planning-facts.js';
 
 /** The maximum number of cuts in one message. */
@@ -14,13 +15,8 @@ export function braces(ids: readonly number[]): string {
 }
 
 /** `voter 2`, `voters 2,3` */
-export function counted(noun: string, ids: readonly number[]): string {
+export function nounWithIds(noun: string, ids: readonly number[]): string {
   return `${noun}${ids.length === 1 ? '' : 's'} ${listIds(ids)}`;
-}
-
-/** `1 entry`, `2 entries` */
-export function amount(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
 }
 
 /** The name of a node, or `n` and its id. */
@@ -28,7 +24,7 @@ export function nodeName(
   { members, announced = [] }: Pick<PlanningFacts, 'members'> & Partial<Pick<PlanningFacts, 'announced'>>,
   id: number,
 ): string {
-  return [...members, ...announced].find((member) => member.id === id)?.name || `n${id}`;
+  return nameIn([...members, ...announced], id);
 }
 
 /** `any 2 of 1,2,3`, `1 or 3`, `1+2, 2+3` */
@@ -39,14 +35,6 @@ export function describeCuts(cuts: readonly (readonly number[])[]): string {
   if (isEvery && size > 1) return `any ${size} of ${listIds(ids)}`;
   const named = cuts.slice(0, CUTS_SHOWN_MAX).map((cut) => cut.join('+'));
   return `${named.join(cuts.some(({ length }) => length === 1) ? ' or ' : ', ')}${cuts.length > CUTS_SHOWN_MAX ? ', …' : ''}`;
-}
-
-/** `812 MiB` */
-export function byteSize(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-  const power = bytes < 1 ? 0 : Math.min(units.length - 1, Math.floor(Math.log2(bytes) / 10));
-  const scaled = bytes / 1024 ** power;
-  return `${power === 0 || scaled >= 100 ? Math.round(scaled) : scaled.toFixed(1)} ${units[power]}`;
 }
 
 /** The number of subsets of `size` among `count` elements. */

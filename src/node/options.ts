@@ -1,3 +1,4 @@
+import { MAX_LAG_DEFAULT } from '../base/limits.js';
 import type { Logger } from '../base/logger.js';
 import { DATA_FORMAT, features } from '../base/peer-facts.js';
 import type { Random } from '../base/random.js';
@@ -113,7 +114,7 @@ export const defaultNodeConfig: NodeConfig = {
   uncommittedBytesMax: 64 * 1024 * 1024,
   applyBytesPerTurnMax: 32 * 1024,
   writesInFlightMax: 2,
-  maxLagEntries: 1000,
+  maxLagEntries: MAX_LAG_DEFAULT,
   spaceReserveBytes: 256 * 1024 * 1024,
   appendReserveBytes: 64 * 1024 * 1024,
   historyMs: 3_600_000,

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
+import { nameOrDefault } from '../base/words.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import { emptyConfState } from '../raft/messages.js';
 import { chooseBase, NOT_LATEST_BASE } from './choose-base.js';
@@ -43,7 +44,10 @@ export function planRecovery(collected: readonly CollectedNode[], request: Recov
   const contents = survivors.map(contentDigest);
   const after = laterIncarnation(first.incarnation, { base: base.nodeId, contents, start });
   const known = new Map([...survivors, base].flatMap(({ members }) => members.map((member) => [member.id, member])));
-  const naming = (id: number) => ({ name: known.get(id)?.name || `n${id}`, address: known.get(id)?.address ?? '' });
+  const naming = (id: number) => ({
+    name: nameOrDefault(id, known.get(id)?.name),
+    address: known.get(id)?.address ?? '',
+  });
   return {
     clusterId: first.clusterId,
     clusterName: first.clusterName,

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
+import { nameIn } from '../base/words.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import type { PlacedNode } from './collected-node.js';
 import { laterIncarnation, laterIndex } from './later-incarnation.js';
@@ -73,7 +74,7 @@ function membersAfter(facts: SnapshotFacts, { voters, learners }: RestoreRequest
     voters = facts.members.filter(({ id }) => confState.voters.includes(id));
     learners = facts.members.filter(({ id }) => confState.learners.includes(id));
   }
-  const nameOf = (id: number) => facts.members.find((member) => member.id === id)?.name || `n${id}`;
+  const nameOf = (id: number) => nameIn(facts.members, id);
   const withRole = (role: RestoredMember['role'], nodes: readonly PlacedNode[] = []) =>
     nodes.map(({ id, address }) => ({ id, name: nameOf(id), address, role }));
   return [...withRole('voter', voters), ...withRole('learner', learners)].sort((a, b) => a.id - b.id);

@@ -1,3 +1,4 @@
+import { nameIn } from '../../base/words.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { phaseNames, progressNames, roleName, spaceNames } from '../../client/wire-names.js';
 import { isActive, type SetName, setOf, toConfigData, toQuorumData } from './configuration.js';
@@ -163,7 +164,7 @@ export function statusesOf({ nodes }: ClusterView): NodeStatus[] {
 
 /** The name of a node, or its default name. */
 export function nameOf(id: number, { nodes }: ClusterView): string {
-  return nodes.find((node) => node.id === id)?.name ?? `n${id}`;
+  return nameIn(nodes, id);
 }
 
 /** Milliseconds since 1970 as RFC 3339. */

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import { cutHint } from '../../base/peer-facts.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
@@ -95,8 +95,7 @@ function diskError(thrown: unknown): RaftctlError | undefined {
 
 /** The usual cause of EACCES is a node or a command that once ran as another user. */
 function withOwnerHint(error: RaftctlError): RaftctlError {
-  const { code } = (error.cause instanceof Error ? error.cause : {}) as NodeJS.ErrnoException;
-  if (error.code !== 'E_DISK' || code !== 'EACCES' || error.hint !== undefined) return error;
+  if (error.code !== 'E_DISK' || codeOf(error.cause) !== 'EACCES' || error.hint !== undefined) return error;
   return error.with({
     hint: 'the file belongs to another user: chown -R the folder to the user that runs the node',
   });

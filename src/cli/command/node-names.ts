@@ -1,5 +1,6 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { shownId } from '../../base/wide-ids.js';
+import { nameOrDefault } from '../../base/words.js';
 import { parseId } from './flag-values.js';
 
 /** A node that the command line can refer to. A node with an empty name is called `n3`, after its id. */
@@ -19,7 +20,7 @@ export function isNodeName(word: string): boolean {
   return /\p{L}/u.test(word) && Number.isNaN(Number(word));
 }
 
-const nameOf = ({ id, name }: NamedNode) => name || `n${id}`;
+const nameOf = ({ id, name }: NamedNode) => nameOrDefault(id, name);
 
 /**
  * The id for an id or a name. A member takes precedence over another node with the same name.

@@ -1,7 +1,7 @@
 import { closeSync, constants, createReadStream, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { Socket } from 'node:net';
-import { messageOf, RaftctlError } from '../../base/errors.js';
-import { formatBytes } from '../terminal/units.js';
+import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
+import { formatBytes } from '../../base/words.js';
 
 /** Size limit of a plan or a similar document. */
 export const documentBytesMax = 16 * 1024 * 1024;
@@ -50,7 +50,7 @@ function firstOf(fd: number): Buffer | undefined {
   try {
     return first.subarray(0, readSync(fd, first));
   } catch (thrown) {
-    if (thrown instanceof Error && 'code' in thrown && thrown.code === 'EAGAIN') return undefined;
+    if (codeOf(thrown) === 'EAGAIN') return undefined;
     throw thrown;
   }
 }
@@ -114,6 +114,6 @@ const reasons: Readonly<Record<string, string>> = {
 
 /** A file system error in plain words. */
 export function reasonOf(thrown: unknown): string {
-  const code = thrown instanceof Error && 'code' in thrown ? String(thrown.code) : '';
+  const code = codeOf(thrown) ?? '';
   return reasons[code] ?? messageOf(thrown);
 }

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, fchmodSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
 import { endings, onFatalSignal } from '../terminal/interrupted.js';
 import { reasonOf } from './read-file.js';
 
@@ -82,7 +82,7 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
       closeSync(file);
     }
   } catch (thrown) {
-    if (thrown instanceof Error && 'code' in thrown && thrown.code === 'EEXIST') {
+    if (codeOf(thrown) === 'EEXIST') {
       throw new RaftctlError('E_CONFLICT', `${path} already exists, and is not overwritten`);
     }
     throw new RaftctlError('E_USAGE', `cannot write ${path}: ${reasonOf(thrown)}`, { cause: thrown });

@@ -5,6 +5,7 @@
  * To add a warning, add one function to one of the sets of rules imported below. Nothing else has to change.
  */
 
+import { MAX_LAG_DEFAULT } from '../../base/limits.js';
 import type { ClusterView } from '../../client/index.js';
 import { toStatusData } from '../cluster/cluster-data.js';
 import { withNames } from '../command/node-names.js';
@@ -31,9 +32,6 @@ const etcdRules = [
 ].flatMap((set: Rules) => Object.values(set));
 const severities = ['acts-now', 'warning', 'note'] as const;
 
-/** The number of entries that a member may lag without a finding. */
-export const maxLagDefault = 1000;
-
 /** The facts about a cluster, and what the rules found in them. */
 export interface Assessment extends Facts {
   /** The most severe first. */
@@ -49,7 +47,7 @@ type AssessOptions = Partial<Omit<Facts, 'view' | 'data' | 'members'>>;
 export function assess(view: ClusterView, { now = new Date(), ...options }: AssessOptions = {}): Assessment {
   const data = toStatusData(view, now);
   const members = data.nodes.filter(({ set }) => set !== '-');
-  const facts = { view, data, members, now, maxLag: maxLagDefault, ...options };
+  const facts = { view, data, members, now, maxLag: MAX_LAG_DEFAULT, ...options };
   const found = (view.etcd ? etcdRules : rules)
     .flatMap((rule) => [...rule(facts)])
     .map(

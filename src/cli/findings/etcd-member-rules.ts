@@ -1,7 +1,7 @@
+import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
-import { counted } from '../terminal/units.js';
 import { nodeLine, type Rules } from './finding.js';
 
 /** Findings about the members of an etcd cluster, in the order in which they are best mended. */

@@ -1,3 +1,4 @@
+import { CLOCK_SKEW_MS_MAX } from '../../base/limits.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { compareClocks } from '../cluster/clocks.js';
@@ -9,8 +10,6 @@ const electionsPerHourMax = 3;
 const hourMs = 3_600_000;
 /** A link counts as broken after this many election timeouts of silence. */
 const silentTimeoutsMax = 2;
-/** Raft does not depend on clocks, but history and certificates do. */
-const clockSkewMsMax = 500;
 
 /** Findings about what lies between the nodes: addresses, links, repeated elections, clock skew. */
 export const networkRules: Rules = {
@@ -98,7 +97,7 @@ export const networkRules: Rules = {
     for (const { node, name, aheadMs, uncertainMs } of clocks) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
       if (node === null && extra === undefined) continue;
-      if (aheadMs === null || Math.abs(aheadMs) - (uncertainMs ?? 0) <= clockSkewMsMax) continue;
+      if (aheadMs === null || Math.abs(aheadMs) - (uncertainMs ?? 0) <= CLOCK_SKEW_MS_MAX) continue;
       const skew = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
       const what = `the clock of ${name} is ${skew} ${others}`;
       const next = [`let NTP set the clock of ${name}`];

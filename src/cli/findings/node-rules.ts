@@ -1,7 +1,8 @@
 import { replaceCommand } from '../../base/peer-facts.js';
+import { formatBytes } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
-import { formatBytes, formatDuration, formatTime, orUnknown } from '../terminal/units.js';
+import { formatDuration, formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules } from './finding.js';
 import { linkProblem } from './network-rules.js';
 

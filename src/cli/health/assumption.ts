@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
+import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import type { VoterSets } from '../../membership/tolerance.js';
 import { type Situation, without } from '../../membership/what-if.js';
@@ -8,7 +9,6 @@ import { situationOf } from '../cluster/configuration.js';
 import { readJsonFile } from '../files/read-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
-import { counted } from '../terminal/units.js';
 
 /** The failures that `what-if` assumes. Everything else stays as it is now. */
 export interface Assumption {

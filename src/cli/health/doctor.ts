@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { nameOf, statusesOf, toStatusData } from '../cluster/cluster-data.js';
@@ -7,7 +8,7 @@ import type { Adapter } from '../command/adapter.js';
 import { type Assessment, assess } from '../findings/assess.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { counted, formatLatency, formatOffset, orUnknown } from '../terminal/units.js';
+import { formatLatency, formatOffset, orUnknown } from '../terminal/units.js';
 
 /** The time that a lagging node gets to show progress. */
 const progressMs = 1500;

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { cutHint, replaceCommand } from '../../base/peer-facts.js';
+import { counted, formatBytes } from '../../base/words.js';
 import { isoTime, nameOf } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Assessment } from '../findings/assess.js';
@@ -7,7 +8,7 @@ import type { CheckId, Facts } from '../findings/finding.js';
 import { diskFreeBytesMin } from '../findings/node-rules.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { counted, formatBytes, formatTime } from '../terminal/units.js';
+import { formatTime } from '../terminal/units.js';
 
 type HealthData = ReturnType<typeof toHealthData>;
 

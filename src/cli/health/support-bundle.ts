@@ -1,6 +1,8 @@
 /** `doctor --out`: one archive with everything that is needed to look into an incident later. */
+
 import { RaftctlError } from '../../base/errors.js';
 import { withShownIds } from '../../base/wide-ids.js';
+import { counted, formatBytes } from '../../base/words.js';
 import type { EventType, NodeView } from '../../client/index.js';
 import { toAuditData } from '../access/audit.js';
 import type { Adapter } from '../command/adapter.js';
@@ -11,7 +13,6 @@ import { parseEventTypes, toHistory } from '../status/events.js';
 import { statusScreen } from '../status/screen.js';
 import { escapeControl, plainStyle } from '../terminal/style.js';
 import { fitSentence, usualWidth } from '../terminal/table.js';
-import { counted, formatBytes } from '../terminal/units.js';
 import { diagnose, doctorText } from './doctor.js';
 
 /** Contents by file name. An object is written as JSON. */

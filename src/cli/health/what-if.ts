@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { STOPPED } from '../../membership/tolerance.js';
 import { judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
@@ -8,7 +9,6 @@ import { situationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { counted } from '../terminal/units.js';
 import { type Assumption, applyAssumption, describeAssumption, requireNodes } from './assumption.js';
 
 type WhatIfData = ReturnType<typeof toWhatIfData>;

@@ -1,8 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { formatBytes } from '../../base/words.js';
 import type { BatchItem, CommandKind } from '../../client/index.js';
 import { decodeText, readInputFile, readWhole, reasonOf } from '../files/read-file.js';
-import { formatBytes } from '../terminal/units.js';
 
 /** No node accepts a larger message. */
 const payloadBytesMax = 16 * 1024 * 1024;

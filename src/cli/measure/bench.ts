@@ -1,13 +1,14 @@
 import { access, constants } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
+import { counted, formatBytes } from '../../base/words.js';
 import type { LoadReport } from '../../load/index.js';
 import { readJsonFile, reasonOf } from '../files/read-file.js';
 import { refuseToOverwrite } from '../files/write-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { counted, formatBytes, formatLatency, formatShare } from '../terminal/units.js';
+import { formatLatency, formatShare } from '../terminal/units.js';
 import { toThousandths } from './checks.js';
 import type { LoadSettings } from './load.js';
 

@@ -1,11 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RaftctlError } from '../../base/errors.js';
+import { counted } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { membersIn } from '../cluster/configuration.js';
 import { judgeTimeout } from '../findings/region-rules.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { counted, formatLatency, orUnknown } from '../terminal/units.js';
+import { formatLatency, orUnknown } from '../terminal/units.js';
 import { type CheckResult, checkError, judge, toThousandths } from './checks.js';
 
 /** `data` of `check net`. */

@@ -1,8 +1,9 @@
+import { formatBytes, nameIn } from '../../base/words.js';
 import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../client/index.js';
 import { checkNames, phaseNames } from '../../client/wire-names.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, fitSentence } from '../terminal/table.js';
-import { formatBytes, formatDuration, formatIds } from '../terminal/units.js';
+import { formatDuration, formatIds } from '../terminal/units.js';
 import { type ChangeStatusData, hasEnded, outlineOf, type SetsData } from './change-data.js';
 
 const snapshotCounters = ['snapshotBytesWritten', 'snapshotBytesSent'] as const;
@@ -184,5 +185,5 @@ export function catchUpNumbers(numbers: CatchUp | ChangeStatusData['catchUp'][nu
 }
 
 function nameOf(id: number, { plan }: ChangeProgress): string {
-  return escapeControl(plan?.members.find((member) => member.id === id)?.name || `n${id}`);
+  return escapeControl(nameIn(plan?.members ?? [], id));
 }

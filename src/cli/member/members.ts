@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { nameOrDefault } from '../../base/words.js';
 import type {
   Client,
   ClusterView,
@@ -62,7 +63,7 @@ function toRemovedData({ member, removedIndex, removedMs }: Tombstone) {
 }
 
 function nameOf({ id, name }: Pick<Member, 'id' | 'name'>): string {
-  return name || `n${id}`;
+  return nameOrDefault(id, name);
 }
 
 /** Members as a table. */

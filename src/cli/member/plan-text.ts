@@ -1,12 +1,12 @@
+import { DISTANT_RTT_MS } from '../../base/limits.js';
+import { counted, nameIn } from '../../base/words.js';
 import { describeCuts } from '../../membership/words.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { counted, formatIds, orUnknown } from '../terminal/units.js';
+import { formatIds, orUnknown } from '../terminal/units.js';
 import type { ChangeData, SetsData } from './change-data.js';
 import { setsText } from './change-progress.js';
 
-/** A plan without zones shows the latency of writes from this value on. */
-const distantMs = 10;
 const memberColumns = ['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'];
 const safetyColumns = ['SAFETY', 'QUORUM', 'LIVE', 'TOLERATES', 'STOPS WRITES IF LOST'];
 
@@ -32,9 +32,9 @@ export async function planText(data: ChangeData, options: TableOptions & { reado
 async function latencyTables({ latency, members }: ChangeData, options: TableOptions): Promise<string[]> {
   if (latency === null) return [];
   const { writes, leaderBefore, leaderAfter } = latency;
-  const isDistant = writes.some(({ beforeMs, afterMs }) => Math.max(beforeMs ?? 0, afterMs ?? 0) >= distantMs);
+  const isDistant = writes.some(({ beforeMs, afterMs }) => Math.max(beforeMs ?? 0, afterMs ?? 0) >= DISTANT_RTT_MS);
   if (!isDistant && writes.filter(({ zone }) => zone !== null).length < 2) return [];
-  const leaders = [leaderBefore, leaderAfter].map((id) => members.find((member) => member.id === id)?.name || `n${id}`);
+  const leaders = [leaderBefore, leaderAfter].map((id) => nameIn(members, id));
   const rows = writes.map(({ zone, beforeMs, afterMs }) => [
     zone === null ? 'beside the leader' : `from zone ${zone}`,
     ...[beforeMs, afterMs].map((time) => orUnknown(time, (ms) => `${ms || '<1'}ms`)),
@@ -57,7 +57,7 @@ function memberRows({ from, to, members }: ChangeData): string[][] {
   const ids = [...new Set([...from.voters, ...from.learners, ...to.voters, ...to.learners])].sort((a, b) => a - b);
   return ids.map((id) => {
     const [now, after] = [setName(id, from), setName(id, to)];
-    const name = members.find((member) => member.id === id)?.name || `n${id}`;
+    const name = nameIn(members, id);
     return [String(id), name, now, after, changeName(now, after)];
   });
 }

@@ -1,10 +1,10 @@
 import { RaftctlError } from '../../base/errors.js';
+import { counted, formatBytes, nameOrDefault } from '../../base/words.js';
 import type { LookedAt, OfflineInfo, offlineCheck } from '../../daemon/offline/inspection.js';
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
 import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { counted, formatBytes } from '../terminal/units.js';
 
 /** The two header lines of every `offline` command. */
 export function offlineHeader({ dataDir, nodeId, database }: LookedAt): string {
@@ -32,7 +32,7 @@ export function offlineInfoOutput({ configIndex, confState, ...info }: OfflineIn
     ['CONFIG', configText(config)],
     ['SETTINGS', settings.filter(Boolean).join(', ') || '-'],
   ]);
-  const rows = info.members.map(({ id, name, address }) => [String(id), name || `n${id}`, address]);
+  const rows = info.members.map(({ id, name, address }) => [String(id), nameOrDefault(id, name), address]);
   const table = () => renderTable(['ID', 'NAME', 'ADDRESS'], rows, options);
   const text = async () => [offlineHeader(info), facts, '', await table()].join('\n').trimEnd();
   return { data, text, names: [`node/${info.nodeId}`] };

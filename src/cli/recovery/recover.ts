@@ -1,11 +1,12 @@
 import { RaftctlError } from '../../base/errors.js';
+import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import type { RecoveredNode } from '../../daemon/offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
-import { counted, formatIds } from '../terminal/units.js';
+import { formatIds } from '../terminal/units.js';
 
 /** The summary of `recover collect`, and the next step. */
 export function collectedText({ nodeId, log, hardState, incarnation, configurations }: CollectedNode, file: string) {

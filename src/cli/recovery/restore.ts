@@ -1,4 +1,5 @@
 import { hostOf } from '../../base/address.js';
+import { nameOrDefault } from '../../base/words.js';
 import { type RestoredNode, type RestorePlan, replacesCluster, type SnapshotFacts } from '../../recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
@@ -71,7 +72,7 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
     ['  config now', `voters ${formatIds(start.confState.voters)}   learners ${formatIds(start.confState.learners)}`],
     ...(dropped.length === 0
       ? []
-      : [['  dropped', dropped.map(({ id, name }) => name || `n${id}`).join(', ')] as const]),
+      : [['  dropped', dropped.map(({ id, name }) => nameOrDefault(id, name)).join(', ')] as const]),
     ['  log resumes', `after index ${start.index}, term ${start.term}`],
     ['  lost', 'all that was written after the snapshot was taken'],
     ['  old cluster', oldCluster],

@@ -1,3 +1,4 @@
+import { formatBytes } from '../../base/words.js';
 import type { Member } from '../../client/index.js';
 import type { InspectedSnapshot, ReadableRecord } from '../../daemon/offline/snapshot-files.js';
 import { configText, toConfigData } from '../cluster/configuration.js';
@@ -7,7 +8,7 @@ import { toRecordData } from '../member/change-data.js';
 import { toEventData } from '../status/events.js';
 import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { formatBytes, isoTime, orUnknown } from '../terminal/units.js';
+import { isoTime, orUnknown } from '../terminal/units.js';
 
 /** Output of `snapshot inspect`. Old files have no incarnation. */
 export function inspectionOutput(path: string, sha256: string, file: InspectedSnapshot, options: TableOptions): Output {

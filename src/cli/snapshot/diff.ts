@@ -1,6 +1,6 @@
+import { counted } from '../../base/words.js';
 import type { diffSnapshots, KeyDifference } from '../../daemon/offline/snapshot-files.js';
 import { escapeControl } from '../terminal/style.js';
-import { counted } from '../terminal/units.js';
 
 /** A document lists this many differences, and only counts the rest. */
 const LISTED_MAX = 1000;

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { RaftctlError } from '../../base/errors.js';
+import { formatBytes } from '../../base/words.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
 import { reasonOf } from '../files/read-file.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
-import { formatBytes } from '../terminal/units.js';
 import { checkFor, type SnapshotCheck } from './check.js';
 
 /** `data` of `snapshot save` and `snapshot verify`. */

@@ -1,9 +1,9 @@
+import { formatBytes } from '../../base/words.js';
 import type { Client, ListEntriesResponse } from '../../client/index.js';
 import { entryTypeNames } from '../../client/wire-names.js';
 import { toLogData } from '../cluster/cluster-data.js';
 import { encodeBytes } from '../kv/payload.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
-import { formatBytes } from '../terminal/units.js';
 
 const lastDefault = 50;
 const summaryCharsMax = 100;

@@ -1,8 +1,9 @@
+import { formatBytes, nameIn } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { type NodeData, toLogData, toProgressData, toStatusData } from '../cluster/cluster-data.js';
 import { setOf, toConfigData } from '../cluster/configuration.js';
 import { type Columns, renderColumns, type TableOptions } from '../terminal/table.js';
-import { formatBytes, formatDuration, orUnknown } from '../terminal/units.js';
+import { formatDuration, orUnknown } from '../terminal/units.js';
 import { nodeListText } from './nodes.js';
 
 /** `data` of `progress`: the leader's trackers in `peers` or, without a leader, the nodes' own views in `nodes`. */
@@ -19,7 +20,7 @@ export function toProgressListData(leader: NodeStatus) {
     const lagBytes = needsSnapshot || lag === null ? null : Math.round(lag * entryBytes);
     return {
       id: peer.id,
-      name: leader.members.find(({ id }) => id === peer.id)?.name || `n${peer.id}`,
+      name: nameIn(leader.members, peer.id),
       role: peer.id === leader.id ? 'leader' : peer.learner ? 'learner' : 'follower',
       set: setOf(peer.id, config),
       /** Time to catch up at the current rate. */

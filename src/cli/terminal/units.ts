@@ -1,17 +1,3 @@
-const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
-
-/** `812 MiB`, `1.2 GiB`. */
-export function formatBytes(bytes: number): string {
-  let amount = bytes;
-  let unit = 0;
-  while (amount >= 1024 && unit < byteUnits.length - 1) {
-    amount /= 1024;
-    unit += 1;
-  }
-  const digits = unit > 0 && amount < 10 ? amount.toFixed(1) : String(Math.round(amount));
-  return `${digits} ${byteUnits[unit]}`;
-}
-
 /** `41ms`, `12.3s`, `12m04s`, `3h05m`, `3d4h`. */
 export function formatDuration(ms: number): string {
   if (ms < 1) return `${ms.toFixed(1)}ms`;
@@ -49,11 +35,6 @@ export function formatIds(ids: readonly number[]): string {
 /** A value that may be unknown. */
 export function orUnknown<Value>(value: Value | null | undefined, format: (value: Value) => string = String): string {
   return value === null || value === undefined ? '?' : format(value);
-}
-
-/** `1 voter`, `2 voters`. */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
 }
 
 function pad(value: number): string {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { nameOrDefault } from '../../base/words.js';
 import { type ChangeMembersRequest, type ChangeMembersResponse, PromoteWhen } from '../../gen/raftctl/v1/member.js';
 import type { Client as WireClient } from '../client.js';
 import * as check from './arguments.js';
@@ -146,7 +147,7 @@ export function toRequest(change: MemberChange, dryRun: boolean): ChangeMembersR
     dryRun,
     voters: voters && { ids: [...voters] },
     learners: learners && { ids: [...learners] },
-    peers: peers.map((peer) => ({ ...peer, name: peer.name ?? `n${peer.id}`, addedIndex: 0 })),
+    peers: peers.map((peer) => ({ ...peer, name: nameOrDefault(peer.id, peer.name), addedIndex: 0 })),
     acceptRisks: [...acceptRisks],
     promotion: promoteWhen && {
       when: promoteWhen === 'ready' ? PromoteWhen.READY : PromoteWhen.MANUAL,

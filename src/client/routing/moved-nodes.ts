@@ -1,3 +1,4 @@
+import { nameOrDefault } from '../../base/words.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 
 /** A leaderless node whose address differs from the one in the member list. */
@@ -14,7 +15,7 @@ export interface MovedNode {
 export function movedNodes(statuses: readonly NodeStatus[]): MovedNode[] {
   const moved = statuses.flatMap(({ id, name, address: listed, saysAddress: address, leader, links }) => {
     const isLost = leader === 0 && links.some(({ connected }) => !connected);
-    return isLost && address !== undefined ? { id, name: name || `n${id}`, address, listed } : [];
+    return isLost && address !== undefined ? { id, name: nameOrDefault(id, name), address, listed } : [];
   });
   return moved.sort((a, b) => a.id - b.id);
 }

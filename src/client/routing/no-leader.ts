@@ -2,6 +2,7 @@ import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { cutHint, describeLoss, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
+import { nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
@@ -112,7 +113,7 @@ function noLeader(
 
 function memberOf(id: number, { members }: NodeStatus) {
   const member = members.find((candidate) => candidate.id === id);
-  return { name: member?.name || `n${id}`, address: member?.address };
+  return { name: nameOrDefault(id, member?.name), address: member?.address };
 }
 
 /** One line per voter, such as `n1  10.0.0.1:7400  up, term 9, candidate`. */

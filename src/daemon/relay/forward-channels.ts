@@ -1,4 +1,5 @@
 import { connectivityState } from '@grpc/grpc-js';
+import { DISTANT_RTT_MS } from '../../base/limits.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import { ProposalServiceClient } from '../../gen/raftctl/v1/proposal.js';
 import { channelTo, type PeerTls } from '../../transport/index.js';
@@ -14,9 +15,6 @@ const channelOptions = {
   // The bytes of results per round trip. The default of 64 KiB would slow down a node far from its leader.
   'grpc-node.flow_control_window': 1024 * 1024,
 };
-
-/** A nearer node needs no spare channel. */
-const distantRttMs = 20;
 
 interface Peer {
   readonly id: number;
@@ -55,7 +53,7 @@ export class ForwardChannels {
 
 /** The connected voters that could lead next, and are far from this node. */
 export function distantSuccessors({ members, links, leader, confState }: NodeStatus): Peer[] {
-  const distant = links.filter(({ connected, baseRttMs = 0 }) => connected && baseRttMs >= distantRttMs);
+  const distant = links.filter(({ connected, baseRttMs = 0 }) => connected && baseRttMs >= DISTANT_RTT_MS);
   return members.filter(
     ({ id }) => id !== leader && confState?.voters.includes(id) && distant.some((link) => link.id === id),
   );

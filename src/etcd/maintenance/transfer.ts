@@ -1,13 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
+import { MAX_LAG_DEFAULT } from '../../base/limits.js';
 import { wireId } from '../../base/wide-ids.js';
 import { MaintenanceService } from '../../gen/etcdserverpb/etcd.js';
 import type { TransferLeaderResponse } from '../../gen/raftctl/v1/leader.js';
 import type { EtcdConnection } from '../connection.js';
 import { orError } from '../errors.js';
 import type { SurveyedMember } from '../survey.js';
-
-/** The leader takes no writes until its successor has caught up, so that must be quick. */
-const defaultMaxLag = 1000;
 
 /**
  * Moves the leadership, by default to the most up-to-date voter.
@@ -16,7 +14,7 @@ const defaultMaxLag = 1000;
 export async function transferLeader(
   connection: EtcdConnection,
   target?: number,
-  maxLag = defaultMaxLag,
+  maxLag = MAX_LAG_DEFAULT,
 ): Promise<TransferLeaderResponse> {
   // This waits for an election that is in progress.
   const { raftIndex, raftTerm } = await connection.call('leader', MaintenanceService.status, {});

@@ -1,3 +1,4 @@
+import { DISTANT_RTT_MS } from '../../base/limits.js';
 import { majority } from '../../base/majority.js';
 import type { Member, PlanLatency } from '../../gen/raftctl/v1/member.js';
 import type { PeerDistance } from '../../gen/raftctl/v1/transport.js';
@@ -16,9 +17,6 @@ interface Led {
   readonly voters: readonly number[];
 }
 
-/** Nodes with this round trip are in different regions. */
-const regionMs = 20;
-
 /** False if a node reports that it is not connected to a majority of `voters`. */
 export function reachesMajority({ distances }: Topology, { leader, voters }: Led): boolean {
   const peers = distances.get(leader)?.map(({ id }) => id) ?? voters;
@@ -36,7 +34,7 @@ export function commitMs(topology: Topology, { leader, voters }: Led): number {
  * to measure. Until then, the best leader and the time of a commit are unknown.
  */
 export function lacksRoundTrips(topology: Topology, voters: readonly number[]): boolean {
-  const isSpread = [...topology.distances.values()].flat().some(({ baseRttMs = 0 }) => baseRttMs >= regionMs);
+  const isSpread = [...topology.distances.values()].flat().some(({ baseRttMs = 0 }) => baseRttMs >= DISTANT_RTT_MS);
   const live = voters.filter((id) => topology.live.has(id));
   return isSpread && live.some((from) => live.some((to) => roundTripMs(topology, from, to) === Infinity));
 }

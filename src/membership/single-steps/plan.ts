@@ -1,8 +1,8 @@
 /** The plan for the rest of a goal: its steps, the safety after each step, and the checks. */
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
+import { counted } from '../../base/words.js';
 import { STOPPED, tolerance } from '../tolerance.js';
-import { amount } from '../words.js';
 import { collide, type Goal, type GoalMember, type Roster } from './goal.js';
 import { expectedLive, type SingleStep, type StepFacts, safestOrder, weakestOf } from './order.js';
 
@@ -102,7 +102,7 @@ function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts
   if (count % 2 === 0 && count !== now.voters.length) {
     warn(
       'even-voters',
-      `${count} voters tolerate ${amount(count - majority(count), 'failure')}, the same as ${count - 1}`,
+      `${count} voters tolerate ${counted(count - majority(count), 'failure')}, the same as ${count - 1}`,
     );
   }
   return checks;
@@ -115,7 +115,7 @@ export function stepRefusal({ checks }: StepPlan, accepted: readonly string[]): 
   );
   if (failed.length === 0) return undefined;
   const ids = failed.map(({ id }) => id);
-  return new RaftctlError('E_REFUSED', `${amount(ids.length, 'check')} failed: ${ids.join(', ')}`, {
+  return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, {
     facts: failed.map(({ message }) => message),
     hint: ids.every((id) => stepRisks.includes(id))
       ? `fix the cause, or accept the risk: --accept-risk ${ids.join()}`

@@ -1,4 +1,5 @@
 import { majority } from '../../base/majority.js';
+import { nameOrDefault } from '../../base/words.js';
 import {
   type CatchUp,
   ChangePhase,
@@ -79,7 +80,7 @@ function abortObstacle(context: NodeContext, record: ChangeRecord, quorums: read
   if (isBeyondAbort(record, context.applied.confState))
     return 'its final configuration is in force; only a new change can undo it';
   const needs = quorums.filter(isBroken).map(({ voters, needed, missing }) => {
-    const names = missing.map((id) => context.memberById(id)?.name || `n${id}`).join(', ');
+    const names = missing.map((id) => nameOrDefault(id, context.memberById(id)?.name)).join(', ');
     return `${needed} of {${voters.join(',')}}: ${names} ${missing.length === 1 ? 'is' : 'are'} unreachable`;
   });
   const action = context.isJoint ? 'leaving the joint configuration, forwards or back,' : 'that';
@@ -113,5 +114,5 @@ function describeNode(context: NodeContext, id: number): string {
   const last = context.core.raft.raftLog.lastIndex();
   const match = Math.min(context.matchOf(id), last);
   const share = match === 0 ? '' : ` (it has ${((match * 100) / last).toFixed(1)}% of the log)`;
-  return `${member?.name || `n${id}`}${member === undefined ? '' : ` at ${member.address}`}${share}`;
+  return `${nameOrDefault(id, member?.name)}${member === undefined ? '' : ` at ${member.address}`}${share}`;
 }

@@ -1,6 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { cutHint, type Feature } from '../../base/peer-facts.js';
+import { nameOrDefault } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark, LinkStatus } from '../ports.js';
@@ -12,8 +13,8 @@ interface QuorumContext {
 }
 
 /** From this round trip on, a write spends most of its time on the network. */
-const distantRttMs = 50;
-const isNear = ({ baseRttMs = 0 }: LinkStatus) => baseRttMs < distantRttMs;
+const networkBoundRttMs = 50;
+const isNear = ({ baseRttMs = 0 }: LinkStatus) => baseRttMs < networkBoundRttMs;
 
 /** The quorum as seen over this node's links. Every call asks, so the answers are cached until `invalidate`. */
 export class QuorumWatch {
@@ -76,7 +77,7 @@ export class QuorumWatch {
       const member = members.find((other) => other.id === id);
       const link = this.#links.find((other) => other.id === id);
       const state = link?.connected ? 'up' : link?.error || 'not connected';
-      return `${member?.name || `n${id}`}  ${member?.address ?? '?'}  ${id === options.id ? 'up, this node' : state}`;
+      return `${nameOrDefault(id, member?.name)}  ${member?.address ?? '?'}  ${id === options.id ? 'up, this node' : state}`;
     });
     const message = `no leader — ${this.#shortfall(this.#links) ?? 'the voters are holding an election'}`;
     const code = this.isReachable ? 'E_NO_LEADER' : 'E_NO_QUORUM';

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { nameOrDefault } from '../../base/words.js';
 import { rankSuccessors, type Succession } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -116,7 +117,7 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
   }
   if (!context.isVoter(target)) {
     throw new RaftctlError('E_NOT_FOUND', `node ${target} is not a member: the voters are ${voters.join(', ')}`, {
-      facts: context.members.map((member) => `${member.name || `n${member.id}`}  ${member.address}`),
+      facts: context.members.map((member) => `${nameOrDefault(member.id, member.name)}  ${member.address}`),
       hint: 'raftctl member list',
     });
   }

@@ -1,6 +1,5 @@
-import { RaftctlError } from '../../base/errors.js';
+import { codeOf, RaftctlError } from '../../base/errors.js';
 import { diskError } from '../damage.js';
-import { codeOf } from './small-files.js';
 
 /** Whether a write failed because the disk or the user's quota is full, and changed nothing. */
 export function isDiskFull(thrown: unknown): boolean {

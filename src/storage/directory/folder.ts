@@ -1,11 +1,11 @@
 import { constants } from 'node:fs';
 import { access, chmod, mkdir, open, readdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import { accessOfOthers, accessText, type FileAccess, isOwner, type ProcessUser } from '../../base/file-access.js';
 import type { Logger } from '../../base/logger.js';
 import { isDiskFull } from './disk-failure.js';
-import { codeOf, exists } from './small-files.js';
+import { exists } from './small-files.js';
 
 const FOLDER_MODE = 0o700;
 

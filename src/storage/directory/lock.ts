@@ -4,9 +4,9 @@ import { type FileHandle, link, open, readdir, readlink, rm, rmdir, stat } from 
 import { connect, createServer, type Server } from 'node:net';
 import { join, relative, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import { type FileSystemType, giveToOwner, refuseNetworkFolder } from './folder.js';
-import { codeOf, withFile } from './small-files.js';
+import { withFile } from './small-files.js';
 
 /** Prefix of all lock files in a data directory. */
 export const LOCK_FILE = 'LOCK';

@@ -1,7 +1,7 @@
 import { type FileHandle, open, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { type ErrorDetails, RaftctlError } from '../../base/errors.js';
+import { codeOf, type ErrorDetails, RaftctlError } from '../../base/errors.js';
 import { diskError } from '../damage.js';
 
 /** Suffix of a file or folder that is still being written. */
@@ -84,8 +84,3 @@ export const removeAll = (path: string): Promise<void> => rm(path, { recursive: 
 
 /** Whether a file or folder exists. */
 export const exists = async (path: string): Promise<boolean> => (await stat(path).catch(() => null)) !== null;
-
-/** The code of a system error, such as `ENOENT`. */
-export function codeOf(thrown: unknown): string | undefined {
-  return thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
-}

@@ -1,6 +1,6 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import { DATA_FILE, READERS_FILE } from '../database/environment.js';
 import { prepareFolder } from '../directory/folder.js';
 import {
@@ -12,7 +12,7 @@ import {
   type StoredIdentity,
 } from '../directory/identity.js';
 import { DirectoryLock, LOCK_FILE } from '../directory/lock.js';
-import { codeOf, exists, removeAll, syncPath } from '../directory/small-files.js';
+import { exists, removeAll, syncPath } from '../directory/small-files.js';
 import { removeJournal } from '../journal/journal.js';
 import { SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
 

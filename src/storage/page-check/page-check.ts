@@ -1,11 +1,12 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { codeOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { damagedData, diskError, storeClosed } from '../damage.js';
 import { DATA_FILE, type Environment } from '../database/environment.js';
 import type { DiskFailure } from '../directory/disk-failure.js';
-import { codeOf, withFile } from '../directory/small-files.js';
+import { withFile } from '../directory/small-files.js';
 import { LeafPages } from './leaf-pages.js';
 import { DamagedPagesError, readPageFile } from './page-layout.js';
 import { PageTrees } from './page-trees.js';

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../../base/errors.js';
+import { MAX_LAG_DEFAULT } from '../../../base/limits.js';
 import {
   goalOf,
   parsePeerUrl,
@@ -23,9 +24,6 @@ import { restOf, type StepPlanFile, type StepSettings } from './plan-file.js';
 import { refuseUnsupportedFlags, typedRequest, typedValues } from './request.js';
 import { continueHint, pollMs, StepRun } from './run.js';
 import { resultText, startText, stepPlanText } from './text.js';
-
-/** In entries. etcd itself accepts a learner that has 90 % of the leader's index, which may be millions behind. */
-const defaultMaxLag = 1000;
 
 /** Base class of commands that plan or make changes of members. It serves the clusters that change in single steps. */
 export abstract class MemberCommand<C extends typeof Command> extends ClusterCommand<C> {
@@ -170,7 +168,8 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
   }
 
   get #settings(): StepSettings {
-    const { 'accept-risk': acceptRisks = [], 'max-lag': maxLag = defaultMaxLag, reason = '' } = this.#flags;
+    // etcd itself accepts a learner that has 90 % of the leader's index, which may be millions of entries behind.
+    const { 'accept-risk': acceptRisks = [], 'max-lag': maxLag = MAX_LAG_DEFAULT, reason = '' } = this.#flags;
     return { acceptRisks, maxLag, reason };
   }
 }

@@ -1,0 +1,10 @@
+/** Thresholds that nodes, planners and commands must judge alike. */
+
+/** By default, a member counts as caught up if it lags by at most this many entries. */
+export const MAX_LAG_DEFAULT = 1000;
+
+/** Raft does not depend on wall clocks, but history and certificates do. */
+export const CLOCK_SKEW_MS_MAX = 500;
+
+/** From this round trip on, two nodes count as being in different regions. */
+export const DISTANT_RTT_MS = 20;
