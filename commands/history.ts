@@ -1,5 +1,5 @@
-import { allEventTypes, eventTypeFlag } from '../src/cli/status/events.js';
-import { HistoryCommand, historyFlags } from '../src/cli/status/history.js';
+import { allEventTypes, eventTypeFlag, toHistory } from '../src/cli/status/events.js';
+import { HistoryCommand, historyFlags, timelineText, wideTable } from '../src/cli/status/history.js';
 
 export default class History extends HistoryCommand<typeof History> {
   static override summary = 'show who changed what, with elections and outages';
@@ -13,7 +13,12 @@ export default class History extends HistoryCommand<typeof History> {
   static override flags = { ...historyFlags, type: eventTypeFlag };
   static override kind = 'History';
 
-  execute() {
-    return this.timeline(this.flags.type ?? allEventTypes, this.flags);
+  async execute() {
+    const { all, selected, oldest } = await this.select(this.flags.type ?? allEventTypes, this.flags);
+    // The event that ends a leadership may be outside the selection.
+    const seqs = new Set(selected.map(({ seq }) => seq));
+    const events = toHistory(all, Date.now()).filter(({ seq }) => seqs.has(seq));
+    const text = async () => (this.wide ? wideTable : timelineText)(events, this.tableOptions);
+    return { data: { events, oldest: oldest || null }, text };
   }
 }

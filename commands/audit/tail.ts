@@ -26,7 +26,7 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
     requireLines(this.format);
     const { since } = this.flags;
     const client = await this.connect();
-    const onMove = (address: string, { message }: Error) => this.progress(`${message}; going on at ${address}`);
+    const onMove = (address: string, { message }: Error) => this.progress(`${message}; continuing at ${address}`);
     const options = { types: parseEventTypes('audit'), onMove, ...(since && { since: since.seq ?? 0 }) };
     const isWithin = withinPeriod(since);
     const lines = new LineWriter();

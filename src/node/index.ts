@@ -10,8 +10,8 @@
  *                                          └─► state machine  committed entries       (loop/applier.ts)
  * ```
  *
- * - A write becomes durable in `Driver.persist` (loop/driver.ts). Its path: calls/proposing.ts → loop/inbox.ts →
- *   loop/driver.ts → loop/applier.ts → state/replicated-state.ts → loop/proposals.ts, which answers the caller.
+ * - `Driver.persist` waits until a write is durable, which src/storage/journal does. Its path: calls/proposing.ts →
+ *   loop/inbox.ts → loop/driver.ts → loop/applier.ts → state/replicated-state.ts → loop/proposals.ts, which answers.
  * - A learner is promoted in `ChangeRun.proposeConfiguration` (changes/executor.ts), once changes/catch-up.ts finds it
  *   ready. The promotion takes effect on each node in `Applier.applyConfChange` (loop/applier.ts).
  *

@@ -67,8 +67,8 @@ class PooledWriter extends BinaryWriter {
   }
 }
 
-function takeFrom(writer: object, memory: Memory): Buffer<ArrayBuffer> | undefined {
-  const inner: { readonly buffer?: Uint8Array; pos?: number } = writer;
+function takeFrom(writer: BinaryWriter, memory: Memory): Buffer<ArrayBuffer> | undefined {
+  const inner = writer as object as { readonly buffer?: Uint8Array; pos?: number };
   const { buffer, pos = 0 } = inner;
   if (buffer === undefined || pos <= heapBytesMax) return undefined;
   const bytes = memory.take(pos);

@@ -1,10 +1,13 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import Doctor from '../../commands/doctor.js';
 import Status from '../../commands/status.js';
-import { SpaceStatus } from '../../src/gen/raftctl/v1/cluster.js';
+import { SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { bareEnvironment } from './bare-environment.js';
 import { documentOf, runCommand } from './run-command.js';
+
+const GiB = 1024 ** 3;
 
 let nodes: [FakeNode, FakeNode, FakeNode];
 let at: string[];
@@ -31,4 +34,15 @@ test('status names the nodes whose disks are full, since when, and what they hav
     warnings: expect.arrayContaining([expect.objectContaining({ code: 'W_NO_SPACE', nodes: [2] })]),
     data: { nodes: [{}, { space: 'full', spaceSince: '2026-01-02T03:04:05.000Z' }, {}] },
   });
+});
+
+test.each([
+  ['a large reserve', 10 * GiB, 15 * GiB],
+  ['a small reserve', 0.01 * GiB, 0.1 * GiB],
+])('a disk that nears %s gets a warning, but no alarm that the node has not raised', async (_, reserve, free) => {
+  const { status } = nodes[1];
+  status.space = SpaceStatus.fromPartial({ level: SpaceLevel.AMPLE, reserveBytes: Math.round(reserve) });
+  status.storage = StorageStatus.fromPartial({ dataDir: '/data', diskFreeBytes: Math.round(free) });
+  const { stdout } = await runCommand(Doctor, 'doctor', at);
+  expect(stdout).toMatch(/warning +the disk of n2 has/);
 });

@@ -43,6 +43,8 @@ describe('a command that does not exist', () => {
     ['cluster:what-if', ['--zone', 'eu west'], "what-if --zone 'eu west'"],
     ['leader:history', ['--limit', '5'], 'history --type leader --limit 5'],
     ['log:info', ['--node', '2'], 'node show 2'],
+    ['cluster:history', ['--since', '1h'], 'history --since 1h'],
+    ['offline:readers', ['--data-dir', 'd', '--clear-stale'], 'offline info --data-dir d'],
     ['member:ok-to-add:2', [], 'member add HOST:PORT --voter --dry-run'],
     ['member:ok-to-remove:2:4', [], 'member remove --dry-run 2 4'],
   ])('answers with the new command line for the old name %s', async (id, argv, hint) => {

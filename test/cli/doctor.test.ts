@@ -162,7 +162,6 @@ describe('single nodes', () => {
   const space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW });
   test.each([
     ['a disk with little space', { storage: StorageStatus.fromPartial({ diskFreeBytes: 500e6 }) }, 'disk', 'warning'],
-    ['a full one', { storage: StorageStatus.fromPartial({ diskFreeBytes: 5e6 }) }, 'disk', 'acts-now'],
     [
       'one below its reserve',
       { storage: StorageStatus.fromPartial({ diskFreeBytes: 200e6 }), space },

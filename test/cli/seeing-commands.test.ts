@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import ClusterHealth from '../../commands/cluster/health.js';
-import ClusterHistory from '../../commands/cluster/history.js';
 import Doctor from '../../commands/doctor.js';
+import History from '../../commands/history.js';
 import KvPut from '../../commands/kv/put.js';
 import LeaderStepDown from '../../commands/leader/step-down.js';
 import LeaderTransfer from '../../commands/leader/transfer.js';
@@ -192,13 +192,7 @@ describe('history', () => {
   });
 
   test('is listed oldest first, filtered by type and limit', async () => {
-    const run = await runCommand(ClusterHistory, 'cluster:history', [
-      '--type',
-      'election,config',
-      '--limit',
-      '5',
-      ...at,
-    ]);
+    const run = await runCommand(History, 'history', ['--type', 'election,config', '--limit', '5', ...at]);
     expect(run.stdout).toBe(
       [
         'TIME                  TYPE    EVENT',
@@ -208,13 +202,13 @@ describe('history', () => {
       ].join('\n'),
     );
     expect(nodes[0].requests<ListEventsRequest>('listEvents')).toEqual([{ since: 0, types: [1, 2], limit: 0 }]);
-    const odd = await runCommand(ClusterHistory, 'cluster:history', ['--type', 'laeder', ...at]);
+    const odd = await runCommand(History, 'history', ['--type', 'laeder', ...at]);
     expect(odd.stderr).toContain('did you mean leader?');
     expect(odd.exitCode).toBe(2);
   });
 
   test('a leadership lasts until the next one starts', async () => {
-    const { data } = documentOf(await runCommand(ClusterHistory, 'cluster:history', [...at, '--json']));
+    const { data } = documentOf(await runCommand(History, 'history', [...at, '--json']));
     expect(data).toMatchObject({
       events: [
         { node: 2, term: 6, heldMs: 2 * 3_600_000, cause: 'elected' },
@@ -224,10 +218,10 @@ describe('history', () => {
   });
 
   test('-o wide shows the recorded votes of each leader', async () => {
-    const { stdout } = await runCommand(ClusterHistory, 'cluster:history', [...at, '-o', 'wide']);
+    const { stdout } = await runCommand(History, 'history', [...at, '-o', 'wide']);
     expect(stdout).toMatch(/ HELD +VOTES\n.* elected .* 2h00m +2,3\n.* transferred .* -\n$/);
-    expect((await runCommand(ClusterHistory, 'cluster:history', at)).stdout).not.toContain('VOTES');
-    const { data } = documentOf(await runCommand(ClusterHistory, 'cluster:history', [...at, '--json']));
+    expect((await runCommand(History, 'history', at)).stdout).not.toContain('VOTES');
+    const { data } = documentOf(await runCommand(History, 'history', [...at, '--json']));
     expect(data).toMatchObject({ events: [{ votes: [2, 3] }, { votes: null }] });
   });
 

@@ -109,7 +109,7 @@ describe('backup and restore', () => {
     expect(next.index - lost.index).toBeGreaterThan(900_000_000);
     // Sequence numbers of events and audit records are indexes.
     const since = ['--since', `${lost.index}`];
-    const { events } = await cluster.succeed<{ events: { cause: string }[] }>(['cluster', 'history', ...since]);
+    const { events } = await cluster.succeed<{ events: { cause: string }[] }>(['history', ...since]);
     expect(events.map(({ cause }) => cause)).toContain('restored');
     const { records } = await cluster.succeed<{ records: { verb: string }[] }>(['audit', 'list', ...since]);
     expect(records.map(({ verb }) => verb)).toContain('snapshot restore apply');

@@ -49,7 +49,7 @@ describe('aborting a change', () => {
     const { leader } = await cluster.succeed<ClusterStatus>(['status']);
     const pairs = await localPairs(cluster.address(leader?.id ?? 1));
     expect(missingWrites(load.acknowledged.values(), pairs)).toEqual([]);
-    const { events } = await cluster.succeed<{ events: { cause: string }[] }>(['cluster', 'history']);
+    const { events } = await cluster.succeed<{ events: { cause: string }[] }>(['history']);
     const causes = events.map(({ cause }) => cause);
     expect(causes.filter((cause) => cause === 'rolled-back')).toHaveLength(1);
     expect(causes).not.toContain('left-joint');

@@ -68,13 +68,13 @@ describe('a spare', () => {
     expect(await config()).toMatchObject({ voters: [2, 3, 5], learners: [4] });
     const change = await cluster.succeed<Change>(['member', 'change', 'status', id], via);
     expect(change).toMatchObject({ promotionRequested: true });
-    const history = await cluster.runText(['cluster', 'history', '--type', 'change'], via);
+    const history = await cluster.runText(['history', '--type', 'change'], via);
     expect(history.stdout).toMatch(/voter 1 has been down for \d+s: the new voters are promoted/);
   });
 
   test('the leader history has the votes of that election', async () => {
     const { events } = await cluster.succeed<{ events: { node: number; votes: number[] | null }[] }>(
-      ['cluster', 'history', '--type', 'leader'],
+      ['history', '--type', 'leader'],
       via,
     );
     const last = events.at(-1);

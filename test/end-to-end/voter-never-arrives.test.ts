@@ -49,7 +49,7 @@ describe('a new voter that never arrives', () => {
     run('member', 'change', '--yes', '--voters', `1,2,${id}`, '--peer', `${id}=${cluster.address(id)}`, ...flags);
   const remove = (id: number) => cluster.succeed(['member', 'remove', '--yes', String(id)], old);
   const causes = async () => {
-    const { events } = await cluster.succeed<{ events: { cause: string }[] }>(['cluster', 'history'], old);
+    const { events } = await cluster.succeed<{ events: { cause: string }[] }>(['history'], old);
     return events.map(({ cause }) => cause);
   };
 

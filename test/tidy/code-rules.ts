@@ -77,8 +77,10 @@ export function typeEscapes(tree: SourceTree): string[] {
 /** The files that may use a private interface, each with its reason. */
 const privateInterfaceFiles: Readonly<Record<string, string>> = {
   'src/daemon/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
-  'src/daemon/connections/receive-window.ts': 'grpc-js has no option for the flow control of a server',
+  'src/daemon/connections/http2-streams.ts':
+    'grpc-js hides its HTTP/2 server, has no option for its flow control, and crashes on a stream that is reset early',
   'src/wire/decode.ts': 'extends the protobuf reader',
+  'src/wire/encode.ts': 'copies from the buffer of the protobuf writer, to save an allocation',
 };
 
 const privateAccess = [
@@ -86,6 +88,7 @@ const privateAccess = [
   /\bObject\.(getOwnProperty\w+|setPrototypeOf|definePropert(y|ies))\b/,
   /[\w)?](\.|\[')_[a-zA-Z]\w*/,
   /\.prototype\.\w+ = /,
+  /\bas object as\b/,
   /\b(setFlagsFromString|process\.binding|cachedData)\b/,
   /from '[^.'][^']*\/(build|dist|lib|src)\/[^']*'/,
 ];
@@ -112,7 +115,7 @@ export function unfinishedWork(tree: SourceTree): string[] {
 /** Files that may call `Date.now()`, each with its reason. Others use `performance.now()`, which is monotonic. */
 export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/cli/status/period.ts': 'events since a time of day',
-  'src/cli/status/history.ts': 'how long the current leader has led',
+  'commands/history.ts': 'how long the current leader has led',
   'src/cli/member/change-status.ts': 'age of a recorded change',
   'src/cli/command/connection.ts': 'validity of a certificate',
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',

@@ -12,6 +12,7 @@ const renamedCommands: Readonly<Record<string, Replacement>> = {
   'alarm list': { command: 'status' },
   'check clock': { command: 'doctor' },
   'cluster doctor': { command: 'doctor' },
+  'cluster history': { command: 'history' },
   'cluster info': { command: 'status' },
   'cluster what-if': { command: 'what-if' },
   'leader history': { command: 'history --type leader' },
@@ -25,6 +26,8 @@ const renamedCommands: Readonly<Record<string, Replacement>> = {
     convert: (args) => (/^\d+$/.test(args[0] ?? '') ? args.slice(1) : args),
   },
   'member ok-to-remove': { command: 'member remove --dry-run' },
+  // Opening the database clears stale readers, so the flag for that is dropped.
+  'offline readers': { command: 'offline info', convert: (args) => args.filter((arg) => !arg.endsWith('clear-stale')) },
 };
 
 /**

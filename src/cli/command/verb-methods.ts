@@ -34,7 +34,6 @@ export const verbMethods: Readonly<Record<string, string | undefined>> = {
   'check perf': 'KvService/Put',
   'cluster bootstrap': 'ClusterService/Bootstrap',
   'cluster health': 'ClusterService/GetStatus',
-  'cluster history': 'HistoryService/ListEvents',
   'cluster maintain': 'ClusterService/GetStatus',
   'cluster verify': 'ClusterService/BeginStateHash',
   completion: undefined,

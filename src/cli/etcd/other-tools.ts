@@ -12,7 +12,6 @@ const otherTools: Readonly<Record<string, string>> = {
   'check net': 'etcdctl endpoint health --cluster',
   'check perf': 'etcdctl check perf',
   'cluster bootstrap': 'start each member with etcd --initial-cluster',
-  'cluster history': noHistory,
   history: noHistory,
   'kv cas': 'etcdctl txn',
   'kv delete': 'etcdctl del KEY',

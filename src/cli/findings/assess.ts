@@ -2,7 +2,8 @@
  * The one list of findings. `status` and `top` show it as warnings, `doctor` adds evidence and advice,
  * `cluster health` sorts it into checks, and `wait` and `check perf` act on it.
  *
- * To add a warning, add one function to one of the sets of rules imported below. Nothing else has to change.
+ * To add a warning, add one function to one of the sets of rules imported below. If it also applies to etcd, name it in
+ * `etcdRules`.
  */
 
 import { MAX_LAG_DEFAULT } from '../../base/limits.js';

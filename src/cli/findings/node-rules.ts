@@ -1,6 +1,6 @@
 import { replaceCommand } from '../../base/peer-facts.js';
 import { formatBytes } from '../../base/words.js';
-import type { ClusterView } from '../../client/index.js';
+import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { formatDuration, formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules } from './finding.js';
@@ -98,10 +98,11 @@ export const nodeRules = {
     }
   },
 
-  /** The only judge of "disk full" in the CLI. W_NO_SPACE is the node's own alarm, W_DISK an early warning. */
+  /** The node decides that its disk is low or full (W_NO_SPACE). W_DISK only warns before that. */
   *diskSpace({ view, members, now }) {
     for (const { id, name, space, spaceSince, diskFreeBytes, dbBytes } of members) {
-      const dataDir = view.nodes.find((node) => node.id === id)?.status?.storage?.dataDir;
+      const status = view.nodes.find((node) => node.id === id)?.status;
+      const dataDir = status?.storage?.dataDir;
       const free = `the disk of ${name} has ${orUnknown(diskFreeBytes, formatBytes)} free`;
       const finding = { id: 'disk', nodes: [id], evidence: [`the database takes ${orUnknown(dbBytes, formatBytes)}`] };
       if (space === 'low' || space === 'full') {
@@ -115,10 +116,9 @@ export const nodeRules = {
           checks: { storage: 'fail' },
           forMs: spaceSince === null ? null : now.getTime() - Date.parse(spaceSince),
         };
-      } else if (diskFreeBytes !== null && diskFreeBytes < diskFreeBytesMin) {
-        const severity = diskFreeBytes < diskFreeBytesMin / 8 ? 'acts-now' : 'warning';
+      } else if (diskFreeBytes !== null && diskFreeBytes < diskFreeBytesWanted(status)) {
         const next = [`free some space in ${dataDir} on ${name}`];
-        yield { ...finding, code: 'W_DISK', severity, what: free, next, checks: { storage: 'warn' } };
+        yield { ...finding, code: 'W_DISK', severity: 'warning', what: free, next, checks: { storage: 'warn' } };
       }
     }
   },
@@ -198,4 +198,9 @@ function replicationProblem(
   return typeof earlier?.lag === 'number' && lag >= earlier.lag
     ? { id: 'lag', severity: 'warning', what: `lags ${lag} entries and is not catching up` }
     : { id: 'lag', severity: 'note', what: `lags ${lag} entries (${state})` };
+}
+
+/** The free space below which a node gets an early warning. It is always above the reserve, at which writes stop. */
+export function diskFreeBytesWanted(status: NodeStatus | undefined): number {
+  return Math.max(diskFreeBytesMin, 2 * (status?.space?.reserveBytes ?? 0));
 }

@@ -1,11 +1,11 @@
 import { RaftctlError } from '../../base/errors.js';
 import { cutHint, replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes } from '../../base/words.js';
-import { isoTime, nameOf } from '../cluster/cluster-data.js';
+import { isoTime, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Assessment } from '../findings/assess.js';
 import type { CheckId, Facts } from '../findings/finding.js';
-import { diskFreeBytesMin } from '../findings/node-rules.js';
+import { diskFreeBytesWanted } from '../findings/node-rules.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatTime } from '../terminal/units.js';
@@ -78,10 +78,11 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
   };
 
   const [free = null] = members.flatMap(({ diskFreeBytes }) => diskFreeBytes ?? []).sort((a, b) => a - b);
+  const wanted = diskFreeBytesWanted(statusesOf(view).find(({ storage }) => storage?.diskFreeBytes === free));
   const noDisks = free === null && 'no node reports its disk';
   yield view.etcd
     ? { id: 'storage', ok: 'there is no alarm', value: null }
-    : { id: 'storage', ok: 'every disk has space', unknown: noDisks, value: free, threshold: diskFreeBytesMin };
+    : { id: 'storage', ok: 'every disk has space', unknown: noDisks, value: free, threshold: wanted };
 
   const versions = [...new Set(members.flatMap(({ version }) => version ?? []))];
   const noVersions = versions.length === 0 && 'no node reports its version';

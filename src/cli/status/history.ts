@@ -7,7 +7,7 @@ import { numberFlag } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitParts, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatDuration, formatIds, formatTime, orUnknown } from '../terminal/units.js';
-import { type EventData, toHistory } from './events.js';
+import type { EventData, toHistory } from './events.js';
 import { sinceFlag, untilFlag, withinPeriod } from './period.js';
 
 /** Flags that select past events. */
@@ -22,7 +22,7 @@ type Selection = Interfaces.InferredFlags<typeof historyFlags>;
 
 /** Base class of the commands that list past events. */
 export abstract class HistoryCommand<C extends typeof Command> extends ClusterCommand<C> {
-  /** Fetches all events of these types, and selects among them. No types means all but `audit`. */
+  /** Fetches all events of these types, and selects among them. */
   protected async select(types: EventType[], flags: Selection) {
     const isWithin = withinPeriod(flags.since, flags.until);
     const { events, oldest } = await (await this.connect()).listEvents({ since: 0, types, limit: 0 });
@@ -33,15 +33,6 @@ export abstract class HistoryCommand<C extends typeof Command> extends ClusterCo
       if (found.length === 0) this.progress('no events match');
     }
     return { all: events, selected: found.slice(-flags.limit), oldest };
-  }
-
-  protected async timeline(types: EventType[], flags: Selection) {
-    const { all, selected, oldest } = await this.select(types, flags);
-    // The event that ends a leadership may be outside the selection.
-    const seqs = new Set(selected.map(({ seq }) => seq));
-    const events = toHistory(all, Date.now()).filter(({ seq }) => seqs.has(seq));
-    const text = async () => (this.wide ? wideTable : timelineText)(events, this.tableOptions);
-    return { data: { events, oldest: oldest || null }, text };
   }
 }
 
@@ -89,7 +80,8 @@ function authorOf({ type, cause, who, reason, call }: EventData): string[] {
   return [`by ${who}${from}`, ...(reason === null ? [] : [`reason: ${reason}`])];
 }
 
-function wideTable(events: ReturnType<typeof toHistory>, options: TableOptions): Promise<string> {
+/** Events with all their fields. */
+export function wideTable(events: ReturnType<typeof toHistory>, options: TableOptions): Promise<string> {
   const heads = ['TIME', 'TERM', 'TYPE', 'NODE', 'EVENT', 'SEQ', 'CAUSE', 'CHANGE', 'BY', 'FROM', 'REASON'];
   const rows = events.map((event) => {
     const { ts, term, type, node, seq, cause, changeId, who, call, reason, heldMs, votes } = event;

@@ -13,6 +13,7 @@ import type { Credentials } from '../credentials.js';
 import { monotonicClock } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
 import { HttpConnections } from './http-connections.js';
+import { http2ServersOf, superviseStreams } from './http2-streams.js';
 import { defaultListenerLimits, Listener } from './listener.js';
 import { ReadPacer } from './read-pacer.js';
 import { ReceiveWindows, strangerStreamsMax } from './receive-window.js';
@@ -39,7 +40,8 @@ export class GrpcServer {
   readonly #server = new Server(serverOptions);
   /** The listener does the TLS handshake. */
   readonly #injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-  readonly #windows = new ReceiveWindows(this.#server);
+  readonly #http2Servers = http2ServersOf(this.#server);
+  readonly #windows = new ReceiveWindows(this.#http2Servers);
   readonly #pacer = new ReadPacer(monotonicClock);
   #http: HttpConnections | undefined;
   #drained: Promise<void> | undefined;
@@ -51,6 +53,7 @@ export class GrpcServer {
     isMember: (nodeId: number) => boolean,
     etcdRole: ClientRole | undefined,
   ) {
+    for (const server of this.#http2Servers) superviseStreams(server);
     const { tls } = credentials;
     const log = new QuietLog(logger, monotonicClock);
     this.listener = new Listener(

@@ -1,0 +1,57 @@
+import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { Server } from '@grpc/grpc-js';
+
+/**
+ * The HTTP/2 servers of grpc-js, from a private field. The version of grpc-js is pinned, and tests fail without the field.
+ * @param server its connection injector must exist already
+ */
+export function http2ServersOf(server: Server): Http2Server[] {
+  const servers: Map<Http2Server, unknown> | undefined = Reflect.get(server, 'http2Servers');
+  return [...(servers?.keys() ?? [])];
+}
+
+/** Adds the checks that grpc-js omits for the HTTP/2 streams under its calls. */
+export function superviseStreams(server: Http2Server): void {
+  skipClosedStreams(server);
+  server.on('session', (session) => session.on('stream', superviseStream));
+}
+
+/**
+ * Node parses the bytes that the listener has peeked at all at once. So a stream may be reset before it is announced,
+ * and grpc-js would end the process by answering it.
+ */
+function skipClosedStreams(server: Http2Server): void {
+  const listeners = server.listeners('stream');
+  server.removeAllListeners('stream').on('stream', (stream, headers) => {
+    if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
+    else for (const listener of listeners) listener(stream, headers);
+  });
+}
+
+/**
+ * Runs after grpc-js has taken the stream.
+ *
+ * The gRPC specification ("gRPC over HTTP2") requires POST, and forbids the compressed flag if the call names no
+ * encoding. A stream that breaks either rule is reset, which clients report as INTERNAL.
+ */
+function superviseStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+  stream.on('close', releaseCall);
+  if (headers[':method'] !== 'POST') {
+    stream.destroy(new Error('the method is not POST'));
+  } else if ((headers['grpc-encoding'] ?? 'identity') === 'identity') {
+    stream.prependOnceListener('data', refuseCompressed);
+  }
+}
+
+/** The first byte of a stream is the compressed flag of its first message. */
+function refuseCompressed(this: ServerHttp2Stream, chunk: Buffer): void {
+  if (chunk[0] !== 0) this.destroy(new Error('the message is compressed, but the call names no encoding'));
+}
+
+/**
+ * A closed stream often stays in memory until the next full garbage collection, and its listeners keep the whole call
+ * there too. Removing them raises the rate of writes by a tenth on Node 20.
+ */
+function releaseCall(this: ServerHttp2Stream): void {
+  this.removeAllListeners();
+}
