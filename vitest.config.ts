@@ -35,7 +35,7 @@ const alone = [
   'test/storage/simulated-disk.test.ts',
 ];
 
-/** Tests that only `npm run test:all` runs: fault campaigns, overload, and scenarios with many process starts. */
+/** Tests that only `npm run test:all` runs: fault campaigns, exhaustive searches, overload, and many process starts. */
 const long = [
   'test/etcd/*.test.ts',
   'test/{bit-rot,help,monitoring,power-cut}/*.test.ts',
@@ -46,7 +46,9 @@ const long = [
   'test/client/store.test.ts',
   'test/cli/{bad-arguments,bad-files}.test.ts',
   'test/storage/{damage,kill}.test.ts',
-  'test/docs/{client,pages,tour}.test.ts',
+  'test/docs/{client,pages,tour,tutorial}.test.ts',
+  'test/raft/quorum/every-configuration.test.ts',
+  'test/membership/single-steps.test.ts',
   'test/embed/{cluster,programs}.test.ts',
   'test/torture/torture.test.ts',
   'test/upgrade/upgrade.test.ts',
@@ -76,7 +78,7 @@ export default defineConfig({
       thresholds: { lines: 98, branches: 95 },
     },
     projects: [
-      { test: { ...shared, name: 'core', include: core, exclude: alone } },
+      { test: { ...shared, name: 'core', include: core, exclude: [...alone, ...long] } },
       {
         // The examples import the package by name. Test them against the sources, not against the last build.
         resolve: { alias: { 'raftctl/raft': fileURLToPath(new URL('src/raft/index.ts', import.meta.url)) } },
