@@ -21,6 +21,6 @@ export { TokenTable } from './callers/tokens.js';
 export { addControlServices, type ControlServices } from './control-services.js';
 export { errorDetailKey } from './error-status.js';
 export { Admission } from './server/admission.js';
-export type { CallObserver, Rank } from './server/call.js';
+export { type CallObserver, limitTimeout, type Rank } from './server/call.js';
 export { Dispatcher } from './server/dispatcher.js';
 export { commandsMax } from './services/proposal-batch.js';

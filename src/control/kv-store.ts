@@ -22,6 +22,7 @@ import {
   answerTxn,
   checkRange,
   checkTxn,
+  copiedBytes,
   hashPairs,
   hasOperation,
   headerOf,
@@ -29,6 +30,7 @@ import {
   type Sliced,
 } from '../state-machine/index.js';
 import { decode, encode } from '../wire/index.js';
+import { overloaded } from './error-status.js';
 
 /** `timeoutMs` is for the route. `from` identifies the connection. */
 type StoreCall = CallOptions & { readonly timeoutMs?: number | undefined; readonly caller?: { readonly from: string } };
@@ -41,6 +43,9 @@ interface Route {
   query(query: Uint8Array, consistency: Consistency, call?: StoreCall): Promise<unknown>;
 }
 
+/** The node limits the work of a turn by the size of the requests. That does not cover the values that they copy. */
+const COPIED_BYTES_MAX = 16 * 1024 * 1024;
+
 const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
 
 /**
@@ -50,6 +55,9 @@ const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish
 export class KvStore {
   /** The end of the last long read of each connection. */
   readonly #longReads = new Map<string | undefined, Promise<unknown>>();
+  #hasCaughtUp = false;
+  /** The bytes that the writes in flight copy. */
+  #copiedBytes = 0;
 
   constructor(
     private readonly node: Pick<NodeApi, 'machineView' | 'untilApplied'>,
@@ -59,6 +67,12 @@ export class KvStore {
   /** Waits until this node has every write that was acknowledged before the call. */
   async sync(call?: StoreCall): Promise<void> {
     await this.route.query(barrier, Consistency.LINEARIZABLE, call);
+  }
+
+  /** Like `sync`, but only once. After a crash, a node has lost the last revisions that it reported until then. */
+  async catchUp(call?: StoreCall): Promise<void> {
+    if (!this.#hasCaughtUp) await this.sync(call);
+    this.#hasCaughtUp = true;
   }
 
   async range(request: RangeRequest, call?: StoreCall): Promise<RangeResponse> {
@@ -119,8 +133,9 @@ export class KvStore {
     return this.#read((view) => hashPairs(view, revision), call);
   }
 
-  /** A local query waits for nothing, but fails on a node that is not in a cluster. */
+  /** A local query waits for nothing, but fails on a node that has stopped. */
   #beforeRead(serializable: boolean, call: StoreCall | undefined): Promise<unknown> {
+    if (!this.#hasCaughtUp) return this.catchUp(call);
     return this.route.query(barrier, serializable ? Consistency.LOCAL : Consistency.LINEARIZABLE, call);
   }
 
@@ -158,7 +173,16 @@ export class KvStore {
   }
 
   #write(request: TxnRequest, call: StoreCall | undefined) {
-    return this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
+    const write = () => this.#command({ $case: 'txn', value: encode(TxnRequest, request) }, call);
+    const bytes = copiedBytes(request, () => this.node.machineView());
+    if (bytes === 0) return write();
+    const message = `with ignore_value, writes copy at most ${COPIED_BYTES_MAX / 2 ** 20} MiB at a time`;
+    if (bytes > COPIED_BYTES_MAX) throw new RaftctlError('E_TOO_LARGE', message);
+    if (this.#copiedBytes + bytes > COPIED_BYTES_MAX) throw overloaded(message);
+    this.#copiedBytes += bytes;
+    return write().finally(() => {
+      this.#copiedBytes -= bytes;
+    });
   }
 
   async #command(op: KvCommand['op'], call: StoreCall | undefined) {

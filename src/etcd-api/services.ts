@@ -59,7 +59,10 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
   add(watchDefinition, watchService(context, watches));
   add(LeaseService, leaseService(context, router));
   dispatcher.add(LeaseClockServiceService, leaseClockService(context, leases));
-  if (stateMachine === 'kv') leases.start();
+  if (stateMachine === 'kv') {
+    leases.start();
+    catchUpEarly(context);
+  }
   const stopCompacting = limitHistory(
     context.node,
     stateMachine === 'kv' ? context.config.historyMs : 0,
@@ -71,6 +74,15 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
     router.disconnect();
   };
   return { watches, leases, stop };
+}
+
+/** Catches up as soon as there is a leader. Local reads and watches then work even if the quorum is lost later. */
+function catchUpEarly({ node, store }: Pick<EtcdContext, 'node' | 'store'>): void {
+  const stop = node.onStatusChange(() => {
+    if (node.leader() === undefined) return;
+    stop();
+    store.catchUp().catch(() => catchUpEarly({ node, store }));
+  });
 }
 
 /**

@@ -69,7 +69,7 @@ test.each([
   ['must be an object', 'kv/put', 'null', 400, 3],
   ['unexpected EOF', 'kv/put', '{', 400, 3],
   ['not JSON', 'kv/put', ',', 400, 3],
-  ['200 levels', 'kv/txn', '['.repeat(1000), 400, 3],
+  ['100 levels', 'kv/txn', `${'{"success":[{"request_txn":'.repeat(60)}{}${'}]}'.repeat(60)}`, 400, 3],
   ['32768 tokens', 'kv/txn', { success: Array(20_000).fill({}) }, 400, 3],
   ['larger than 4194304 bytes', 'kv/put', ' '.repeat(5e6), 429, 8],
   ['Not Found', 'constructor', {}, 404, 5],

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import KvGet from '../../commands/kv/get.js';
@@ -10,6 +11,7 @@ import {
   KVClient,
   KVService,
   PutRequest,
+  type PutResponse,
   RangeRequest,
   type RequestOp,
   TxnRequest,
@@ -17,6 +19,7 @@ import {
 import { afterThisTest } from '../clean-up.js';
 import { runCommand } from '../cli/run-command.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
+import { JsonClient } from './json-client.js';
 
 const put = (key: string, value = 'green') => PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
 const all = RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) });
@@ -61,6 +64,42 @@ test('each node takes writes, and a node without a leader says so to callers tha
   expect(await refusal(strict(KVService.range, all))).toBe('UNAVAILABLE etcdserver: no leader');
   expect(await refusal(strict(KVService.put, put('colour')))).toBe('UNAVAILABLE etcdserver: no leader');
   expect((await dial(nodes[0])(KVService.range, { ...all, serializable: true })).count).toBe(1);
+});
+
+test('a restarted node serves no local read and no watch before it has caught up', async () => {
+  const { daemons, dial } = prepare();
+  const nodes = await Promise.all([daemons.start(1), daemons.start(2)]);
+  await daemons.bootstrap(nodes);
+  await dial(nodes[0])(KVService.put, put('colour'));
+  await Promise.all(nodes.map((node) => node.stop()));
+  const first = await daemons.start(1, { listen: nodes[0].address });
+  const watch = new JsonClient(first.address).stream('/v3/watch', { create_request: { key: 'YQ' } });
+  const local = { ...all, serializable: true };
+  const early = dial(first, { hasleader: 'true' })(KVService.range, local);
+  expect(await refusal(early)).toBe('UNAVAILABLE etcdserver: no leader');
+  await daemons.start(2, { listen: nodes[1].address });
+  expect((await dial(first)(KVService.range, local)).count).toBe(1);
+  expect(await (await watch)()).toMatchObject({ result: { created: true, header: { revision: '2' } } });
+});
+
+test('a write with a timeout of 30 days succeeds', async () => {
+  const { daemons, startAlone } = prepare();
+  const client = daemons.clientOf(KVClient, await startAlone());
+  const options = { deadline: Date.now() + 30 * 86_400_000 };
+  const { header } = await promisify<PutResponse>((done) => client.put(put('colour'), new Metadata(), options, done))();
+  expect(header?.revision).toBe(2);
+});
+
+test('small requests cannot copy large values without a limit', async () => {
+  const { dial, startAlone } = prepare();
+  const call = dial(await startAlone());
+  const keys = Array.from({ length: 17 }, (_, at) => `${at}`);
+  for (const key of keys) await call(KVService.put, put(key, 'x'.repeat(1_000_000)));
+  const copies = keys.map((key) => ({ $case: 'requestPut' as const, value: { ...put(key, ''), ignoreValue: true } }));
+  expect(await refusal(call(KVService.txn, txn(...copies)))).toBe('INVALID_ARGUMENT etcdserver: request is too large');
+  const copy = () => refusal(call(KVService.txn, txn(...copies.slice(1))));
+  expect(await Promise.all([copy(), copy()])).toContain('RESOURCE_EXHAUSTED etcdserver: too many requests');
+  expect(await copy()).toMatchObject({ succeeded: true });
 });
 
 test('long ranges see one revision each, while writes continue', async () => {

@@ -79,6 +79,7 @@ class Client {
       header: (revision = 0) => ResponseHeader.create({ revision }),
       logger: silentLogger,
       node: { requireBootstrapped() {} },
+      store: { async catchUp() {} },
     };
     call.stallMs = 600_000;
     stream.on('error', () => {});
@@ -241,19 +242,24 @@ test('one caller cannot take all watches or streams, and its share is free when 
   expect([store.hub.watches.total, store.hub.streams.total]).toEqual([1, 1]);
 });
 
-test('a client that reads nothing cannot go on asking, and is dropped if others need the memory', async () => {
+test('clients that read nothing cannot go on asking, and one is dropped if others need the memory', async () => {
   fakeIntervals();
   const [store, deaf] = open({ unsentBytesMax: 10_000 });
-  const other = new Client(store);
-  deaf.stream.cork();
-  await Promise.all([other.watch('a'), ...Array.from({ length: 1500 }, () => deaf.watch('b'))]);
+  const [alsoDeaf, other] = [new Client(store), new Client(store)];
+  const flood = (client: Client) => {
+    client.stream.cork();
+    return Promise.all(Array.from({ length: 1500 }, () => client.watch('b')));
+  };
+  await Promise.all([other.watch('a'), flood(deaf)]);
   expect(deaf.stream.writableLength).toBe(1024);
   store.write(put('a'));
-  expect(await other.read()).toEqual(['0: created']);
+  expect(await other.read()).toEqual(['0: created', '0: a@2']);
+  await flood(alsoDeaf);
+  store.write(put('a'));
+  expect(await other.read()).toEqual([]);
   vi.advanceTimersByTime(10_000);
   expect(await deaf.ended).toContain('reads nothing');
-  expect(await other.read()).toEqual(['0: a@2']);
-  expect(store.hub.watches.total).toBe(1);
+  expect(await other.read()).toEqual(['0: a@3']);
 });
 
 test('an apply costs one read, and a key meets only its own of 10,000 watches', async () => {

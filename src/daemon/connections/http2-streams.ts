@@ -1,5 +1,6 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Server } from '@grpc/grpc-js';
+import { limitTimeout } from '../../control/index.js';
 
 /**
  * The HTTP/2 servers of grpc-js, from a private field. The version of grpc-js is pinned, and tests fail without the field.
@@ -13,6 +14,10 @@ export function http2ServersOf(server: Server): Http2Server[] {
 /** Adds the checks that grpc-js omits for the HTTP/2 streams under its calls. */
 export function superviseStreams(server: Http2Server): void {
   skipClosedStreams(server);
+  server.prependListener('stream', (_, headers) => {
+    const timeout = headers['grpc-timeout'];
+    if (typeof timeout === 'string') headers['grpc-timeout'] = limitTimeout(timeout);
+  });
   server.on('session', (session) => session.on('stream', superviseStream));
 }
 

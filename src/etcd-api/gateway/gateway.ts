@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import { hostOf, isLoopback } from '../../base/address.js';
 import { whyNotReady } from '../../base/readiness.js';
+import { parseTimeout } from '../../control/server/call.js';
 import type { Dispatcher } from '../../control/server/dispatcher.js';
 import { Role } from '../../gen/raftctl/v1/cluster.js';
 import { etcdVersion, lacksSpace } from '../admin-services.js';
@@ -42,10 +43,6 @@ const routes = new Map([
 
 const noUsers = "raftctl: etcd's users and roles are not supported (hint: raftctl auth token --help)";
 
-const msOfUnit: Record<string, number> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
-/** Node's timers cannot wait longer. */
-const timeoutMsMax = 2 ** 31 - 1;
-
 type Page = readonly [status: number, text: string, type?: string];
 
 /** Answers HTTP/1.1 as etcd does: its methods as JSON below `/v3/`, and a few pages that need no credentials. */
@@ -73,12 +70,6 @@ export function etcdGateway(dispatcher: Dispatcher, context: EtcdContext): Reque
     response.statusCode = code;
     response.setHeader('content-type', type ?? 'text/plain; charset=utf-8').end(text);
   };
-}
-
-/** Milliseconds; NaN if the text is not a timeout of gRPC, such as `5S`. */
-function parseTimeout(text: string): number {
-  const [, amount, unit = ''] = /^(\d{1,8})(.)$/.exec(text) ?? [];
-  return Math.min(Number(amount) * Number(msOfUnit[unit]), timeoutMsMax);
 }
 
 /**

@@ -7,8 +7,8 @@ import { messageOf, RaftctlError } from '../../base/errors.js';
 
 /** Names, values and brackets in one body. They decide how long its conversion blocks the event loop. */
 const tokensMax = 32_768;
-/** Nested objects and arrays. */
-const depthMax = 200;
+/** Nested objects and arrays. protobufjs refuses more than 100 nested messages. */
+const depthMax = 100;
 const requestsMax = 128;
 
 /** The closing quote is optional, so that no text is scanned twice. */

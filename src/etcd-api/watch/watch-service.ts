@@ -33,13 +33,14 @@ const emptyResponse = WatchResponse.create();
 
 type Context = Pick<EtcdContext, 'header' | 'logger'> & {
   readonly node: Pick<EtcdContext['node'], 'requireBootstrapped'>;
+  readonly store: Pick<EtcdContext['store'], 'catchUp'>;
 };
 
 export const watchDefinition: WatchService = {
   watch: { ...WatchService.watch, ...pooledCodecs(WatchRequest, WatchResponse) },
 };
 
-/** etcd's Watch service. Each node serves it from its own store, with or without a leader. */
+/** etcd's Watch service. Each node serves it from its own store. It needs a leader only once after its start. */
 export function watchService(context: Context, hub: WatchHub): Handlers<WatchService> {
   return { watch: watch((_, call) => new WatchStream(context, hub, call).run()) };
 }
@@ -74,6 +75,9 @@ class WatchStream implements Subscriber {
     hub.open(this);
     const timer = setInterval(() => this.#onTick(), tickMs).unref();
     try {
+      call.stream.pause();
+      await this.context.store.catchUp(call);
+      call.stream.resume();
       await serveRequests(call, WatchRequest.decode, (request) => this.#answer(request));
       // The watches continue after the client has closed its half.
       if (!call.signal.aborted) await once(call.signal, 'abort');
@@ -114,11 +118,15 @@ class WatchStream implements Subscriber {
     return this.respond({ watchId, canceled: true, ...why });
   }
 
-  /** A blocked stream waits until half of its room is free, so that one read of the history yields many responses. */
   #addUnsent(bytes: number): void {
+    const { streamUnsentBytesMax, unsentBytesMax } = this.hub.limits;
+    // One revision can exceed the limit for all streams. Its reader alone must not block the others.
+    const counted = () => Math.min(this.#unsentBytes, unsentBytesMax / 2);
+    const before = counted();
     this.#unsentBytes += bytes;
-    this.#isBlocked = this.#unsentBytes >= this.hub.limits.streamUnsentBytesMax / (this.#isBlocked ? 2 : 1);
-    this.hub.addUnsent(bytes);
+    // A blocked stream waits until half of its room is free, so that one read of the history yields many responses.
+    this.#isBlocked = this.#unsentBytes >= streamUnsentBytesMax / (this.#isBlocked ? 2 : 1);
+    this.hub.addUnsent(counted() - before);
   }
 
   #answer({ requestUnion: request }: WatchRequest): Promise<void> | undefined {

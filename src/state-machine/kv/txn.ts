@@ -5,6 +5,7 @@ import {
   Compare_CompareTarget,
   type PutRequest,
   type RangeRequest,
+  type RequestOp,
   type TxnRequest,
 } from '../../gen/etcdserverpb/etcd.js';
 import { KvRefusal, type KvTxnOutcome } from '../../gen/raftctl/v1/kv.js';
@@ -104,6 +105,16 @@ export class TxnPlan {
     this.#keys += keys;
     if (this.#keys > KV_COMMAND_KEYS_MAX) throw new KvError(KvRefusal.TOO_MANY_KEYS);
   }
+}
+
+/** The most bytes of stored values that the puts with `ignoreValue` would write again, in the present state. */
+export function copiedBytes({ success, failure }: TxnRequest, viewOf: () => StateView): number {
+  const add = (sum: number, { request }: RequestOp): number => {
+    if (request?.$case === 'requestTxn') return sum + copiedBytes(request.value, viewOf);
+    if (request?.$case !== 'requestPut' || !request.value.ignoreValue) return sum;
+    return sum + (readVersion(viewOf(), request.value.key)?.valueBytes ?? 0);
+  };
+  return Math.max(success.reduce(add, 0), failure.reduce(add, 0));
 }
 
 /** Only in a transaction does etcd compare a negative revision with the compacted one, which starts at -1. */
