@@ -44,6 +44,7 @@ export const transportServerOptions: ServerOptions = {
   'grpc.max_receive_message_length': FRAME_BYTES_MAX,
   'grpc.max_send_message_length': FRAME_BYTES_MAX,
   'grpc.keepalive_time_ms': 30_000,
-  'grpc.keepalive_timeout_ms': 10_000,
+  // A ping waits for the whole socket buffer, which a backup fills. That takes 40 s or more on a slow line.
+  'grpc.keepalive_timeout_ms': 120_000,
   'grpc.enable_channelz': 0,
 };

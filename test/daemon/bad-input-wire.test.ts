@@ -73,7 +73,7 @@ describe('bad input, what is around the messages', () => {
   test('bad input 4: a silent connection is pinged, and closed if it stays idle', () => {
     expect(serverOptions).toMatchObject({
       'grpc.keepalive_time_ms': 30_000,
-      'grpc.keepalive_timeout_ms': 10_000,
+      'grpc.keepalive_timeout_ms': 120_000,
       'grpc.max_connection_idle_ms': 300_000,
     });
   });

@@ -32,7 +32,7 @@ const identity = {
 const network = inGroup('NETWORK', {
   // The daemon parses this address itself, because only here port 0 is valid.
   listen: Flags.string({
-    description: 'address for peers and clients; port 0 picks a free one',
+    description: 'address for peers and clients; port 0 picks a free one; a name means only its first IP address',
     helpValue: 'HOST:PORT',
     required: true,
   }),
