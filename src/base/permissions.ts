@@ -123,6 +123,9 @@ export function isAllowed(role: CallerRole, permission: Permission | undefined):
 /** Metadata keys under which a client names its user and its command for the audit trail, in UTF-8. */
 export const originKeys = { user: 'raftctl-user-bin', command: 'raftctl-command-bin' } as const;
 
+/** Metadata key under which a client names the only cluster that may serve its call, in UTF-8. */
+export const clusterIdKey = 'raftctl-cluster-bin';
+
 const unverifiedMark = ' (not verified)';
 const claimCharactersMax = 64;
 

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
+import { whyNotReady } from '../base/readiness.js';
 import type { EventType, HistoryEvent, ListEventsRequest, ListEventsResponse } from '../gen/raftctl/v1/history.js';
 import { HistoryServiceService as History } from '../gen/raftctl/v1/history.js';
 import { backOff, callAny, unary } from './routing/calls.js';
@@ -53,13 +54,15 @@ export async function* watchEvents(
   }
 }
 
-/** The address of a node that answers, preferably not `avoided`. */
-async function anyNode(context: ClientContext, avoided: string | undefined): Promise<string> {
+/** The address of a node that answers, preferably a ready one other than `last`. If none is ready, `last` is kept. */
+async function anyNode(context: ClientContext, last: string | undefined): Promise<string> {
   const deadlineMs = context.deadline();
-  const isPreferred = ({ address }: Answer) => address !== avoided;
+  const isReady = ({ status }: Answer) => whyNotReady({ ...status, drained: false }).length === 0;
+  const isPreferred = (answer: Answer) => answer.address !== last && isReady(answer);
   for (let attempt = 1; ; attempt++) {
     const probes = await survey(context, deadlineMs, (seen) => answersOf(seen).some(isPreferred));
-    const found = answersOf(probes).find(isPreferred) ?? answersOf(probes)[0];
+    const answers = answersOf(probes);
+    const found = answers.find(isPreferred) ?? answers.find(({ address }) => address === last) ?? answers[0];
     if (found !== undefined) return found.address;
     if (performance.now() >= deadlineMs) throw explainAbsence(probes, context.settings.discover);
     await backOff(context, attempt, deadlineMs);

@@ -1,9 +1,10 @@
+import { codeOf, RaftctlError } from '../base/errors.js';
 import type * as kv from '../gen/raftctl/v1/kv.js';
 import { KvServiceService as Kv } from '../gen/raftctl/v1/kv.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 import type * as register from '../gen/raftctl/v1/register.js';
 import { RegisterServiceService as Register } from '../gen/raftctl/v1/register.js';
-import { callLeader, callNearest, unary } from './routing/calls.js';
+import { type Attempt, callLeader, callNearest, unary } from './routing/calls.js';
 import type { Method } from './routing/connection.js';
 import type { ClientContext } from './routing/context.js';
 
@@ -96,13 +97,29 @@ export async function proposeOnce<Fields, Response>(
   fields: Fields,
 ): Promise<Response> {
   const { sessions } = context;
-  const session = sessions.open(() =>
-    Buffer.concat([Buffer.from(method.path), method.requestSerialize({ session: undefined, ...fields })]),
-  );
+  const open = () =>
+    sessions.open(() =>
+      Buffer.concat([Buffer.from(method.path), method.requestSerialize({ session: undefined, ...fields })]),
+    );
+  let session = open();
+  let mayBeApplied = false;
+  const attempt: Attempt<Response> = async (node, deadlineMs, signal) => {
+    try {
+      return await node.unary(method, { session, ...fields }, deadlineMs, signal);
+    } catch (thrown) {
+      const isRenewed = codeOf(thrown) === 'E_SESSION_EXPIRED' && sessions.onExpired(session);
+      if (isRenewed && !mayBeApplied) {
+        session = open();
+        return attempt(node, deadlineMs, signal);
+      }
+      mayBeApplied ||= !(thrown instanceof RaftctlError) || thrown.changed !== 'no';
+      throw thrown;
+    }
+  };
   let response: Response | undefined;
   try {
     const write = { idempotent: true, requestId: sessions.clientId };
-    response = await callLeader(context, unary(method, { session, ...fields }), write);
+    response = await callLeader(context, attempt, write);
     return response;
   } finally {
     sessions.done(session, response !== undefined);

@@ -38,7 +38,8 @@ export async function* proposeStream(
   context: ClientContext,
   items: Iterable<BatchItem> | AsyncIterable<BatchItem>,
 ): AsyncGenerator<BatchOutcome> {
-  const batch = new Batch(context.sessions);
+  const sessions = context.sessions.lend();
+  const batch = new Batch(sessions);
   const write = { idempotent: true, requestId: context.sessions.clientId };
   const filled = batch.fill(items);
   // An error of the input is thrown below, after the outcomes of the earlier items.
@@ -53,6 +54,7 @@ export async function* proposeStream(
   } finally {
     context.signal?.removeEventListener('abort', close);
     close();
+    context.sessions.giveBack(sessions);
   }
 }
 
@@ -77,6 +79,8 @@ class Batch {
   #answered = 0;
   #sent = 0;
   #taken = 0;
+  /** The first position that no earlier stream has sent. */
+  #neverSent = 0;
   #isExhausted = false;
   #isClosed = false;
   #willSend = false;
@@ -186,6 +190,7 @@ class Batch {
   }
 
   #abandon(): void {
+    this.#neverSent = Math.max(this.#neverSent, this.#sent);
     this.#stream?.call.cancel();
     this.#stream = undefined;
   }
@@ -225,7 +230,10 @@ class Batch {
         }
         const end = Math.min(firstTag + count, this.#taken);
         for (let position = firstTag; position < end; position++) {
-          if (this.#complete(position, false)) outcomes.push({ position, failed: failure });
+          const session = this.#waiting.get(position)?.session;
+          if (session && failure.code === 'E_SESSION_EXPIRED') this.sessions.onExpired(session);
+          const failed = position < this.#neverSent ? failure.with({ changed: 'unknown' }) : failure;
+          if (this.#complete(position, false)) outcomes.push({ position, failed });
         }
       }
     }

@@ -46,6 +46,9 @@ interface Route {
 /** The node limits the work of a turn by the size of the requests. That does not cover the values that they copy. */
 const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 
+/** The bytes that the writes in flight copy, for each node. A node has several stores, with different routes. */
+const copying = new WeakMap<object, number>();
+
 const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
 
 /**
@@ -56,8 +59,6 @@ export class KvStore {
   /** The end of the last long read of each connection. */
   readonly #longReads = new Map<string | undefined, Promise<unknown>>();
   #hasCaughtUp = false;
-  /** The bytes that the writes in flight copy. */
-  #copiedBytes = 0;
 
   constructor(
     private readonly node: Pick<NodeApi, 'machineView' | 'untilApplied'>,
@@ -178,11 +179,10 @@ export class KvStore {
     if (bytes === 0) return write();
     const message = `with ignore_value, writes copy at most ${COPIED_BYTES_MAX / 2 ** 20} MiB at a time`;
     if (bytes > COPIED_BYTES_MAX) throw new RaftctlError('E_TOO_LARGE', message);
-    if (this.#copiedBytes + bytes > COPIED_BYTES_MAX) throw overloaded(message);
-    this.#copiedBytes += bytes;
-    return write().finally(() => {
-      this.#copiedBytes -= bytes;
-    });
+    const copied = () => copying.get(this.node) ?? 0;
+    if (copied() + bytes > COPIED_BYTES_MAX) throw overloaded(message);
+    copying.set(this.node, copied() + bytes);
+    return write().finally(() => copying.set(this.node, copied() - bytes));
   }
 
   async #command(op: KvCommand['op'], call: StoreCall | undefined) {

@@ -123,7 +123,8 @@ class RunningDaemon implements Daemon {
     this.failed.catch(() => {});
     this.#prometheus = options.metrics === undefined ? undefined : new PrometheusMetrics();
     const isMember = (nodeId: number) => this.#node?.listMembers().members.some(({ id }) => id === nodeId) ?? false;
-    this.#server = new GrpcServer(credentials, logger, this.#prometheus?.calls, isMember, options.etcdRole);
+    const membership = { isMember, clusterId: () => this.store.identity.clusterId };
+    this.#server = new GrpcServer(credentials, logger, this.#prometheus?.calls, membership, options.etcdRole);
     this.#transport = new GrpcTransport({
       logger,
       clock: monotonicClock,

@@ -17,6 +17,7 @@ export function serveRequests<Request>(
   answer: (request: Request) => Promise<void> | undefined,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
     let unanswered = 0;
     let state: 'open' | 'closed' | 'failed' = 'open';
     const fail = (thrown: unknown) => {

@@ -1,6 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
+import { Runner } from '../../src/client/library/runner.js';
+import type { ClientContext } from '../../src/client/routing/context.js';
 import {
   type AbortChangeRequest,
   AbortChangeResponse,
@@ -69,4 +72,18 @@ describe('aborting a change', () => {
     await client.changes.abort();
     expect(nodes[0].requests<AbortChangeRequest>('abortChange').map(({ id }) => id)).toEqual(['c1', 'c1']);
   });
+});
+
+test('a stream that is left early closes what it has opened', async () => {
+  const closed = deferred<void>();
+  const context: ClientContext = { limitedBy: () => context } as Partial<ClientContext> as ClientContext;
+  async function* open() {
+    try {
+      yield* [1, 2];
+    } finally {
+      closed.resolve();
+    }
+  }
+  for await (const _ of new Runner(context).stream({}, {}, open)) break;
+  await closed.promise;
 });

@@ -130,3 +130,16 @@ test('outcomes do not wait for more input, and an input error comes after them',
   expect(seen.map(({ value }) => value?.position)).toEqual([0, 1, 2]);
   await expect(outcomes.next()).rejects.toThrow('in the middle of a line');
 });
+
+test('a refusal does not say that nothing changed if the answer to an earlier attempt was lost', async () => {
+  nodes[0].onProposals = (call) => {
+    call.on('data', () => call.end());
+    nodes[0].onProposals = (next) => {
+      const error = ErrorDetail.create({ code: 'E_TOO_LARGE', message: 'too large' });
+      next.on('data', () => next.write({ applied: [], failed: [{ firstTag: 0, count: 1, error }] }));
+    };
+  };
+  expect(await all(client.proposeStream(items(1)))).toMatchObject([
+    { failed: { code: 'E_TOO_LARGE', changed: 'unknown' } },
+  ]);
+});

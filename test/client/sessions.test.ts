@@ -54,3 +54,22 @@ describe('the name of a session', () => {
     expect(Buffer.byteLength(long ?? '')).toBeLessThanOrEqual(64);
   });
 });
+
+describe('an expired session', () => {
+  it('is not replaced if it never worked, because an earlier run may have applied the proposal', () => {
+    const sessions = new Sessions('ship');
+    const first = sessions.open(hello);
+    expect(sessions.onExpired(first)).toBe(false);
+    expect(sessions.open(hello)).toMatchObject({ clientId: first.clientId, sequence: 2 });
+  });
+});
+
+it('concurrent streams have sessions of their own, which later streams and a second run use again', () => {
+  const sessions = new Sessions('ship');
+  const [one, two] = [sessions.lend(), sessions.lend()];
+  const names = [one, two, sessions].map((lent) => lent.open(hello).clientId);
+  expect(new Set(names).size).toBe(3);
+  sessions.giveBack(two);
+  expect(sessions.lend().open(hello)).toMatchObject({ clientId: names[1], sequence: 2 });
+  expect(new Sessions('ship').lend().open(hello).clientId).toBe(names[0]);
+});

@@ -262,6 +262,12 @@ test('clients that read nothing cannot go on asking, and one is dropped if other
   expect(await other.read()).toEqual(['0: a@3']);
 });
 
+test('a caller that leaves while the node catches up frees its stream', async () => {
+  const store = new Store();
+  await new Client(store).leave();
+  expect(store.hub.streams.total).toBe(0);
+});
+
 test('an apply costs one read, and a key meets only its own of 10,000 watches', async () => {
   const [store, client] = open();
   for (const key of ['a', 'a', 'b']) await client.watch(key);

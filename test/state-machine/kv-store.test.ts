@@ -8,6 +8,7 @@ import {
   RangeRequest_SortTarget as Sort,
   Compare_CompareTarget as Target,
 } from '../../src/gen/etcdserverpb/etcd.js';
+import { KvCommand } from '../../src/gen/raftctl/v1/kv.js';
 import {
   answerRange,
   answerReadOnlyTxn,
@@ -159,4 +160,13 @@ it('shows bytes that are not UTF-8 in fields of their own', () => {
     '\xff',
     '\xfe',
   ]);
+});
+
+it('a read of the past counts the values on its way back, and pauses', () => {
+  const kv = new Replica();
+  const write = () => txnCommand({ success: ['a', 'b', 'c'].map((key) => put(key, 'x'.repeat(300_000))) });
+  for (let version = 0; version < 10; version++) kv.applyBytes(KvCommand.encode({ op: write() }).finish());
+  const work = answerRange(kv.keyspace, { ...everything, revision: '2', countOnly: true });
+  expect([work.next().done, work.next().done]).toEqual([false, false]);
+  expect(finish(work).count).toBe(3);
 });

@@ -42,15 +42,19 @@ export class Runner {
       stop.abort(new RaftctlError('E_PENDING', `stopped waiting after ${timeoutMs} ms`, { changed: 'unknown' }));
     const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
     stop.signal.addEventListener('abort', () => clearTimeout(timer));
+    let items: AsyncGenerator<Item> | undefined;
     try {
-      const items = open(new WireClient(this.context.limitedBy(stop.signal)), stop.signal);
+      items = open(new WireClient(this.context.limitedBy(stop.signal)), stop.signal);
+      const read = items.next.bind(items);
       for (;;) {
-        const next = await untilAborted(stop.signal, () => items.next());
+        const next = await untilAborted(stop.signal, read);
         if (next.done) return;
         yield next.value;
       }
     } finally {
       stop.abort();
+      // This closes what the generator has opened. It is not awaited, because it waits for a `next` that is running.
+      items?.return(undefined).catch(() => {});
       release();
     }
   }

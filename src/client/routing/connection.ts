@@ -13,7 +13,7 @@ import { isLocalAddress, parseAddress, serverNameFor } from '../../base/address.
 import { identityIn } from '../../base/certificate-identity.js';
 import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
-import { originKeys } from '../../base/permissions.js';
+import { clusterIdKey, originKeys } from '../../base/permissions.js';
 import type { Directory } from './directory.js';
 import { downloadOptions, whileServerAnswers } from './download.js';
 import type { Settings, TlsOptions } from './options.js';
@@ -75,7 +75,7 @@ export class Connection {
   constructor(
     readonly address: string,
     private readonly settings: Settings,
-    directory: Directory,
+    private readonly directory: Directory,
   ) {
     const { tls, insecure, token, origin } = settings;
     this.#secured = !insecure && (tls !== undefined || !isLocalAddress(address));
@@ -100,6 +100,15 @@ export class Connection {
     this.#client = this.#dial();
     const host = parseAddress(address)?.host;
     this.#redialMs = host !== undefined && isIP(host) === 0 ? 2 * settings.dialTimeoutMs : undefined;
+  }
+
+  /** Names the client's cluster as soon as it is known, because another cluster may take the address later. */
+  get #headers(): Metadata {
+    const { clusterId } = this.directory;
+    if (clusterId !== undefined && this.#metadata.get(clusterIdKey).length === 0) {
+      this.#metadata.set(clusterIdKey, Buffer.from(clusterId));
+    }
+    return this.#metadata;
   }
 
   /**
@@ -150,7 +159,7 @@ export class Connection {
       const call = this.#current().makeUnaryRequest(
         ...codecOf(method),
         request,
-        this.#metadata,
+        this.#headers,
         options,
         (error, response) => {
           this.#calls.delete(call);
@@ -175,7 +184,7 @@ export class Connection {
   ): AsyncGenerator<Response> {
     if (signal?.aborted) return;
     const options = { deadline: toWallClock(deadlineMs) };
-    const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#metadata, options);
+    const call = this.#current().makeServerStreamRequest(...codecOf(method), request, this.#headers, options);
     yield* this.#responses(this.#track(call), method.path, signal);
   }
 
@@ -190,7 +199,7 @@ export class Connection {
     try {
       await this.settle(performance.now() + this.settings.timeoutMs, client);
       if (signal?.aborted) return;
-      const call = client.makeServerStreamRequest(...codecOf(method), request, this.#metadata);
+      const call = client.makeServerStreamRequest(...codecOf(method), request, this.#headers);
       yield* this.#responses(call, method.path, signal, whileServerAnswers(call, this.#dial));
     } finally {
       client.close();
@@ -226,7 +235,7 @@ export class Connection {
     method: Method<Request, Response>,
     headers: Readonly<Record<string, string>> = {},
   ): ClientDuplexStream<Request, Response> {
-    const metadata = this.#metadata.clone();
+    const metadata = this.#headers.clone();
     for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
     return this.#track(this.#current().makeBidiStreamRequest(...codecOf(method), metadata, {}));
   }

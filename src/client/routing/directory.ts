@@ -28,6 +28,8 @@ export class Directory {
   nearest: NearestNode | undefined;
   readonly #endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
+  /** The addresses in the newest member list, and the applied index of the node that reported it. */
+  #listed = { index: -1, addressOf: new Map<number, string>() };
   /** The client's cluster: the configured one, or else that of the first endpoint that answered. */
   #clusterId: string | undefined;
   /** The cluster in the first node certificate that the client saw. */
@@ -44,6 +46,10 @@ export class Directory {
         hint: 'give -e HOST:PORT,…, or set RAFTCTL_ENDPOINTS',
       });
     }
+  }
+
+  get clusterId(): string | undefined {
+    return this.#clusterId;
   }
 
   /** The endpoints, and the members' addresses if discovery is on. */
@@ -87,12 +93,26 @@ export class Directory {
     if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
     if (status.clusterId !== '' && status.clusterId !== this.#clusterId) return false;
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
-    if (status.leader !== 0) this.#incarnation = Math.max(this.#incarnation, status.incarnation);
-    this.#addressOf.set(status.id, address);
-    for (const member of status.members) {
-      if (!this.settings.discover || this.#addressOf.has(member.id) || this.#addressOf.size >= addressesMax) continue;
-      if (isEndpoint(member.address)) this.#addressOf.set(member.id, member.address);
+    if (status.leader !== 0 && status.incarnation > this.#incarnation) {
+      this.#incarnation = status.incarnation;
+      // A restore sets the indexes back.
+      this.#listed.index = -1;
     }
+    if (this.settings.discover) this.#learnMembers(status);
+    this.#addressOf.set(status.id, address);
     return true;
+  }
+
+  /** A listed address replaces a known one only if the member has moved. The client may reach it by another name. */
+  #learnMembers({ members, log }: NodeStatus): void {
+    const listed = members.filter(({ address }) => isEndpoint(address)).slice(0, addressesMax);
+    const index = log?.applied ?? 0;
+    const isNewer = index > this.#listed.index;
+    for (const { id, address } of listed) {
+      const hasMoved = isNewer && (this.#listed.addressOf.get(id) ?? address) !== address;
+      const isWanted = this.#addressOf.has(id) ? hasMoved : this.#addressOf.size < addressesMax;
+      if (isWanted) this.#addressOf.set(id, address);
+    }
+    if (isNewer) this.#listed = { index, addressOf: new Map(listed.map(({ id, address }) => [id, address])) };
   }
 }

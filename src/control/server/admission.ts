@@ -252,7 +252,8 @@ export class Admission {
     const ageMs = performance.now() - call.phaseSinceMs;
     if (call.phase === 'receiving' && ageMs >= requestMs) call.fail(this.#errors.tooSlow);
     // A status would not reach a caller that does not read.
-    else if (call.isFinished && ageMs >= unreadMs) this.#disconnect(call, `it has not read a response in ${unreadMs / 1000} s`);
+    else if (call.isFinished && ageMs >= unreadMs)
+      this.#disconnect(call, `it has not read a response in ${unreadMs / 1000} s`);
   }
 
   #disconnect(call: Call, reason: string): void {

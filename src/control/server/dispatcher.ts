@@ -10,7 +10,7 @@ import {
 import { assert } from '../../base/assert.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import { permissionOf } from '../../base/permissions.js';
+import { clusterIdKey, permissionOf } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { authorize, type Denial, denialOf } from '../callers/authorization.js';
 import type { Callers } from '../callers/callers.js';
@@ -44,6 +44,8 @@ interface DispatcherOptions {
   readonly logger: Logger;
   readonly callers: Callers;
   readonly admission: Admission;
+  /** Empty until the node is a member. */
+  readonly clusterId?: () => string;
   /** Called once for each method. Calls that reach a plain handler are not observed. */
   readonly observerOf?: (method: Method) => CallObserver | undefined;
 }
@@ -142,6 +144,8 @@ export class Dispatcher {
   #register(method: Method, statusOf: StatusOf, serve: (call: Call, respond: Respond) => void): void {
     const { callers, admission } = this.options;
     const observe = this.options.observerOf?.(method);
+    // The client judges a status by itself, and can then name both clusters.
+    const isStatus = method.path.endsWith('/GetStatus');
     const wrapper = (stream: CallStream, respond?: Respond) => {
       const { caller, denial } = authorize(method.path, stream, callers);
       const rank = rankOf(method.path, caller, callers);
@@ -151,11 +155,22 @@ export class Dispatcher {
       };
       const call: Call = new Call(stream, respond, caller, rank, permits, observe, statusOf);
       if (!admission.admit(call)) return;
-      if (denial === undefined) serve(call, respond);
-      else this.#deny(call, denial);
+      const refusal = denial ?? (isStatus ? undefined : this.#wrongCluster(stream));
+      if (refusal === undefined) serve(call, respond);
+      else this.#deny(call, refusal);
     };
     this.#entries.set(method.path, { method, begin: wrapper });
     this.server.addService({ method: { ...method, requestStream: true } }, { method: wrapper });
+  }
+
+  /** The client has checked the cluster once, but another one may have taken the address since. */
+  #wrongCluster({ metadata }: CallStream): Denial | undefined {
+    const [wanted] = metadata.get(clusterIdKey);
+    if (wanted === undefined) return undefined;
+    const own = this.options.clusterId?.();
+    if (!own || String(wanted) === own) return undefined;
+    const facts = [`wanted ${wanted}`, `found  ${own}`];
+    return { error: new RaftctlError('E_WRONG_CLUSTER', 'the node belongs to another cluster', { facts }) };
   }
 
   #logDenial(call: Call, error: RaftctlError): void {

@@ -32,6 +32,12 @@ export const serverOptions: ServerOptions = {
 /** grpc-js destroys connections this long after GOAWAY. The node stops sooner. */
 const drainMs = 60_000;
 
+/** The node's cluster, which it may join only after the server has started. */
+interface Membership {
+  readonly isMember: (nodeId: number) => boolean;
+  readonly clusterId: () => string;
+}
+
 /** The one gRPC server of a node, for peers and clients, with the listener and the limits in front of it. */
 export class GrpcServer {
   readonly listener: Listener;
@@ -50,7 +56,7 @@ export class GrpcServer {
     credentials: Credentials,
     logger: Logger,
     metrics: CallMetrics | undefined,
-    isMember: (nodeId: number) => boolean,
+    { isMember, clusterId }: Membership,
     etcdRole: ClientRole | undefined,
   ) {
     for (const server of this.#http2Servers) superviseStreams(server);
@@ -81,9 +87,8 @@ export class GrpcServer {
       },
       onRefused: (reason) => log.warn(reason, 'call refused', { code: 'E_OVERLOADED', reason }),
     });
-    const clusterId = tls?.identity.clusterId;
     const callers = new Callers({
-      clusterId,
+      clusterId: tls?.identity.clusterId,
       etcdRole,
       tokens: () => credentials.tokens,
       isMember,
@@ -94,6 +99,7 @@ export class GrpcServer {
       logger,
       callers,
       admission,
+      clusterId,
       observerOf: (method) => metrics?.observerOf(method),
     });
   }

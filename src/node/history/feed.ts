@@ -13,6 +13,8 @@ import { withHindsight } from './hindsight.js';
 
 /** Events that are read at a time for a watcher. */
 const READ_EVENTS_MAX = 64;
+/** Election timeouts without a leader, after which watchers are sent to other nodes. */
+const CUT_OFF_ELECTIONS = 5;
 
 /**
  * Lists and streams the history that this node has applied. A watcher is only a position in the state. So a slow
@@ -39,11 +41,11 @@ export class HistoryFeed {
   /**
    * Streams the events after `since` until the call is aborted. Each arrives at the latest when it is flushed here.
    * @throws RaftctlError E_NOT_FOUND if events after `since` (above 0) are already deleted; E_OVERLOADED if events are
-   * deleted before the watcher reads them; E_STOPPED
+   * deleted before the watcher reads them; E_NO_LEADER if this node is removed or cut off; E_STOPPED
    */
   async *watch({ since, types }: WatchEventsRequest, call: CallOptions = {}): AsyncIterable<HistoryEvent> {
     const { signal } = call;
-    const { options, conditions } = this.context;
+    const { options } = this.context;
     this.context.requireRunning();
     let position = since ?? this.newestSeq();
     const { forgotten } = historyBounds(options.store.view());
@@ -66,9 +68,25 @@ export class HistoryFeed {
         yield event;
         if (signal?.aborted) return;
       }
-      if (page.length === 0) await conditions.untilOrAborted(() => this.newestSeq() > position, signal);
+      if (page.length === 0) await this.untilEventAfter(position, signal);
       position = page.at(-1)?.seq ?? position;
     }
+  }
+
+  /** A node that is removed or cut off gets no more events. Its watchers must not take that for a quiet cluster. */
+  private async untilEventAfter(position: number, signal: AbortSignal | undefined): Promise<void> {
+    const { context } = this;
+    let isExpired = context.electionTimer(CUT_OFF_ELECTIONS);
+    await context.conditions.untilOrAborted(() => {
+      if (this.newestSeq() > position) return true;
+      if (context.core.raft.leaderId !== 0 && context.quorum.isReachable && context.memberById(context.options.id)) {
+        isExpired = context.electionTimer(CUT_OFF_ELECTIONS);
+      }
+      if (!isExpired()) return false;
+      throw new RaftctlError('E_NO_LEADER', `node ${context.options.id} gets no events from a leader`, {
+        retryable: true,
+      });
+    }, signal);
   }
 
   private newestSeq(): number {

@@ -196,17 +196,20 @@ class Answer {
   *#scan({ key: first, rangeEnd }: KeyRange, position: KvPosition, visit: (found: Found) => void): Sliced<void> {
     this.#requireHistory(position);
     for (let from: Uint8Array | undefined = first; from !== undefined; ) {
-      const keys = keysBefore(this.view, { key: from, rangeEnd }, position);
+      if (this.#work >= SLICE_WORK) yield* this.#pause(position);
+      const keys = keysBefore(this.view, { key: from, rangeEnd }, position, (at) => this.#read(at));
       from = undefined;
+      // Finding the past of one key may take a whole slice. So each slice visits at least one.
+      let isSliceOver = false;
       for (const { key, at } of keys) {
-        if (this.#work >= SLICE_WORK) {
+        if (isSliceOver) {
           from = key;
           break;
         }
         this.#work += RECORD_WORK;
         if (at !== undefined) visit({ key, at });
+        isSliceOver = this.#work >= SLICE_WORK;
       }
-      if (from !== undefined) yield* this.#pause(position);
     }
   }
 

@@ -33,6 +33,8 @@ export interface Found {
 /** A key that may not exist. */
 type Visited = Omit<Found, 'at'> & { readonly at: KvVersion | undefined };
 
+type Read = (at: KvPosition) => Change;
+
 /** Whether a range contains a key. */
 export function inRange({ key: start, rangeEnd }: KeyRange, key: Uint8Array): boolean {
   const order = Buffer.compare(key, start);
@@ -81,10 +83,11 @@ function recordsIn(view: StateView, table: number, { key, rangeEnd }: KeyRange) 
 /**
  * The keys of a range as they were just before a position, in order. It also yields keys that did not exist then, so
  * that the caller can limit its work.
+ * @param read gets each change on the way back, with its whole value
  */
-export function* keysBefore(view: StateView, range: KeyRange, position: KvPosition): Generator<Visited> {
+export function* keysBefore(view: StateView, range: KeyRange, position: KvPosition, read: Read): Generator<Visited> {
   if (position.revision > readRevisions(view).revision) return yield* liveKeys(view, range);
-  const past = ({ key, at }: Visited) => ({ key, at: versionBefore(view, key, at, position) });
+  const past = (now: Visited) => ({ key: now.key, at: versionBefore(view, now, position, read) });
   if (range.rangeEnd.length === 0) {
     if (range.key.length <= KV_KEY_BYTES_MAX) yield past({ key: range.key, at: readVersion(view, range.key) });
     return;
@@ -105,14 +108,14 @@ export function* keysBefore(view: StateView, range: KeyRange, position: KvPositi
 }
 
 /** Follows the links of a key backwards, from the first entry point at or after the position. */
-function versionBefore(view: StateView, key: Uint8Array, live: KvVersion | undefined, position: KvPosition) {
+function versionBefore(view: StateView, { key, at: live }: Visited, position: KvPosition, read: Read) {
   if (live !== undefined && isBefore(live, position)) return live;
   const [ended] = view.range({ start: endedKey(key, position), end: endedKey(key, endOf(Infinity)), limit: 1 });
   const entry = ended === undefined ? live : decode(KvVersion, ended.value);
   if (entry === undefined || isBefore(entry, position)) return entry;
   if (entry.createRevision > position.revision) return undefined;
-  let change: Change | undefined = readChange(view, entry);
-  while (change !== undefined && !isBefore(change.at, position)) change = change.prev && readChange(view, change.prev);
+  let change: Change | undefined = read(entry);
+  while (change !== undefined && !isBefore(change.at, position)) change = change.prev && read(change.prev);
   return change?.at;
 }
 

@@ -1,0 +1,64 @@
+import { expect, test } from 'vitest';
+import { type Client, createClient } from '../../src/client/library/index.js';
+import { afterThisTest } from '../clean-up.js';
+import { RunningDaemons } from '../daemon/running-daemons.js';
+
+// A service keeps one client for months, while its cluster is restored, replaced and changed.
+
+function daemons(): RunningDaemons {
+  const running = new RunningDaemons();
+  afterThisTest(() => running.close());
+  return running;
+}
+
+function open(...endpoints: string[]): Client {
+  const client = createClient({ endpoints, timeoutMs: 60_000 });
+  afterThisTest(() => client.close());
+  return client;
+}
+
+/** A client that has written twice, and then a new cluster at the same address. */
+async function replaceCluster(oldId: string, newId: string): Promise<Client> {
+  const [before, after] = [daemons(), daemons()];
+  const old = await before.start(1);
+  await before.bootstrap([old], undefined, oldId);
+  const client = open(old.address);
+  for (const value of ['1', '2']) await client.kv.put('a', value);
+  await old.stop();
+  const fresh = await after.start(1, { listen: old.address });
+  await after.bootstrap([fresh], undefined, newId);
+  await after.until(fresh, ({ leader }) => leader === 1);
+  return client;
+}
+
+test('a client goes on writing after the cluster has lost its session', async () => {
+  const { kv } = await replaceCluster('a'.repeat(32), 'a'.repeat(32));
+  await Promise.all(['a', 'b', 'c'].map((key) => kv.put(key, 'again')));
+  expect(await kv.put('d', 'later')).toMatchObject({ version: 5 });
+});
+
+test('a client does not write to another cluster that has taken the address of its leader', async () => {
+  const { kv } = await replaceCluster('a'.repeat(32), 'b'.repeat(32));
+  await expect(kv.put('a', '3')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER', changed: 'no' });
+});
+
+async function trio() {
+  const running = daemons();
+  const nodes = await Promise.all([running.start(1), running.start(2), running.start(3)]);
+  await running.bootstrap(nodes);
+  const admin = open(...nodes.map(({ address }) => address));
+  await admin.kv.put('a', '1');
+  return { running, nodes, admin };
+}
+
+test('a watch of events leaves a node that is removed', async () => {
+  const { nodes, admin } = await trio();
+  const events = open(nodes[2].address).watchEvents({ since: 0, types: ['member'] });
+  const renamed = (async () => {
+    for await (const event of events) if (JSON.stringify(event).includes('db1')) return true;
+    return false;
+  })();
+  await admin.changeMembers({ voters: [1, 2] });
+  await admin.updateMember(1, { name: 'db1' });
+  expect(await renamed).toBe(true);
+});
