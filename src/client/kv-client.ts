@@ -118,7 +118,7 @@ export async function proposeOnce<Fields, Response>(
   };
   let response: Response | undefined;
   try {
-    const write = { idempotent: true, requestId: sessions.clientId };
+    const write = { idempotent: true, requestId: sessions.requestId };
     response = await callLeader(context, attempt, write);
     return response;
   } finally {

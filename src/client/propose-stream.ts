@@ -3,7 +3,12 @@ import { deferred } from '../base/deferred.js';
 import type { RaftctlError } from '../base/errors.js';
 import { RenewedMap } from '../base/renewed-map.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
-import type { ProposeResponse, ProposeStreamRequest, ProposeStreamResponse } from '../gen/raftctl/v1/proposal.js';
+import type {
+  ProposeResponse,
+  ProposeStreamRequest,
+  ProposeStreamResponse,
+  Session,
+} from '../gen/raftctl/v1/proposal.js';
 import { Command, type CommandKind, ProposalServiceService as Proposals } from '../gen/raftctl/v1/proposal.js';
 import { callLeader, isTransient } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
@@ -40,7 +45,7 @@ export async function* proposeStream(
 ): AsyncGenerator<BatchOutcome> {
   const sessions = context.sessions.lend();
   const batch = new Batch(sessions);
-  const write = { idempotent: true, requestId: context.sessions.clientId };
+  const write = { idempotent: true, requestId: sessions.requestId };
   const filled = batch.fill(items);
   // An error of the input is thrown below, after the outcomes of the earlier items.
   filled.catch(() => {});
@@ -81,6 +86,8 @@ class Batch {
   #taken = 0;
   /** The first position that no earlier stream has sent. */
   #neverSent = 0;
+  /** Reported only at the end. If the rest of a batch got a new session, a second run would apply it again. */
+  #expired: Session | undefined;
   #isExhausted = false;
   #isClosed = false;
   #willSend = false;
@@ -148,6 +155,7 @@ class Batch {
     else this.#stream?.call.end();
     // Abandoned proposals must not keep the cluster from discarding later results.
     for (let position = this.#answered; position < this.#taken; position++) this.#complete(position, false);
+    if (this.#expired !== undefined) this.sessions.onExpired(this.#expired);
     this.#onActivity();
   }
 
@@ -230,8 +238,7 @@ class Batch {
         }
         const end = Math.min(firstTag + count, this.#taken);
         for (let position = firstTag; position < end; position++) {
-          const session = this.#waiting.get(position)?.session;
-          if (session && failure.code === 'E_SESSION_EXPIRED') this.sessions.onExpired(session);
+          if (failure.code === 'E_SESSION_EXPIRED') this.#expired = this.#waiting.get(position)?.session;
           const failed = position < this.#neverSent ? failure.with({ changed: 'unknown' }) : failure;
           if (this.#complete(position, false)) outcomes.push({ position, failed });
         }

@@ -42,6 +42,16 @@ test('a client does not write to another cluster that has taken the address of i
   await expect(kv.put('a', '3')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER', changed: 'no' });
 });
 
+test('a run that another one with its id has overtaken applies nothing again', async () => {
+  const { address } = await daemons().start(1, { bootstrap: true });
+  const [fast, slow] = [0, 1].map(() => createClient({ endpoints: [address], clientId: 'job' })) as [Client, Client];
+  for (const client of [fast, slow]) afterThisTest(() => client.close());
+  for (const client of [fast, slow]) await client.kv.put('a', '1');
+  for (const value of ['2', '3']) await fast.kv.put('a', value);
+  await expect(slow.kv.put('a', '2')).rejects.toMatchObject({ changed: 'unknown' });
+  expect(await fast.kv.get('a')).toMatchObject({ value: '3' });
+});
+
 async function trio() {
   const running = daemons();
   const nodes = await Promise.all([running.start(1), running.start(2), running.start(3)]);

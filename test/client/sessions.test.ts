@@ -56,20 +56,28 @@ describe('the name of a session', () => {
 });
 
 describe('an expired session', () => {
-  it('is not replaced if it never worked, because an earlier run may have applied the proposal', () => {
-    const sessions = new Sessions('ship');
-    const first = sessions.open(hello);
-    expect(sessions.onExpired(first)).toBe(false);
-    expect(sessions.open(hello)).toMatchObject({ clientId: first.clientId, sequence: 2 });
+  const expire = (sessions: Sessions) => {
+    sessions.done(sessions.open(hello), true);
+    const refused = sessions.open(hello);
+    return { isRenewed: sessions.onExpired(refused), isSame: sessions.open(hello).clientId === refused.clientId };
+  };
+
+  it('is replaced, and no second run is suggested afterwards', () => {
+    const sessions = new Sessions();
+    expect(expire(sessions)).toEqual({ isRenewed: true, isSame: false });
+    expect(sessions.requestId).toBeUndefined();
+  });
+
+  it('stays if the caller chose the id, because a faster run may have applied the proposal', () => {
+    expect(expire(new Sessions('ship'))).toEqual({ isRenewed: false, isSame: true });
   });
 });
 
-it('concurrent streams have sessions of their own, which later streams and a second run use again', () => {
-  const sessions = new Sessions('ship');
+it('only concurrent streams get further sessions, so a second run finds the session of the first', () => {
+  const sessions = new Sessions();
   const [one, two] = [sessions.lend(), sessions.lend()];
-  const names = [one, two, sessions].map((lent) => lent.open(hello).clientId);
-  expect(new Set(names).size).toBe(3);
+  expect(one.open(hello)).toEqual(new Sessions(sessions.clientId).lend().open(hello));
+  expect(two).not.toBe(one);
   sessions.giveBack(two);
-  expect(sessions.lend().open(hello)).toMatchObject({ clientId: names[1], sequence: 2 });
-  expect(new Sessions('ship').lend().open(hello).clientId).toBe(names[0]);
+  expect(sessions.lend()).toBe(two);
 });

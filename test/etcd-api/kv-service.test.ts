@@ -77,6 +77,7 @@ test('a restarted node serves no local read and no watch before it has caught up
   const local = { ...all, serializable: true };
   const early = dial(first, { hasleader: 'true' })(KVService.range, local);
   expect(await refusal(early)).toBe('UNAVAILABLE etcdserver: no leader');
+  expect(await Promise.race([watch, 'no answer yet'])).toBe('no answer yet');
   await daemons.start(2, { listen: nodes[1].address });
   expect((await dial(first)(KVService.range, local)).count).toBe(1);
   expect(await (await watch)()).toMatchObject({ result: { created: true, header: { revision: '2' } } });

@@ -17,7 +17,7 @@ export interface Write {
   readonly idempotent: boolean;
   /** The hint for E_OUTCOME_UNKNOWN. Default: retry with `requestId`. */
   readonly hint?: string;
-  readonly requestId?: string;
+  readonly requestId?: string | undefined;
 }
 
 /** The number of leader hints to follow before the next survey. */

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
 import { Connection } from './connection.js';
 import { Directory } from './directory.js';
@@ -32,7 +31,7 @@ export class ClientContext {
   ) {
     this.root = root ?? this;
     this.directory = root?.directory ?? new Directory(settings);
-    this.sessions = root?.sessions ?? new Sessions(settings.clientId ?? randomUUID());
+    this.sessions = root?.sessions ?? new Sessions(settings.clientId);
     this.unanswered = root?.unanswered ?? new Set();
     this.#connections = root ? root.#connections : new Map();
   }

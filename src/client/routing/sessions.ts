@@ -1,4 +1,4 @@
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac, randomBytes, randomUUID } from 'node:crypto';
 import type { Session } from '../../gen/raftctl/v1/proposal.js';
 
 /** The maximum length of a session name. It ends with a 128-bit digest in base64url. */
@@ -18,15 +18,20 @@ export class Sessions {
   /** The session's name in the cluster. The first proposal determines it. */
   #name: string | undefined;
 
-  /** Sessions of streams that have ended, for later ones. */
-  readonly #idle: Sessions[] = [];
-  #streams = 0;
+  #isRenewed = false;
+  /** The sessions that no stream uses now. */
+  readonly #idle: Sessions[] = [this];
+  readonly clientId: string;
 
-  /** @param salt tells the sessions of one client apart */
-  constructor(
-    readonly clientId: string,
-    private salt = '',
-  ) {}
+  /** @param chosenId the caller's own id. Other runs may use it too, so all its proposals stay in one session. */
+  constructor(private readonly chosenId?: string) {
+    this.clientId = chosenId ?? randomUUID();
+  }
+
+  /** The id under which another run can repeat the proposals; undefined after the session was replaced. */
+  get requestId(): string | undefined {
+    return this.#isRenewed ? undefined : this.clientId;
+  }
 
   /**
    * Numbers a new proposal. Call `done` when it completes or is abandoned. `lowestPending` stays 1 until a proposal is
@@ -34,7 +39,7 @@ export class Sessions {
    * @param content the encoded proposal; called only for the first one
    */
   open(content: () => Uint8Array): Session {
-    this.#name ??= nameOf(this.clientId, this.salt, content());
+    this.#name ??= nameOf(this.clientId, this.#isRenewed ? randomBytes(16) : content());
     this.#last += 1;
     this.#pending.add(this.#last);
     while (!this.#pending.has(this.#lowestPending)) this.#lowestPending += 1;
@@ -48,13 +53,13 @@ export class Sessions {
   }
 
   /**
-   * Starts a new session if the cluster has lost this one, by an eviction or a restore. Returns false if the session never
-   * worked: an earlier process with the same client id may then have applied the proposal.
+   * Starts a new session if the cluster has lost this one, by an eviction or a restore. Returns false for a chosen id,
+   * because another run may have applied the proposal. A proposal that could have opened its session is not retried either.
    */
   onExpired({ clientId, lowestPending }: Session): boolean {
-    if (lowestPending <= 1) return false;
+    if (this.chosenId !== undefined || lowestPending <= 1) return false;
     if (clientId !== this.#name) return true;
-    this.salt = randomBytes(16).toString('hex');
+    this.#isRenewed = true;
     this.#name = undefined;
     this.#known = false;
     this.#pending.clear();
@@ -63,13 +68,13 @@ export class Sessions {
     return true;
   }
 
-  /** A session for one stream, because a stream may need all the results that the cluster keeps for a session. */
+  /** A session that no other stream uses, because a stream may need all the results that the cluster keeps for one. */
   lend(): Sessions {
-    return this.#idle.pop() ?? new Sessions(this.clientId, `stream ${++this.#streams}`);
+    return this.chosenId === undefined ? (this.#idle.pop() ?? new Sessions()) : this;
   }
 
   giveBack(lent: Sessions): void {
-    this.#idle.push(lent);
+    if (this.chosenId === undefined) this.#idle.push(lent);
   }
 }
 
@@ -77,8 +82,8 @@ export class Sessions {
  * The client id plus a digest of the first proposal. If a user reuses an id for another command, the command gets a new
  * session instead of the old command's result.
  */
-function nameOf(clientId: string, salt: string, first: Uint8Array): string {
-  const digest = createHmac('sha256', clientId).update(salt).update(first).digest('base64url').slice(0, digestBytes);
+function nameOf(clientId: string, first: Uint8Array): string {
+  const digest = createHmac('sha256', clientId).update(first).digest('base64url').slice(0, digestBytes);
   const prefix = Buffer.from(clientId).subarray(0, nameBytesMax - digestBytes - 1);
   // Streaming mode drops a truncated last character.
   return `${new TextDecoder().decode(prefix, { stream: true })}~${digest}`;
