@@ -80,7 +80,7 @@ export function usageError(message: string, hint?: string): RaftctlError {
   return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
 }
 
-/** The code of a thrown error, such as `ENOENT`; undefined if it has none. */
+/** The code of a thrown error, such as `ENOENT`; undefined for an error without a code. */
 export function codeOf(thrown: unknown): string | undefined {
   return thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
 }

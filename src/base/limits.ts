@@ -8,3 +8,6 @@ export const CLOCK_SKEW_MS_MAX = 500;
 
 /** From this round trip on, two nodes count as being in different regions. */
 export const DISTANT_RTT_MS = 20;
+
+/** 24 days. A longer timeout overflows Node's timers, and the 32 bits in which a grpc-js server holds it. */
+export const TIMEOUT_MS_MAX = 24 * 86_400_000;

@@ -70,7 +70,7 @@ export class KvStore {
     await this.route.query(barrier, Consistency.LINEARIZABLE, call);
   }
 
-  /** Like `sync`, but only once. After a crash, a node has lost the last revisions that it reported until then. */
+  /** Like `sync`, but only once. Until then, a node that crashed may lack revisions that it has reported. */
   async catchUp(call?: StoreCall): Promise<void> {
     if (!this.#hasCaughtUp) await this.sync(call);
     this.#hasCaughtUp = true;

@@ -13,6 +13,7 @@ import { isLocalAddress, parseAddress, serverNameFor } from '../../base/address.
 import { identityIn } from '../../base/certificate-identity.js';
 import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
+import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { clusterIdKey, originKeys } from '../../base/permissions.js';
 import type { Directory } from './directory.js';
 import { downloadOptions, whileServerAnswers } from './download.js';
@@ -27,9 +28,6 @@ export interface Method<Request, Response> {
 }
 
 const messageBytesMax = 16 * 1024 * 1024;
-
-/** 24 days. A grpc-js server keeps the timeout in 32 bits, so a longer one may end the call at once. */
-const timeoutMaxMs = 24 * 86_400_000;
 
 /** A ping has this long for its response, or two dial timeouts if that is longer. */
 const pingTimeoutMs = 4000;
@@ -92,7 +90,7 @@ export class Connection {
     this.#dial = (options) =>
       new Client(address, security.credentials, {
         ...channelOptions,
-        'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * settings.dialTimeoutMs), timeoutMaxMs),
+        'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * settings.dialTimeoutMs), TIMEOUT_MS_MAX),
         ...options,
         ...(settings.shareConnections ? {} : { 'grpc.use_local_subchannel_pool': 1 }),
         ...security.options,
@@ -262,7 +260,7 @@ export function codecOf<Request, Response>(method: Method<Request, Response>) {
 
 /** gRPC takes wall-clock deadlines, but starts its timer at once. Converting per call makes clock jumps harmless. */
 function toWallClock(deadlineMs: number): number {
-  return deadlineMs === Infinity ? Infinity : Date.now() + Math.min(deadlineMs - performance.now(), timeoutMaxMs);
+  return deadlineMs === Infinity ? Infinity : Date.now() + Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX);
 }
 
 /** The credentials of a channel, and the options that go with them. */

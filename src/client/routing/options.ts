@@ -27,7 +27,10 @@ export interface ClientOptions {
   readonly discover?: boolean;
   /** Whether clients in this process share connections. Nodes limit the calls per connection. Default: true. */
   readonly shareConnections?: boolean;
-  /** 1 to 64 bytes. If a later client has this id and sends the same writes, they count as retries. Default: random. */
+  /**
+   * 1 to 64 bytes. If a later client has this id and sends the same writes, they count as retries. With an id of your
+   * own, create a client with a new one if the cluster loses the session, as in a restore. Default: random.
+   */
   readonly clientId?: string;
   /** Called before each retry, with the error of the last attempt. */
   readonly onRetry?: (error: RaftctlError) => void;

@@ -54,7 +54,7 @@ export class Sessions {
 
   /**
    * Starts a new session if the cluster has lost this one, by an eviction or a restore. Returns false for a chosen id,
-   * because another run may have applied the proposal. A proposal that could have opened its session is not retried either.
+   * because another run may have applied the proposal. It also does if the proposal could have opened the session.
    */
   onExpired({ clientId, lowestPending }: Session): boolean {
     if (this.chosenId !== undefined || lowestPending <= 1) return false;

@@ -3,6 +3,7 @@ import type { ServerDuplexStream, sendUnaryData } from '@grpc/grpc-js';
 import { deferred } from '../../base/deferred.js';
 import type { ErrorCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
+import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import type { ReadPermits } from '../../node/api.js';
 import type { Caller, IncomingCall } from '../callers/callers.js';
 import type { Status } from '../error-status.js';
@@ -41,18 +42,16 @@ export type StatusOf = (error: RaftctlError, caller: Caller) => Status;
 const timerSlackMs = 2;
 
 const msOfUnit: Record<string, number> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
-/** 24 days. Longer timeouts overflow Node's timers, and the 32 bits in which grpc-js holds them. */
-const timeoutMsMax = 24 * 86_400_000;
 
 /** The milliseconds of a `grpc-timeout` header such as `5S`, up to 24 days. NaN for any other text. */
 export function parseTimeout(text: string): number {
   const [, amount, unit = ''] = /^(\d{1,8})\s*(.)$/.exec(text) ?? [];
-  return Math.min(Number(amount) * Number(msOfUnit[unit]), timeoutMsMax);
+  return Math.min(Number(amount) * Number(msOfUnit[unit]), TIMEOUT_MS_MAX);
 }
 
-/** Shortens a `grpc-timeout` that grpc-js would take for negative. It would fail the call at once, but still run it. */
+/** Shortens a `grpc-timeout` that overflows. Otherwise grpc-js would fail the call at once, but still run it. */
 export function limitTimeout(text: string): string {
-  return parseTimeout(text) === timeoutMsMax ? `${timeoutMsMax / 1000}S` : text;
+  return parseTimeout(text) === TIMEOUT_MS_MAX ? `${TIMEOUT_MS_MAX / 1000}S` : text;
 }
 
 /** One call, from its headers to its status. Handlers pass it to the node as `CallOptions`. */
