@@ -61,7 +61,8 @@ describe('watch', () => {
       await cluster.startNode(victim);
       await cluster.succeed(['wait', 'healthy', '--timeout', '30s']);
     }
-    const { events: all } = await cluster.succeed<{ events: Event[] }>(['history', '--limit', '1000']);
+    const history = await cluster.succeed<{ events: Event[] }>(['history', '--limit', '1000']);
+    const all = history.events.filter(({ type }) => type !== 'audit');
     await until('the last event', ({ seq }) => seq === all.at(-1)?.seq);
     const seqs = events().map(({ seq }) => seq);
     expect(seqs).toEqual([...new Set(seqs)].sort((a, b) => a - b));
