@@ -86,7 +86,7 @@ class Batch {
   #taken = 0;
   /** The first position that no earlier stream has sent. */
   #neverSent = 0;
-  /** Reported only at the end. If the rest of a batch got a new session, a second run would apply it again. */
+  /** Replaced only after the batch. If its rest got a new session, a second run would apply that rest again. */
   #expired: Session | undefined;
   #isExhausted = false;
   #isClosed = false;

@@ -43,7 +43,7 @@ interface Route {
   query(query: Uint8Array, consistency: Consistency, call?: StoreCall): Promise<unknown>;
 }
 
-/** The node limits the work of a turn by the size of the requests. That does not cover the values that they copy. */
+/** A put with `ignore_value` is small, but writes the stored value again. The limits on requests do not count that. */
 const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The bytes that the writes in flight copy, for each node. A node has several stores, with different routes. */

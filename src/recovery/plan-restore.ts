@@ -74,9 +74,8 @@ function membersAfter(facts: SnapshotFacts, { voters, learners }: RestoreRequest
     voters = facts.members.filter(({ id }) => confState.voters.includes(id));
     learners = facts.members.filter(({ id }) => confState.learners.includes(id));
   }
-  const nameOf = (id: number) => nameIn(facts.members, id);
   const withRole = (role: RestoredMember['role'], nodes: readonly PlacedNode[] = []) =>
-    nodes.map(({ id, address }) => ({ id, name: nameOf(id), address, role }));
+    nodes.map(({ id, address }) => ({ id, name: nameIn(facts.members, id), address, role }));
   return [...withRole('voter', voters), ...withRole('learner', learners)].sort((a, b) => a.id - b.id);
 }
 

@@ -31,7 +31,11 @@ export function toMemberListData(response: ListMembersResponse, view: ClusterVie
     configIndex,
     phase: config.phase,
     members: members.map((member) => toMemberData(member, config, nodes, view)).sort((a, b) => a.id - b.id),
-    announced: announced.map((node) => ({ id: node.id, name: nameOf(node), address: node.address })),
+    announced: announced.map((node) => ({
+      id: node.id,
+      name: nameOrDefault(node.id, node.name),
+      address: node.address,
+    })),
     removed: removed.flatMap(toRemovedData).sort((a, b) => a.id - b.id),
   };
 }
@@ -42,7 +46,7 @@ function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusDa
   const node = nodes.find((candidate) => candidate.id === id);
   return {
     id,
-    name: nameOf(member),
+    name: nameOrDefault(member.id, member.name),
     address,
     set: setOf(id, config),
     role: node?.role ?? 'unknown',
@@ -59,11 +63,16 @@ function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusDa
 function toRemovedData({ member, removedIndex, removedMs }: Tombstone) {
   if (member === undefined) return [];
   const { id, address, zone } = member;
-  return [{ id, name: nameOf(member), address, zone: zone || null, removedIndex, removedAt: isoTime(removedMs) }];
-}
-
-function nameOf({ id, name }: Pick<Member, 'id' | 'name'>): string {
-  return nameOrDefault(id, name);
+  return [
+    {
+      id,
+      name: nameOrDefault(member.id, member.name),
+      address,
+      zone: zone || null,
+      removedIndex,
+      removedAt: isoTime(removedMs),
+    },
+  ];
 }
 
 /** Members as a table. */
@@ -165,7 +174,7 @@ export async function updateMember(
   if (member === undefined) throw new RaftctlError('E_NOT_FOUND', `node ${id} is not a member`);
   const data = {
     id,
-    name: nameOf(member),
+    name: nameOrDefault(member.id, member.name),
     address: member.address,
     zone: member.zone ?? null,
     priority: member.priority ?? null,

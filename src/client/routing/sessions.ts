@@ -17,7 +17,6 @@ export class Sessions {
   #lowestPending = 1;
   /** The session's name in the cluster. The first proposal determines it. */
   #name: string | undefined;
-
   #isRenewed = false;
   /** The sessions that no stream uses now. */
   readonly #idle: Sessions[] = [this];
@@ -53,8 +52,8 @@ export class Sessions {
   }
 
   /**
-   * Starts a new session if the cluster has lost this one, by an eviction or a restore. Returns false for a chosen id,
-   * because another run may have applied the proposal. It also does if the proposal could have opened the session.
+   * Starts a new session if the cluster has lost this one, by an eviction or a restore.
+   * @returns false if another run may have applied the proposal: the caller chose the id, or the session never worked
    */
   onExpired({ clientId, lowestPending }: Session): boolean {
     if (this.chosenId !== undefined || lowestPending <= 1) return false;
@@ -68,7 +67,7 @@ export class Sessions {
     return true;
   }
 
-  /** A session that no other stream uses, because a stream may need all the results that the cluster keeps for one. */
+  /** Gives a stream its own session. One stream can fill all the results that the cluster keeps for a session. */
   lend(): Sessions {
     return this.chosenId === undefined ? (this.#idle.pop() ?? new Sessions()) : this;
   }

@@ -144,7 +144,7 @@ export class Dispatcher {
   #register(method: Method, statusOf: StatusOf, serve: (call: Call, respond: Respond) => void): void {
     const { callers, admission } = this.options;
     const observe = this.options.observerOf?.(method);
-    // The client judges a status by itself, and can then name both clusters.
+    // A status is never refused, because the client needs it to report a node of another cluster.
     const isStatus = method.path.endsWith('/GetStatus');
     const wrapper = (stream: CallStream, respond?: Respond) => {
       const { caller, denial } = authorize(method.path, stream, callers);
