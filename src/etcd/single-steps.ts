@@ -1,10 +1,10 @@
 import { RaftctlError } from '../base/errors.js';
-import { shownId, standInFor } from '../base/wide-ids.js';
+import { shownId } from '../base/wide-ids.js';
 import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
 import { refuseStrangers } from './survey.js';
-import { viewCluster } from './view.js';
+import { toView, viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
 export class EtcdSteps {
@@ -13,14 +13,16 @@ export class EtcdSteps {
   async roster(): Promise<Roster> {
     const survey = await this.connection.survey();
     refuseStrangers(survey);
+    const { options } = this.connection;
     const { clusterId, members, leader } = survey;
     if (leader === undefined) {
       throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
     }
-    // A member that this client cannot reach may still run. The view knows that from the metrics of its peers.
-    const isAnySilent = members.some(({ name, status }) => name !== '' && status === undefined);
-    const nodes = isAnySilent ? (await viewCluster(survey, this.connection.options)).nodes : [];
-    const isRunning = (id: number) => nodes.some((node) => node.id === id && node.isRunning);
+    // Only the metrics of its peers show whether a silent member runs, and whether a learner is connected.
+    const isUnsure = members.some(({ name, status, isLearner }) => name !== '' && (status === undefined || isLearner));
+    const { nodes } = isUnsure ? await viewCluster(survey, options) : toView(survey, [], options);
+    // A member that is cut off from its peers still answers clients, but has no leader.
+    const live = nodes.filter(({ status, isRunning }) => (status ? status.leader === leader.id : isRunning));
     const statuses = members.flatMap(({ status }) => status ?? []);
     const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
     return {
@@ -33,8 +35,7 @@ export class EtcdSteps {
         peerUrls,
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
-        // A member that is cut off from its peers still answers clients, but knows no leader.
-        isLive: status === undefined ? isRunning(id) : standInFor(status.leader) === leader.id,
+        isLive: live.some((node) => node.id === id),
         lag: commit - (status?.raftIndex ?? commit),
       })),
     };

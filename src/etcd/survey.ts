@@ -27,7 +27,7 @@ export interface Survey {
   readonly members: readonly SurveyedMember[];
   /** The leader in the highest term, as the members name it. It may not answer this client. */
   readonly leader: SurveyedMember | undefined;
-  /** Endpoints that belong to another cluster. */
+  /** Endpoints that belong to another cluster, or to a copy with the same id. */
   readonly strangers: readonly Stranger[];
 }
 
@@ -72,27 +72,38 @@ export async function survey(ask: Ask, options: EtcdOptions, known: readonly str
 
   const all = answersIn(probes);
   const clusterId = options.clusterId ?? all[0]?.clusterId ?? '';
-  const answers = all.filter((answer) => answer.clusterId === clusterId);
-  const [listed] = answers
-    .toSorted((a, b) => b.status.raftAppliedIndex - a.status.raftAppliedIndex)
-    .flatMap(({ members }) => (members instanceof RaftctlError ? [] : [members]));
-  if (listed === undefined) throw noAnswer(probes, clusterId);
-  const members = listed
+  const sameId = all.filter((answer) => answer.clusterId === clusterId);
+  const [newest] = sameId
+    .filter(({ members }) => !(members instanceof RaftctlError))
+    .sort((a, b) => b.status.raftAppliedIndex - a.status.raftAppliedIndex);
+  if (newest === undefined || newest.members instanceof RaftctlError) throw noAnswer(probes, clusterId);
+  const answers = sameId.filter((answer) => !isSplit(newest, answer));
+  const members = newest.members
     .map((member) => toSurveyed(member, answers, probes))
     .sort((a, b) => Number(!a.name) - Number(!b.name) || a.name.localeCompare(b.name, 'en', { numeric: true }));
   const strangers = all
-    .filter((answer) => answer.clusterId !== clusterId && options.endpoints.includes(answer.url))
+    .filter((answer) => !answers.includes(answer) && options.endpoints.includes(answer.url))
     .map((answer) => ({ address: answer.url, id: answer.id, clusterId: answer.clusterId, incarnation: 0 }));
   return { clusterId, members, leader: leaderAmong(members), strangers };
 }
 
 /** @throws RaftctlError E_WRONG_CLUSTER if an endpoint belongs to another cluster */
-export function refuseStrangers({ strangers }: Survey): void {
+export function refuseStrangers({ clusterId: own, strangers }: Survey): void {
   if (strangers.length === 0) return;
   throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
-    facts: strangers.map(({ address, clusterId }) => `${address} belongs to cluster ${clusterId}`),
+    facts: strangers.map(
+      ({ address, clusterId }) => `${address} belongs to ${clusterId === own ? 'a copy of ' : ''}cluster ${clusterId}`,
+    ),
     hint: 'give endpoints of only one cluster',
   });
+}
+
+/** Whether two voters follow different leaders, one of which the other does not list. `--force-new-cluster` does that. */
+function isSplit(one: Answer, other: Answer): boolean {
+  const lacks = ({ members }: Answer, id: string) => Array.isArray(members) && members.every(({ ID }) => ID !== id);
+  const [first, second] = [one.status.leader, other.status.leader];
+  if (first === second || first === '0' || second === '0' || other.status.isLearner) return false;
+  return lacks(one, second) || lacks(other, first);
 }
 
 function answersIn(probes: Probes): Answer[] {

@@ -69,7 +69,13 @@ export function toView(
   // Followers name a dead leader for a while, so their word counts only if their links are unknown.
   const isSeen = (id: number) =>
     links.length === 0 ? id === survey.leader?.id : links.some((link) => link.id === id && link.connected);
-  const nodes = members.map((member, at) => toNode(member, metrics[at], isSeen(member.id), clusterId));
+  const leaderLinks = metrics[members.findIndex(({ id }) => id === survey.leader?.id)]?.links ?? [];
+  const nodes = members.map((member, at) => {
+    // A voter that is cut off soon names no leader. A learner never campaigns, so it names its last one forever.
+    const isCutOff = member.isLearner && leaderLinks.some(({ id, connected }) => id === member.id && !connected);
+    const status = member.status && isCutOff ? { ...member.status, leader: '0' } : member.status;
+    return toNode({ ...member, status }, metrics[at], isSeen(member.id), clusterId);
+  });
   const leader = nodes.find(({ id, isRunning }) => id === survey.leader?.id && isRunning);
   const witness = leader?.status ?? nodes.find(({ status }) => status && status.leader === leader?.id)?.status;
   const ledBy = leader && { id: leader.id, term: witness?.hardState?.term ?? 0 };

@@ -10,6 +10,7 @@ interface Fault {
   readonly member?: Partial<SurveyedMember>;
   readonly status?: Partial<StatusResponse>;
   readonly metrics?: Metrics | { certificateEndsMs: number };
+  readonly leaderMetrics?: Metrics;
   readonly endpoints?: string[];
 }
 
@@ -35,7 +36,7 @@ function findingsWith(fault: Fault): string[] {
     status: StatusResponse.create({ ...healthy, ...(n === 3 && fault.status) }),
     ...(n === 3 && fault.member),
   }));
-  const metrics = [undefined, undefined, { ...parseMetrics(''), ...fault.metrics }];
+  const metrics = [fault.leaderMetrics, undefined, { ...parseMetrics(''), ...fault.metrics }];
   const view = toView({ clusterId: 'c', members, leader: members[0], strangers: [] }, metrics, {
     endpoints: fault.endpoints ?? [],
   });
@@ -57,6 +58,13 @@ test('a few slow flushes and a database at 80% are no findings', () => {
 
 test.each<[string, Fault]>([
   ['can be promoted -> raftctl member promote infra3', { member: { isLearner: true } }],
+  [
+    'infra3 has no leader in term 2',
+    {
+      member: { isLearner: true },
+      leaderMetrics: parseMetrics('etcd_network_active_peers{Local="a",Remote="fffffffffffffffd"} 0'),
+    },
+  ],
   ['infra3 lags 4990 entries', { member: { isLearner: true }, status: { raftAppliedIndex: 10 } }],
   ['infra3 takes more than 80% of its quota', { status: { dbSize: 801, dbSizeInUse: 800 } }],
   ['infra3 is mostly free space -> raftctl cluster maintain', { status: { dbSize: 600, dbSizeInUse: 100 } }],

@@ -245,6 +245,14 @@ describeWithEtcd('changes of the members of etcd', () => {
     await expectMembers(etcd, ['infra1', 'new']);
   });
 
+  it.concurrent('gives a script the flags of a new voter that it does not wait for', async (test) => {
+    const { member, peerUrl } = await setUp(test);
+    const { stdout } = await member(`add new=${peerUrl} --voter --yes --no-wait --json`, 8);
+    expect(JSON.parse(stdout).data.start).toMatchObject([
+      { name: 'new', flags: { 'initial-cluster-state': 'existing' } },
+    ]);
+  });
+
   it.concurrent('moves and drops a voter that never started, grows to five, and shrinks to three', async (test) => {
     const { etcd, member, peerUrl } = await setUp(test);
     const add = ['member', 'add', 'ghost', '--peer-urls=http://127.0.0.1:1'];

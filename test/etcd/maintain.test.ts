@@ -86,4 +86,19 @@ describeWithEtcd('cluster maintain, if it must skip a member,', () => {
     expect(await cluster.etcdctl(['get', 'key', '--rev=3'])).toContain('three');
     await expect(cluster.etcdctl(['get', 'key', '--rev=2'])).rejects.toThrow('compacted');
   });
+
+  test('and a backup refuse a cluster with the alarm CORRUPT', async () => {
+    const cluster = await startEtcd({ members: 1 });
+    const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'CORRUPT', memberID: '1' });
+    await fetch(`${cluster.member('infra1').clientUrl}/v3/maintenance/alarm`, { method: 'POST', body });
+    for (const args of [
+      [...maintain, '--yes', '--no-compact'],
+      ['snapshot', 'save', 'backup.db'],
+    ]) {
+      expect((await cluster.raftctl(args)).stderr).toContain('E_CORRUPT');
+    }
+    expect(await cluster.raftctl(['snapshot', 'save', 'backup.db', '--stale', '--from', 'infra1'])).toMatchObject(
+      succeeded,
+    );
+  });
 });

@@ -209,4 +209,12 @@ describeWithEtcd('an etcd cluster with a dead member, one that never started, an
     );
     expect((await etcd.raftctl(['wait', 'leader'])).exitCode).toBe(0);
   });
+
+  test('with a member that was forced into a cluster of its own has a split brain', async () => {
+    const etcd = await startEtcd();
+    await etcd.restart('infra1', ['--force-new-cluster', '--listen-peer-urls', (await etcd.reserve('spare')).peerUrl]);
+    const found = async () => (await findingsOf(etcd)).map(({ what }) => what).join();
+    await expect.poll(found).toContain('split brain');
+    expect((await etcd.raftctl(['snapshot', 'save', 'backup.db'])).stderr).toContain('a copy of cluster');
+  });
 });

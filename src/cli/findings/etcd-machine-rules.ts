@@ -27,7 +27,7 @@ export const etcdMachineRules: Rules = {
         const what = `alarm NOSPACE: ${names} reached the quota, so the cluster only reads and deletes`;
         yield { ...finding, code: 'W_NO_SPACE', what, evidence: view.nodes.flatMap(sizeLine), next: makeRoom };
       } else {
-        const what = `alarm ${type} for ${names}: the cluster refuses reads and writes`;
+        const what = `alarm ${type} for ${names}: the cluster refuses writes, and its data may be wrong`;
         const next = ['raftctl cluster verify', 'replace the member that differs, then: etcdctl alarm disarm'];
         yield { ...finding, code: 'W_CORRUPT', what, next };
       }

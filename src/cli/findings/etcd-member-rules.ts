@@ -40,11 +40,16 @@ export const etcdMemberRules: Rules = {
 
   *otherCluster({ view }) {
     for (const { address, clusterId } of view.strangers) {
-      const what = `${address} belongs to cluster ${clusterId}, not ${view.clusterId}`;
-      const next = [
-        'correct the endpoints',
-        'if it was meant to join, it needs an empty data directory and --initial-cluster-state existing',
-      ];
+      const isCopy = clusterId === view.clusterId;
+      const what = isCopy
+        ? `split brain: ${address} has this cluster's id, but other members and another leader`
+        : `${address} belongs to cluster ${clusterId}, not ${view.clusterId}`;
+      const next = isCopy
+        ? ['both sides take writes: compare them with etcdctl member list, and stop one']
+        : [
+            'correct the endpoints',
+            'if it was meant to join, it needs an empty data directory and --initial-cluster-state existing',
+          ];
       yield { id: 'other-cluster', code: 'W_WRONG_CLUSTER', severity: 'acts-now', what, next };
     }
   },
@@ -109,7 +114,7 @@ export const etcdMemberRules: Rules = {
   },
 
   *unreachable({ members, data: { quorum } }) {
-    for (const { id, name, running, error } of members.filter((node) => !node.reachable && !isNotStarted(node))) {
+    for (const { id, name, set, running, error } of members.filter((node) => !node.reachable && !isNotStarted(node))) {
       const finding = { code: 'W_UNREACHABLE', nodes: [id], checks: { members: 'warn' } } as const;
       const reason = ` (${error?.message ?? 'it was not asked'})`;
       if (running) {
@@ -119,11 +124,8 @@ export const etcdMemberRules: Rules = {
         continue;
       }
       const next = [`start ${name}`];
-      if (quorum.available)
-        next.push(
-          `gone for good? raftctl member remove ${id}`,
-          `or: raftctl member replace ${id} --with NAME=PEER-URL`,
-        );
+      if (quorum.available) next.push(`gone for good? raftctl member remove ${id}`);
+      if (quorum.available && set === 'voter') next.push(`or: raftctl member replace ${id} --with NAME=PEER-URL`);
       yield { ...finding, id: 'unreachable-node', severity: 'acts-now', what: `${name} is unreachable${reason}`, next };
     }
   },
@@ -140,7 +142,9 @@ export const etcdMemberRules: Rules = {
         what: `${name} has ${own}, but ${nameOf(leader.id, view)} leads in term ${leader.term}`,
         next: [
           `check the network and the peer certificates between ${peerUrlsOf(id, view)} and ${peerUrlsOf(leader.id, view)}`,
-          `has it moved? raftctl member update ${id} --address PEER-URL`,
+          ...(view.confState.voters.includes(id)
+            ? [`has it moved? raftctl member update ${id} --address PEER-URL`]
+            : []),
         ],
         nodes: [id],
         explains: ['W_LAG', 'W_LEARNER_READY'],

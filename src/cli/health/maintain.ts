@@ -102,9 +102,12 @@ async function runStep(step: Step, ids: readonly number[], { cluster, databases,
 /** One full member would raise the alarm again. A member without an address has never started, and has no data. */
 function requireRoom({ nodes, confState }: ClusterView): void {
   const stays = (reason: string, hint: string) => new RaftctlError('E_NO_SPACE', `NOSPACE stays: ${reason}`, { hint });
-  for (const { id, name, database } of nodes.filter(({ address }) => address !== '')) {
+  for (const { id, name, database, isRunning } of nodes.filter(({ address }) => address !== '')) {
     if (database === undefined) {
-      throw stays(`${name} does not answer, and may be full`, `start it, or remove it: raftctl member remove ${name}`);
+      const hint = isRunning
+        ? 'it runs: add a URL that reaches it to the endpoints'
+        : `start it, or remove it: raftctl member remove ${name}`;
+      throw stays(`${name} does not answer, and may be full`, hint);
     }
     const { bytes, quotaBytes } = database;
     if (!quotaBytes || bytes + Math.min(roomBytesMin, quotaBytes / 2) <= quotaBytes) continue;

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
-import { AlarmAction, AlarmRequest, AlarmType, KVService, MaintenanceService } from '../../gen/etcdserverpb/etcd.js';
+import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../gen/etcdserverpb/etcd.js';
 import type { EtcdConnection } from '../connection.js';
 import { orError } from '../errors.js';
-import { isCompacted, readBarrier } from './state.js';
+import { alarmsUnlessCorrupt, isCompacted, readBarrier } from './state.js';
 
 const pollMs = 200;
 
@@ -12,7 +12,6 @@ export class EtcdDatabases {
   constructor(private readonly connection: EtcdConnection) {}
 
   async inspect() {
-    // A CORRUPT alarm fails this read, so nothing rewrites the evidence.
     const { revision } = await readBarrier(this.connection, 'leader');
     return { revision, isFull: (await this.#spaceAlarms()).length > 0 };
   }
@@ -46,7 +45,8 @@ export class EtcdDatabases {
 
   /** Includes the alarms of members that have been removed. They still stop all writes. */
   async #spaceAlarms() {
-    const { alarms } = await this.connection.call('voter', MaintenanceService.alarm, AlarmRequest.create());
+    // Maintenance would rewrite the evidence of a corruption, and could make the damaged member the leader.
+    const alarms = await alarmsUnlessCorrupt(this.connection, 'raftctl doctor');
     return alarms.filter(({ alarm }) => alarm === AlarmType.NOSPACE);
   }
 }

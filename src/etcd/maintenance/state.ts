@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { standInFor } from '../../base/wide-ids.js';
-import { KVService, MaintenanceService, RangeRequest } from '../../gen/etcdserverpb/etcd.js';
+import { AlarmRequest, AlarmType, KVService, MaintenanceService, RangeRequest } from '../../gen/etcdserverpb/etcd.js';
 import { SnapshotInfo, StateHashPhase } from '../../gen/raftctl/v1/cluster.js';
 import type { SaveSnapshotResponse } from '../../gen/raftctl/v1/snapshot.js';
 import type { EtcdConnection, Receiver } from '../connection.js';
@@ -17,6 +17,13 @@ export async function readBarrier(connection: EtcdConnection, to: Receiver) {
   const response = await orError(connection.call(to, KVService.range, request));
   if (response instanceof RaftctlError) throw response.with({ changed: 'no' });
   return { id: standInFor(response.header?.memberId ?? '0'), revision: response.header?.revision ?? 0 };
+}
+
+/** The active alarms. This needs a quorum. @throws RaftctlError E_CORRUPT with `hint` if a member's data may be wrong */
+export async function alarmsUnlessCorrupt(connection: EtcdConnection, hint: string) {
+  const { alarms } = await connection.call('voter', MaintenanceService.alarm, AlarmRequest.create());
+  if (alarms.every(({ alarm }) => alarm !== AlarmType.CORRUPT)) return alarms;
+  throw new RaftctlError('E_CORRUPT', 'the cluster has the alarm CORRUPT: the data of a member may be wrong', { hint });
 }
 
 /**
@@ -35,6 +42,11 @@ export async function* snapshotParts(
     const needsQuorum = ['E_NO_LEADER', 'E_CONN_TIMEOUT'].includes(source.code);
     throw needsQuorum ? source.with({ hint: 'without a quorum, add --stale; recent writes may be missing' }) : source;
   }
+  if (!stale)
+    await alarmsUnlessCorrupt(
+      connection,
+      'find a sound member with raftctl cluster verify, then add --stale --from NAME',
+    );
   let isFirst = true;
   for await (const response of connection.stream(source.id ?? 'voter', MaintenanceService.snapshot, {})) {
     const bytes = response.blob.length + response.remainingBytes + sha256Bytes;
@@ -44,7 +56,7 @@ export async function* snapshotParts(
   }
 }
 
-/** Chooses the revision at which members are compared. It reads no key, because a CORRUPT alarm stops all reads. */
+/** Chooses the revision at which members are compared. It reads no key, because a CORRUPT alarm may stop all reads. */
 export async function beginStateHash(connection: EtcdConnection, at: number, bytesPerSecond: number) {
   if (at !== 0 || bytesPerSecond !== 0) {
     throw usageError('etcd is compared at its current revision, at full speed', 'leave out --at and --rate');

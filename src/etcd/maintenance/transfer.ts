@@ -22,10 +22,11 @@ export async function transferLeader(
   const from = leader?.id ?? 0;
   if (target === from) return { from, to: from, term: raftTerm, elapsedMs: 0, unchanged: true };
   const others = members.filter(({ id }) => id !== from);
-  const successor = target === undefined ? newestVoter(others) : others.find(({ id }) => id === target);
+  const following = others.filter(({ status }) => status?.leader === wireId(from));
+  const successor = target === undefined ? newestVoter(following) : others.find(({ id }) => id === target);
   if (successor === undefined) {
     throw target === undefined
-      ? new RaftctlError('E_REFUSED', 'no other voter answers', { hint: 'raftctl status' })
+      ? new RaftctlError('E_REFUSED', 'no other voter answers and follows the leader', { hint: 'raftctl status' })
       : new RaftctlError('E_NOT_FOUND', `there is no member ${target}`, { hint: 'raftctl member list' });
   }
   checkSuccessor(successor, raftIndex, maxLag);

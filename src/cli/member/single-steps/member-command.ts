@@ -119,16 +119,20 @@ export abstract class MemberCommand<C extends typeof Command> extends ClusterCom
     if (!unchanged) await this.#confirm(`${text}\n`, plan, settings.reason);
     const run = new StepRun(cluster, plan, { ...settings, wait, waitTimeoutMs, log: this.progress });
     const removeHandler = beforeFatalSignal(() => this.progress(`interrupted: ${continueHint}`));
-    const { roster, goal } = await run.finish().finally(removeHandler);
+    const { roster, goal, error } = await run.finish().finally(removeHandler);
+    this.fail(error);
     const start = goal.flatMap(({ id, name, isNew }) => {
       const member = roster.members.find((other) => other.id === id);
       return isNew && member?.name === '' ? { name, flags: cluster.startFlags(roster, member, name) } : [];
     });
     const members = plan.members.map((member, at) => ({ ...member, id: goal[at]!.id }));
+    const starts = start.map(({ name, flags }) => startText(name, flags));
+    const changed = members.filter(({ id, now, after, isNew }) => id !== null && (isNew || now !== after));
     return {
       data: { ...data, members, start },
-      text: [resultText(plan), ...start.map(({ name, flags }) => startText(name, flags))].join('\n'),
-      names: members.filter(({ now, after, isNew }) => isNew || now !== after).map(({ id }) => `member/${id}`),
+      // An unfinished run has already shown the flags as progress.
+      text: error ? '' : [resultText(plan), ...starts].join('\n'),
+      names: changed.map(({ id }) => `member/${id}`),
     };
   }
 

@@ -30,7 +30,10 @@ type Step = StepPlan['steps'][number];
 /** One run of a confirmed plan. */
 export class StepRun {
   #goal: Goal;
+  #roster: Roster | undefined;
   #changed: Changed = 'no';
+  /** The hint of the error that the last turn ended with. */
+  #hint: string | undefined;
   #worseSinceMs: number | undefined;
   readonly #logged = new Set<string>();
 
@@ -43,28 +46,33 @@ export class StepRun {
   }
 
   /**
-   * Runs all steps, and returns the members at the end.
-   * @throws RaftctlError E_REFUSED if a step is no longer safe, E_CONFLICT, or E_PENDING after the timeout
+   * Runs all steps, and returns the members as last seen. `error` is E_PENDING if the waiting ended first.
+   * @throws RaftctlError E_REFUSED if a step is no longer safe, E_CONFLICT
    */
-  async finish(): Promise<{ roster: Roster; goal: Goal }> {
+  async finish(): Promise<{ roster: Roster; goal: Goal; error?: RaftctlError }> {
     const deadlineMs = performance.now() + this.options.waitTimeoutMs;
     try {
       for (;;) {
         const result = await this.#turn().catch((thrown: unknown) => this.#obstacleOf(thrown));
         if (typeof result === 'object') return { roster: result, goal: this.#goal };
         if (result === undefined) continue;
-        if (performance.now() >= deadlineMs) throw pending(result);
+        if (performance.now() >= deadlineMs) throw pending(result, this.#hint);
         this.#say(`  waiting: ${result}`);
         await pause(pollMs);
       }
     } catch (thrown) {
-      throw thrown instanceof RaftctlError ? thrown.with({ changed: this.#changed }) : thrown;
+      if (!(thrown instanceof RaftctlError)) throw thrown;
+      const error = thrown.with({ changed: this.#changed });
+      if (error.code !== 'E_PENDING' || this.#roster === undefined) throw error;
+      return { roster: this.#roster, goal: this.#goal, error };
     }
   }
 
   /** Returns the members if no step is left, a sentence if it must wait, and undefined after a step. */
   async #turn(): Promise<Roster | string | undefined> {
     const roster = await this.cluster.roster();
+    this.#roster = roster;
+    this.#hint = undefined;
     this.#goal = progressOf(this.#goal, roster);
     const plan = planSteps(this.#goal, roster);
     const total = this.confirmed.steps.length;
@@ -111,7 +119,7 @@ export class StepRun {
       this.#logOnce(startText(member.name, this.cluster.startFlags(roster, learner, member.name)));
       return `${member.name} has not started`;
     }
-    if (!learner.isLive) return `${member.name} does not answer at ${learner.clientUrls.join(', ')}`;
+    if (!learner.isLive) return `${member.name} does not answer at ${learner.clientUrls.join(', ')}, or is cut off`;
     return learner.lag > this.options.maxLag ? `${member.name} is catching up` : undefined;
   }
 
@@ -131,6 +139,7 @@ export class StepRun {
   #obstacleOf(thrown: unknown): string {
     if (!(thrown instanceof RaftctlError) || !(thrown.retryable || thrown.changed === 'unknown')) throw thrown;
     if (this.#changed === 'no') this.#changed = thrown.changed;
+    this.#hint = thrown.hint;
     return thrown.message;
   }
 
@@ -144,9 +153,9 @@ export class StepRun {
   }
 }
 
-function pending(obstacle: string): RaftctlError {
+function pending(obstacle: string, remedy?: string): RaftctlError {
   return new RaftctlError('E_PENDING', `the change is not finished: ${obstacle}`, {
     facts: ['the cluster does not continue it by itself'],
-    hint: continueHint,
+    hint: remedy === undefined ? continueHint : `${remedy}; ${continueHint}`,
   });
 }
