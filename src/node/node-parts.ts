@@ -106,12 +106,14 @@ export class NodeParts {
         this.context.core.reportUnreachable(id);
         this.driver.schedule();
       },
-      onSnapshotOffered: async (message) => {
+      onSnapshotOffered: async (message, bytes) => {
         // Validate the message before the file is loaded.
         checkMessage(this.context.core.raft, message);
-        return this.snapshots.receive(message);
+        return this.snapshots.receive(message, bytes);
       },
-      onSnapshotReceived: (message) => this.enqueue([message]),
+      onSnapshotReceived: (message) => {
+        if (this.snapshots.stage(message)) this.enqueue([message]);
+      },
       onAdopt: (clusterId, machine, incarnation) => this.joining.adopt(clusterId, machine, incarnation),
       onSuperseded: (by, incarnation, seen) => this.fencing.onSuperseded(by, incarnation, seen),
       onLost: (lost) => recordLoss(this.context, lost),

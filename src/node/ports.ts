@@ -268,9 +268,9 @@ export interface TransportEvents {
   onMessages(messages: readonly Message[]): void;
   /** Messages to this peer may not have arrived. */
   onUnreachable(id: number): void;
-  /** A peer offers a snapshot. Rejects if it is not wanted. `onSnapshotReceived` follows the sink's `finish`. */
-  onSnapshotOffered(message: Message): Promise<SnapshotSink>;
-  /** The file is staged: the message may be stepped. */
+  /** A peer offers a snapshot file of this size. Rejects if it is not wanted. */
+  onSnapshotOffered(message: Message, bytes: number): Promise<SnapshotSink>;
+  /** Follows the sink's `finish`, with the message object of the offer. */
   onSnapshotReceived(message: Message): void;
   /** A fresh node has received a cluster's snapshot and joins that cluster. Rejects to refuse. */
   onAdopt(clusterId: string, stateMachine: string, incarnation: number): Promise<void>;
@@ -336,7 +336,7 @@ export interface Transport {
   setPeers(members: readonly Member[]): void;
   /** Queues messages. Drops those that do not fit, and then calls `onUnreachable`. */
   send(messages: readonly Message[]): void;
-  /** Streams a snapshot file to `message.to`. Resolves when the peer has verified and staged it. */
+  /** Streams a snapshot file to `message.to`. Resolves when the peer has staged it. Stops if `onSent` throws. */
   sendSnapshot(message: Message, source: SnapshotSource, onSent: (bytes: number) => void): Promise<void>;
   links(): readonly LinkStatus[];
   /** Sends `declinesLeadership` and `space` to all peers now. */

@@ -28,6 +28,8 @@ export class Snapshots {
   private keptBytes = 0;
   /** Log growth at which the size of the state is checked again. */
   private dueBytes = 0;
+  /** The offer whose snapshot is complete in the store. The next chunk of any transfer overwrites that. */
+  private complete: Message | undefined;
   /** A received snapshot is waiting for the core to install or ignore it. */
   private staged = false;
 
@@ -73,9 +75,10 @@ export class Snapshots {
   /** Takes a snapshot, and compacts the log up to `keepEntries` before it. */
   async take(keepEntries: number): Promise<{ snapshot: SnapshotInfo; logFirst: number }> {
     const snapshot = await this.create();
-    const matches = connectedPeers(this.context).flatMap(({ state, matched }) =>
-      state === 'replicate' ? matched : [],
-    );
+    const matches = connectedPeers(this.context).flatMap(({ state, matched, pendingSnapshot }) => {
+      if (state === 'snapshot') return pendingSnapshot;
+      return state === 'replicate' ? matched : [];
+    });
     await this.compact(snapshot.index - keepEntries, matches);
     return { snapshot, logFirst: this.context.options.store.firstIndex() };
   }
@@ -159,6 +162,8 @@ export class Snapshots {
     let failure: string | undefined;
     try {
       await transport.sendSnapshot({ ...message, snapshot }, source, (sent) => {
+        // The peer would ignore the snapshot of an earlier term.
+        if (this.context.core.raft.term !== message.term) throw this.context.notLeaderError();
         transfer.sent = sent;
         transfer.movedAtMs = clock();
       });
@@ -178,8 +183,8 @@ export class Snapshots {
     return failure === undefined ? 'finish' : 'failure';
   }
 
-  /** Accepts a peer's snapshot. @throws RaftctlError E_REFUSED if it is outdated, E_NO_SPACE */
-  async receive(message: Message): Promise<SnapshotSink> {
+  /** Accepts a peer's snapshot file of this size. @throws RaftctlError E_REFUSED if it is outdated, E_NO_SPACE */
+  async receive(message: Message, bytes: number): Promise<SnapshotSink> {
     const { core, space, options } = this.context;
     const metadata = message.snapshot?.metadata;
     const { term } = core.raft;
@@ -189,9 +194,12 @@ export class Snapshots {
       const text = `a snapshot of index ${metadata?.index ?? 0} is outdated: this node has committed up to ${commit}`;
       throw new RaftctlError('E_REFUSED', text);
     }
-    space.requireForSnapshot(options.store.snapshots.stateBytes);
+    const { store } = options;
+    // The database first fills its free pages, and those of an earlier transfer.
+    const reusableBytes = Math.max(0, store.status().dbBytes - store.snapshots.stateBytes - store.logBytes);
+    space.requireForSnapshot(Math.max(0, bytes - reusableBytes));
     options.logger.info('receiving a snapshot', { from: message.from, index: metadata.index });
-    const sink = await options.store.snapshots.receive(metadata);
+    const sink = await store.snapshots.receive(metadata);
     return {
       write: async (chunk) => {
         // Loading would overwrite the staged snapshot, which the core may be about to install.
@@ -199,14 +207,22 @@ export class Snapshots {
           throw new RaftctlError('E_OVERLOADED', 'another snapshot is being installed', { retryable: true });
         // Chunks go straight into the database, and a full disk would stop the node.
         space.requireForSnapshot(chunk.length);
+        this.complete = undefined;
         await sink.write(chunk);
       },
       abort: () => sink.abort(),
       finish: async () => {
         await sink.finish();
-        this.staged = true;
+        this.complete = message;
       },
     };
+  }
+
+  /** Protects a received snapshot until the core has seen its message. False if another transfer has overwritten it. */
+  stage(message: Message): boolean {
+    if (this.complete !== message) return false;
+    this.staged = true;
+    return true;
   }
 
   /** After a turn, a snapshot stays staged only if the core has accepted it and is waiting for the disk. */

@@ -1,5 +1,5 @@
 import { type ServerReadableStream, status } from '@grpc/grpc-js';
-import { messageOf } from '../base/errors.js';
+import { messageOf, RaftctlError } from '../base/errors.js';
 import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import type { SendSnapshotResponse } from '../gen/raftctl/v1/transport.js';
 import type { SnapshotSink } from '../node/ports.js';
@@ -33,7 +33,7 @@ export class SnapshotReceiver {
       requireAccepted(admit(hello, identity, events, facts));
       this.register(call, hello.from, message);
 
-      sink = await this.offer(message);
+      sink = await this.offer(message, bytes);
       await copyChunks(parts, sink, bytes);
       clearTimeout(timer);
       await sink.finish();
@@ -69,10 +69,12 @@ export class SnapshotReceiver {
   }
 
   /** If the node declines the snapshot, the sender gets a refusal instead of an internal error. */
-  private async offer(message: Message): Promise<SnapshotSink> {
+  private async offer(message: Message, bytes: number): Promise<SnapshotSink> {
     try {
-      return await this.context.events.onSnapshotOffered(message);
+      return await this.context.events.onSnapshotOffered(message, bytes);
     } catch (thrown) {
+      // After a refusal the sender writes a newer snapshot, which does not help a full disk.
+      if (thrown instanceof RaftctlError && thrown.code === 'E_NO_SPACE') throw thrown;
       throw new StatusError(status.FAILED_PRECONDITION, messageOf(thrown));
     }
   }

@@ -106,7 +106,7 @@ class MemoryTransport implements Transport {
   async sendSnapshot(message: Message, source: SnapshotSource, onSent: (bytes: number) => void): Promise<void> {
     const end = this.reach(message.to);
     if (end?.events === undefined) throw new Error('not connected');
-    const sink = await end.events.onSnapshotOffered(message);
+    const sink = await end.events.onSnapshotOffered(message, source.info.bytes);
     let sent = 0;
     for await (const chunk of source.chunks()) {
       await sink.write(chunk);

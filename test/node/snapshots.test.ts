@@ -37,7 +37,9 @@ function snapshotsOf(store: LogStore, fakes: Fakes): Snapshots {
       return fakes.isInstalling?.() ? {} : undefined;
     },
   };
-  const progress = new Map([[2, { state: fakes.peerState ?? 'replicate', matched: fakes.peerMatch }]]);
+  const progress = new Map([
+    [2, { state: fakes.peerState ?? 'replicate', matched: fakes.peerMatch, pendingSnapshot: 3 }],
+  ]);
   const context: NodeContext = Object.create({
     options: { config, store, transport: { sendSnapshot }, clock: () => 0, logger: silentLogger, metrics: noMetrics },
     core: {
@@ -49,6 +51,7 @@ function snapshotsOf(store: LogStore, fakes: Fakes): Snapshots {
     isBootstrapped: true,
     isLeader: fakes.peerMatch !== undefined,
     linkTo: () => ({ connected: true }),
+    notLeaderError: () => new RaftctlError('E_NOT_LEADER', 'another node leads'),
     wake: () => {},
   });
   return new Snapshots(context, { onRedundantOffer, onSent: () => {} });
@@ -71,19 +74,66 @@ it('stages no second snapshot as long as the first one waits to be installed, ho
   }));
   let isInstalling = false;
   const snapshots = snapshotsOf(store, { isInstalling: () => isInstalling });
-  await (await snapshots.receive(offer(5))).finish();
+  const first = offer(5);
+  await (await snapshots.receive(first, 0)).finish();
+  expect(snapshots.stage(first)).toBe(true);
   // The core takes it, but the disk is busy: the turns that follow write nothing.
   isInstalling = true;
   snapshots.onTurnEnded();
   snapshots.onTurnEnded();
-  const second = await snapshots.receive(offer(7));
+  const second = await snapshots.receive(offer(7), 0);
   await expect(second.write(new Uint8Array(1))).rejects.toMatchObject({ code: 'E_OVERLOADED', retryable: true });
   isInstalling = false;
   snapshots.onTurnEnded();
-  const third = await snapshots.receive(offer(8));
+  const third = await snapshots.receive(offer(8), 0);
   await third.write(new Uint8Array(1));
   await third.finish();
   expect(finished).toEqual([5, 8]);
+});
+
+it('drops a received snapshot that another transfer has overwritten, while the node was joining its cluster', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const { store } = await cluster.leader();
+  const done = () => Promise.resolve();
+  vi.spyOn(store.snapshots, 'receive').mockResolvedValue({ write: done, abort: done, finish: done });
+  const snapshots = snapshotsOf(store, {});
+  const first = offer(5);
+  await (await snapshots.receive(first, 0)).finish();
+  snapshots.onTurnEnded();
+  await (await snapshots.receive(offer(7), 0)).write(new Uint8Array(1));
+  expect(snapshots.stage(first)).toBe(false);
+});
+
+it('needs disk space for the offered file, less the free pages of its database', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const { store } = await cluster.leader();
+  const dbBytes = store.snapshots.stateBytes + store.logBytes + 30_000_000;
+  vi.spyOn(store, 'status').mockReturnValue({ ...store.status(), dbBytes });
+  const requireSpace = vi.fn();
+  await (await snapshotsOf(store, { requireSpace }).receive(offer(5), 80_000_000)).abort();
+  expect(requireSpace).toHaveBeenCalledExactlyOnceWith(50_000_000);
+});
+
+it('keeps the entries after a snapshot that a peer is receiving', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const leader = await cluster.leader();
+  for (let count = 0; count < 5; count++) await put(leader, `key-${count}`);
+  await cluster.until(() => leader.store.flushedApplied > 5 || undefined);
+  const { logFirst } = await snapshotsOf(leader.store, { peerMatch: 0, peerState: 'snapshot' }).take(0);
+  expect(logFirst).toBe(4);
+});
+
+it('stops sending a snapshot when its term has ended', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const { store } = await cluster.leader();
+  const { index } = await store.snapshots.create();
+  const delivered = await new Promise((resolve) => {
+    snapshotsOf(store, {
+      sendSnapshot: async (_message, _source, onSent) => onSent(1),
+      onTransferEnded: (_to, wasDelivered) => resolve(wasDelivered),
+    }).send({ ...offer(index), term: 0 });
+  });
+  expect(delivered).toBe(false);
 });
 
 it('stops receiving a snapshot when the disk is nearly full', async () => {
@@ -93,7 +143,7 @@ it('stops receiving a snapshot when the disk is nearly full', async () => {
   const requireSpace = (bytes: number) => {
     if (free < bytes) throw new RaftctlError('E_NO_SPACE', 'nearly full');
   };
-  const sink = await snapshotsOf(store, { requireSpace }).receive(offer(5));
+  const sink = await snapshotsOf(store, { requireSpace }).receive(offer(5), 0);
   const beginning = Buffer.alloc(500);
   beginning.writeUInt32BE(10_000);
   await sink.write(beginning);
@@ -296,9 +346,9 @@ it('passes a redundant offer to the core, so that the leader stops repeating it'
     onRedundantOffer: ({ snapshot }) => known.push(snapshot?.metadata?.index ?? 0),
     commit: 7,
   });
-  await expect(snapshots.receive(offer(7))).rejects.toMatchObject({ code: 'E_REFUSED' });
+  await expect(snapshots.receive(offer(7), 0)).rejects.toMatchObject({ code: 'E_REFUSED' });
   // An offer from a former leader.
-  await expect(snapshots.receive({ ...offer(6), term: 0 })).rejects.toMatchObject({ code: 'E_REFUSED' });
+  await expect(snapshots.receive({ ...offer(6), term: 0 }, 0)).rejects.toMatchObject({ code: 'E_REFUSED' });
   expect(known).toEqual([7]);
 });
 

@@ -5,7 +5,7 @@ import type { LostEntries } from '../../src/base/peer-facts.js';
 import { seededRandom } from '../../src/base/random.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { type Member, type PeerMembers, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import type { LinkStatus, PeerIdentity, PeerSighting, SnapshotSink, TransportEvents } from '../../src/node/ports.js';
+import type { LinkStatus, PeerIdentity, PeerSighting, TransportEvents } from '../../src/node/ports.js';
 import { GrpcTransport, type TransportConfig, transportServerOptions } from '../../src/transport/index.js';
 
 /** A message with defaults for all other fields. */
@@ -39,7 +39,7 @@ export interface NodeSetup {
   readonly seeds?: readonly string[];
   readonly onMessages?: TransportEvents['onMessages'];
   readonly onAdopt?: TransportEvents['onAdopt'];
-  readonly onSnapshotOffered?: (message: Message) => Promise<SnapshotSink>;
+  readonly onSnapshotOffered?: TransportEvents['onSnapshotOffered'];
 }
 
 /** Short enough for a test to wait for, long enough for a busy machine. */

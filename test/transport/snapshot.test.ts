@@ -105,6 +105,18 @@ describe('a snapshot', () => {
     expect(two.staged).toEqual([]);
   });
 
+  it('that does not fit is offered with its size, and is not reported as outdated', async () => {
+    const sizes: number[] = [];
+    const onSnapshotOffered = async (_: Message, bytes: number) => {
+      sizes.push(bytes);
+      throw new RaftctlError('E_NO_SPACE', 'no space');
+    };
+    const [one] = await pair(new RecordingSink(), { onSnapshotOffered });
+    const sending = one.transport.sendSnapshot(snapshotMessage(1, 2), file(2), () => {});
+    await expect(sending).rejects.toMatchObject({ code: 'E_OVERLOADED' });
+    expect(sizes).toEqual([2 * chunkBytes]);
+  });
+
   it('from a non-member is refused', async () => {
     const [one, two] = await pair(new RecordingSink());
     Object.assign(one.identity, { clusterId: 'c2' });

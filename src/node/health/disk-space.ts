@@ -76,9 +76,11 @@ export class SpaceWatch {
 
   /** @throws RaftctlError E_NO_SPACE if a snapshot of this size would use the reserve for entries */
   requireForSnapshot(bytes: number): void {
-    const { id, config } = this.options;
-    if (this.freeBytes === undefined || this.freeBytes - bytes >= config.appendReserveBytes) return;
-    const free = `${this.freeBytes} bytes free, its reserve of ${config.appendReserveBytes} included`;
+    const { id, config, store } = this.options;
+    // The figure of the last tick is too old: a transfer can use the whole reserve within a second.
+    const freeBytes = store.freeBytes();
+    if (freeBytes === undefined || freeBytes - bytes >= config.appendReserveBytes) return;
+    const free = `${freeBytes} bytes free, its reserve of ${config.appendReserveBytes} included`;
     throw noSpace(`node ${id} has no space for a snapshot of about ${bytes} bytes: its disk has ${free}`);
   }
 

@@ -106,7 +106,7 @@ export class SnapshotParts {
     }
     await this.#incoming.get(from)?.sink.abort();
     this.#incoming.delete(from);
-    const sink = await this.events.onSnapshotOffered(message).catch((thrown: unknown) => {
+    const sink = await this.events.onSnapshotOffered(message, 0).catch((thrown: unknown) => {
       throw new RequestError(Code.temporarilyUnavailable, messageOf(thrown));
     });
     this.#incoming.set(from, { stream, message, sink, next: 1 });

@@ -144,7 +144,7 @@ export class SimulatedTransport implements Transport {
     const { counters, random } = this.network;
     const { to } = message;
     if (this.network.isInstalling(to)) counters.add('snapshot offered while another one is installed');
-    const offered = end.events?.onSnapshotOffered(message) ?? Promise.reject(new Error('not there'));
+    const offered = end.events?.onSnapshotOffered(message, 0) ?? Promise.reject(new Error('not there'));
     const sink = await this.#guarded(to, end, offered);
     let sent = 0;
     try {
