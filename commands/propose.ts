@@ -18,7 +18,7 @@ export default class Propose extends ClusterCommand<typeof Propose> {
     'request-id': proposalIdFlag,
     count: numberFlag({ description: 'propose it N times', default: 1, min: 1, max: 1_000_000 }),
     batch: Flags.string({ description: 'propose each line of a JSON Lines file, or of stdin', helpValue: 'FILE|-' }),
-    noop: Flags.boolean({ description: 'propose an empty entry' }),
+    noop: Flags.boolean({ description: 'propose an entry that changes nothing' }),
   };
   static override kind = 'Proposal';
   static override mutating = true;

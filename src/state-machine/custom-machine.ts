@@ -82,7 +82,7 @@ export class CustomMachine implements StateMachine {
     throw new TypeError(`the state machine ${this.name} returned a promise, but its functions must be synchronous`);
   }
 
-  /** Returns undefined for raw bytes that are not in the codec's format, such as those of `propose --noop`. */
+  /** Returns undefined for raw bytes that are not in the codec's format. */
   #decodeCommand(kind: AppliedCommand['kind'], bytes: Uint8Array): { payload: unknown } | undefined {
     try {
       const payload = this.#codec.decode(bytes);

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Bootstrap, ClusterStatus, KvValue, MemberList, Proposal } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 import { raftctl } from './raftctl.js';
@@ -110,4 +110,15 @@ describe('a new cluster', () => {
     expect(text.exitCode).toBe(0);
     for (const id of [1, 2, 3]) expect(text.stdout).toContain(cluster.address(id));
   });
+});
+
+test('a no-op leaves a register as it is', async () => {
+  const cluster = await InProcessCluster.prepare({ ids: [1] });
+  onTestFinished(() => cluster.close());
+  await cluster.startNode(1, { stateMachine: 'register' });
+  await cluster.bootstrap([1]);
+  await cluster.succeed(['register', 'write', 'precious']);
+  await cluster.succeed(['propose', '--noop']);
+  await cluster.succeed(['propose', '--noop', '--count', '3']);
+  expect((await cluster.runText(['register', 'read'])).stdout).toContain('precious');
 });

@@ -92,11 +92,12 @@ export async function readProposals(
   if (payload.length === 0 && !noop) {
     throw usageError('there is nothing to propose: the data is empty', 'for an empty entry: raftctl propose --noop');
   }
-  const item: BatchItem = { kind: rawKind, payload };
+  const item: BatchItem = { kind: noop ? noOpKind : rawKind, payload };
   return count === 1 ? item : Array.from({ length: count }, () => item);
 }
 
 // Importing the enum would load gRPC.
+const noOpKind: CommandKind.UNSPECIFIED = 0;
 const rawKind: CommandKind.RAW = 1;
 
 async function* batchItems(file: string): AsyncGenerator<BatchItem> {

@@ -52,8 +52,11 @@ function readCommand(reader: CommandReader, data: Uint8Array): Proposal | Raftct
 }
 
 /** Checks the form of a client's proposal. @throws RaftctlError E_USAGE */
-export function checkProposal({ kind, session }: Proposal): void {
-  if (kind !== CommandKind.RAW && kind !== CommandKind.MACHINE) throw badField('kind', 'must be RAW or MACHINE');
+export function checkProposal({ kind, session, payload }: Proposal): void {
+  // The session tells a no-op from an empty message.
+  const isNoOp = kind === CommandKind.UNSPECIFIED && payload.length === 0 && session !== undefined;
+  const isOfMachine = kind === CommandKind.RAW || kind === CommandKind.MACHINE;
+  if (!isNoOp && !isOfMachine) throw badField('kind', 'must be RAW or MACHINE');
   checkSession(session);
 }
 
