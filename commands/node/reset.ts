@@ -8,7 +8,7 @@ import { confirmName } from '../../src/cli/terminal/confirm.js';
 export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override summary = 'empty the data directory of a removed, stopped node';
   static override description =
-    'The machine can then join again with a new id. The old id is blocked, because a node that forgets its votes and entries can break the cluster. Exits with 9 if the node may still be a member; give --endpoints to ask the cluster. Makes a backup of the directory first.';
+    "The machine can then join again with a new id. The old id is blocked, because a node that forgets its votes and entries can break the cluster. Exits with 9 if the node may still be a member; give --endpoints to ask the cluster. Makes a backup of the node's files first. Other files in the directory stay.";
   static override examples = [
     'raftctl node reset --data-dir data/3 --endpoints 10.0.0.1:7400',
     'raftctl node reset --data-dir data/3 --endpoints 10.0.0.1:7400 --confirm prod --no-backup',
@@ -33,7 +33,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
       backupDir: backup ? folder : null,
       now: new Date(),
       permit: async (facts) => {
-        checkRemoved(facts, isAsked ? await this.view() : undefined, accepted);
+        await checkRemoved(facts, isAsked ? () => this.view() : undefined, accepted);
         const name = facts.clusterName || facts.clusterId || `n${facts.nodeId}`;
         await confirmName(name, `empty ${dataDir} of node ${facts.nodeId}`, confirm);
       },

@@ -16,9 +16,10 @@ function view(voters: readonly number[], more: Partial<ClusterView> = {}): Clust
   return { clusterId: 'c1', name: 'prod', incarnation: 1, configIndex: 9, confState, ...rest, ...more };
 }
 
-function outcome(of: Partial<ResetFacts>, seen?: ClusterView, accepted: readonly string[] = []): string {
+async function outcome(of: Partial<ResetFacts>, seen?: ClusterView | Error, accepted: readonly string[] = []) {
+  const ask = seen && (() => (seen instanceof Error ? Promise.reject(seen) : Promise.resolve(seen)));
   try {
-    checkRemoved({ ...facts, ...of }, seen, accepted);
+    await checkRemoved({ ...facts, ...of }, ask, accepted);
     return 'permitted';
   } catch (thrown) {
     return thrown instanceof RaftctlError ? thrown.code : String(thrown);
@@ -37,4 +38,9 @@ test.each([
   ['one that knows that it was given up', outcome({ isFenced: true }), 'permitted'],
   ['one whose reset was interrupted', outcome({ isBegun: true }), 'permitted'],
   ['a member, by the operator’s word', outcome({}, view([1, 2, 3]), ['still-member']), 'permitted'],
-])('%s', (_, became, wanted) => expect(became).toBe(wanted));
+  [
+    'a member of a cluster that is down, by the operator’s word',
+    outcome({}, new Error('down'), ['still-member']),
+    'permitted',
+  ],
+])('%s', (_, became, wanted) => expect(became).resolves.toBe(wanted));

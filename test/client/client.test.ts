@@ -280,6 +280,18 @@ describe('a client of three nodes', () => {
     expect(view.nodes[2]?.status !== undefined).toBe(strangers.length === 0);
   });
 
+  test('writes although an endpoint is a node that a recovery has left behind', async () => {
+    const members = nodes.slice(0, 2).map(({ address }, at) => ({ id: at + 1, address }));
+    const clusterId = 'a'.repeat(32);
+    for (const node of nodes)
+      node.status = NodeStatus.fromPartial({ ...node.status, clusterId, members, incarnation: 2 });
+    nodes[2].status = NodeStatus.fromPartial({ id: 3, clusterId, incarnation: 1 });
+    nodes[0].on('put', () => written);
+    for (let round = 0; round < 5; round++) {
+      await connect({ endpoints: nodes.map(({ address }) => address) }).kv.put('key', '1');
+    }
+  });
+
   test('changes nothing if the endpoints belong to two clusters', async () => {
     const members = nodes.slice(0, 2).map(({ address }, at) => ({ id: at + 1, address }));
     for (const node of nodes.slice(0, 2)) {

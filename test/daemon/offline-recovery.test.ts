@@ -105,6 +105,14 @@ describe('a plan that is applied to both survivors', () => {
     await store.close();
   });
 
+  test('does not begin with the wrong state machine', async () => {
+    const { base, plan } = await survivors();
+    const before = await inside(base, 1);
+    const wrong = applyRecovery(plan, { dataDir: base, planId, stateMachine: 'register' });
+    await expect(wrong).rejects.toMatchObject({ code: 'E_WRONG_STATE_MACHINE' });
+    expect(await inside(base, 1)).toEqual(before);
+  });
+
   test('is applied only once, and leaves a backup', async () => {
     const { base, plan } = await survivors();
     const before = await collectNode(base, now);

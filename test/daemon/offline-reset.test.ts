@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
@@ -55,6 +55,19 @@ test('nothing is removed without permission, and the backup can be skipped', asy
   expect(await contentOf(dataDir)).toEqual(before);
   expect(await resetNode({ dataDir, now, permit, backupDir: null })).toMatchObject({ backup: null });
   expect(await readdir(dirname(dataDir))).toEqual(['node-3']);
+});
+
+test('a backup inside the data directory and other foreign files stay, and are not copied', async () => {
+  const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
+  const backupDir = join(dataDir, 'backups');
+  await mkdir(backupDir);
+  await writeFile(join(dataDir, 'nightly.snap'), 'precious');
+  const amongOwn = resetNode({ dataDir, now, permit, backupDir: join(dataDir, 'snapshots') });
+  await expect(amongOwn).rejects.toMatchObject({ code: 'E_USAGE' });
+  const { backup } = await resetNode({ dataDir, now, permit, backupDir });
+  expect((await contentOf(dataDir)).sort()).toEqual(['backups', 'nightly.snap', 'retired-ids.json']);
+  const copied = await readdir(backup ?? '');
+  expect([copied.includes('data.mdb'), copied.includes('backups')]).toEqual([true, false]);
 });
 
 test('a running node and an unrelated folder are refused', async () => {

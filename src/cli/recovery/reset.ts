@@ -9,16 +9,21 @@ const STILL_MEMBER = 'still-member';
 
 /**
  * Refuses to reset a node that may still be a member: wiping a voter takes one vote from every quorum.
- * @param view the running cluster; undefined if no endpoints were given
+ * @param askCluster undefined if no endpoints were given
  * @throws RaftctlError E_REFUSED, E_WRONG_CLUSTER
  */
-export function checkRemoved(facts: ResetFacts, view: ClusterView | undefined, accepted: readonly string[]): void {
+export async function checkRemoved(
+  facts: ResetFacts,
+  askCluster: (() => Promise<ClusterView>) | undefined,
+  accepted: readonly string[],
+): Promise<void> {
   const unknownRisk = accepted.find((risk) => risk !== STILL_MEMBER);
   if (unknownRisk !== undefined) throw usageError(`--accept-risk ${unknownRisk}: there is no such risk`);
   const mayCount = !facts.isBegun && !facts.isFenced && facts.membership !== 'none';
   if (!mayCount || accepted.includes(STILL_MEMBER)) return;
   const { nodeId, membership } = facts;
   const last = membership === 'unknown' ? 'its last role cannot be read' : `it was a ${membership} when it last ran`;
+  const view = await askCluster?.();
   if (view === undefined) {
     throw new RaftctlError('E_REFUSED', `node ${nodeId} may still be a member of its cluster`, {
       facts: [last],

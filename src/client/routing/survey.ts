@@ -122,7 +122,10 @@ export async function requireOneCluster(context: ClientContext, deadlineMs: numb
   if (context.root.isOneCluster) return;
   const limitMs = context.dialDeadline(deadlineMs);
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
-  const foreign = (await Promise.all(probes)).filter(isAnswer).filter(({ isForeign }) => isForeign);
+  // A node of an old incarnation is foreign too, but never gets a write.
+  const isOfOtherCluster = ({ isForeign, status }: Answer) =>
+    isForeign && status.clusterId !== context.directory.clusterId;
+  const foreign = (await Promise.all(probes)).filter(isAnswer).filter(isOfOtherCluster);
   if (foreign.length > 0) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
       facts: foreign.map(({ address, status }) => `${address} is node ${status.id} of cluster ${status.clusterId}`),

@@ -86,7 +86,7 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
     if (note === undefined) {
       onStep?.('check');
       await checkAsCollected(plan, survivor, directory);
-      if (!isBase) await checkSnapshot(plan, id, snapshot);
+      await (isBase ? machineOf(directory, options) : checkSnapshot(plan, id, snapshot));
       onStep?.('copy');
       await backUpDirectory(dataDir, backup);
       onStep?.('begin');
@@ -170,20 +170,26 @@ async function checkSnapshot({ clusterId, stateMachine, start, base }: RecoveryP
   });
 }
 
+/** Loads the state machine of a directory. @throws RaftctlError E_USAGE, E_WRONG_STATE_MACHINE */
+async function machineOf({ identity }: OfflineDirectory, options: RecoveryOptions) {
+  const { stateMachine = builtInName(identity.stateMachine) } = options;
+  const machine = await loadStateMachine(stateMachine);
+  if (machine.name === identity.stateMachine) return machine;
+  const message = `the cluster runs a ${identity.stateMachine}, --state-machine ${stateMachine} is a ${machine.name}`;
+  throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
+}
+
 /** Applies the whole log of the base, and writes its state with the new configuration to a file. */
 async function writeBaseSnapshot(
   plan: RecoveryPlan,
   directory: OfflineDirectory,
   path: string,
-  { planId, onStep, stateMachine = builtInName(directory.identity.stateMachine) }: RecoveryOptions,
+  options: RecoveryOptions,
 ): Promise<void> {
   const { identity } = directory;
+  const { planId, onStep } = options;
   onStep?.('apply');
-  const machine = await loadStateMachine(stateMachine);
-  if (machine.name !== identity.stateMachine) {
-    const message = `the cluster runs a ${identity.stateMachine}, --state-machine ${stateMachine} is a ${machine.name}`;
-    throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
-  }
+  const machine = await machineOf(directory, options);
   const applied = await withStore(directory.path, { ...identity, upgrade }, (store) =>
     applyWholeLog(store, machine, silentLogger),
   );

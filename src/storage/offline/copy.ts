@@ -1,19 +1,24 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { RaftctlError } from '../../base/errors.js';
+import { dirname, join, relative, sep } from 'node:path';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { diskError, inconsistent } from '../damage.js';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE, WriteBatch } from '../database/environment.js';
 import { bootRecord } from '../database/meta-records.js';
-import { LOCK_FILE } from '../directory/lock.js';
+import { IDENTITY_FILE, RETIRED_FILE } from '../directory/identity.js';
 import { exists, PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
 import { checkDirectory } from './check.js';
-import type { OfflineDirectory } from './directory.js';
+import { DATA_NAMES, type OfflineDirectory } from './directory.js';
 import { type OfflineReading, readOffline } from './reading.js';
 
-/** Copies a data directory before a command changes it, unless `to` exists. @throws RaftctlError E_DISK */
+/**
+ * Copies a node's files before a command changes them, unless `to` exists.
+ * @throws RaftctlError E_DISK; E_USAGE if the command would remove the copy too
+ */
 export async function backUpDirectory(from: string, to: string): Promise<void> {
   const hint = 'name a writable folder with enough space for the backup: --backup-dir DIR';
+  const [folder = ''] = relative(from, to).split(sep);
+  if (DATA_NAMES.includes(folder)) throw usageError(`${to} is among the files of the node`, hint);
   if (!(await exists(to))) await copyAtomically(from, to, hint);
 }
 
@@ -22,7 +27,7 @@ async function copyAtomically(from: string, to: string, hint: string, finish?: (
   const partial = `${to}${PARTIAL}`;
   try {
     await removeAll(partial);
-    await copyFolder(from, partial);
+    await copyFolder(from, partial, [...DATA_NAMES, IDENTITY_FILE, RETIRED_FILE]);
     await finish?.(partial);
     await rename(partial, to);
     await syncPath(dirname(to));
@@ -47,11 +52,11 @@ export async function copyVerified({ path, identity }: OfflineDirectory, to: str
   });
 }
 
-/** Copies and flushes a folder, without locks and partial files. */
-async function copyFolder(from: string, to: string): Promise<void> {
+/** Copies and flushes a folder, without partial files. @param names copies only these entries */
+async function copyFolder(from: string, to: string, names?: readonly string[]): Promise<void> {
   await mkdir(to, { mode: 0o700 });
   for (const entry of await readdir(from, { withFileTypes: true })) {
-    if (entry.name.endsWith(PARTIAL) || entry.name.startsWith(LOCK_FILE) || entry.name === READERS_FILE) continue;
+    if (entry.name.endsWith(PARTIAL) || names?.includes(entry.name) === false) continue;
     const [source, target] = [join(from, entry.name), join(to, entry.name)];
     if (entry.isDirectory()) await copyFolder(source, target);
     if (entry.isFile()) {

@@ -2,19 +2,32 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RaftctlError } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
+import { DATA_FILE, READERS_FILE } from '../database/environment.js';
 import {
   IDENTITY_FILE,
-  RETIRED_FILE,
+  RECOVERY_FILE,
   readIdentity,
   retireId,
+  SETTINGS_FILE,
   type StoredIdentity,
   writeIdentity,
 } from '../directory/identity.js';
-import { addressOfHolder, DirectoryLock, LOCK_FILE } from '../directory/lock.js';
-import { removeAll, syncPath } from '../directory/small-files.js';
+import { addressOfHolder, DirectoryLock } from '../directory/lock.js';
+import { PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
+import { JOURNAL_FILES } from '../journal/journal.js';
 import type { LmdbStore } from '../lmdb-store.js';
 import { openUnderLock, type StoreOptions } from '../open-store.js';
+import { SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
 import { type OfflineReading, readOffline } from './reading.js';
+
+/** The files and folders with a node's data. A data directory may also have foreign ones, such as `lost+found`. */
+export const DATA_NAMES: readonly string[] = [
+  DATA_FILE,
+  ...JOURNAL_FILES,
+  SNAPSHOT_FOLDER,
+  SETTINGS_FILE,
+  RECOVERY_FILE,
+];
 
 /** Returns the hint for a node that is running. @param endpoint a flag that addresses the node, or empty */
 export type HintIfRunning = (nodeId: number, endpoint: string) => string;
@@ -76,8 +89,8 @@ export class OfflineDirectory {
     // A node without a cluster has never voted, so its id stays usable.
     if (identity.clusterId !== '') await retireId(path, identity.nodeId);
     for (const name of await readdir(path)) {
-      const isKept = name === RETIRED_FILE || name === IDENTITY_FILE || name.startsWith(LOCK_FILE);
-      if (!isKept) await removeAll(join(path, name));
+      const isData = DATA_NAMES.includes(name) || name === READERS_FILE || name.endsWith(PARTIAL);
+      if (isData) await removeAll(join(path, name));
     }
     await syncPath(path);
     await rm(join(path, IDENTITY_FILE), { force: true });
