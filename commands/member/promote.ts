@@ -24,7 +24,7 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
     if (steps !== undefined) return this.changeInSteps(steps, 'promote');
     const client = await this.connect();
     const { ids } = this.args;
-    const waiting = await waitingChange(client, ids);
+    const waiting = await waitingChange(client, ids, this.flags);
     if (waiting === undefined) return this.changeFrom((members) => promotion(members, ids));
     if (this.flags['dry-run']) return this.output({ ...recordedChange(waiting), dryRun: true });
     await client.changes.promote({ id: waiting.id, by: localUser(), reason: this.flags.reason ?? '' });

@@ -46,7 +46,16 @@ const mandatory: ReadonlyMap<string, ErrorCode> = new Map<CheckId, ErrorCode>([
 ]);
 
 export function runChecks(input: CheckInput): PlanCheck[] {
-  return Object.entries(checks).map(([id, check]) => ({ id, ...check(input) }));
+  return Object.entries(checks).map(([id, check]) => {
+    const verdict = check(input);
+    const isNamed = verdict.status === CheckStatus.FAIL && input.request.acceptRisks.includes(id);
+    return isNamed && !isFinal(id, input) ? { id, ...verdict, accepted: true } : { id, ...verdict };
+  });
+}
+
+/** A node with an empty log must not be promoted, whatever the request accepts. */
+function isFinal(id: string, input: CheckInput): boolean {
+  return id === 'learner-ready' && cluster.promotesEmptyNode(input);
 }
 
 /**
@@ -69,11 +78,8 @@ export function checkAcceptedRisks(ids: readonly string[], verdicts: readonly Pl
 
 /** The error that refuses the change: a failed check that is not accepted, or an unconfirmed warning. */
 export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): RaftctlError | undefined {
-  const { acceptRisks, refuseWarnings } = input.request;
-  const isFinal = (id: string) => id === 'learner-ready' && cluster.promotesEmptyNode(input);
-  const isAccepted = (id: string) => acceptRisks.includes(id) && !isFinal(id);
-  const failed = verdicts.filter(({ id, status }) => status === CheckStatus.FAIL && !isAccepted(id));
-  if (failed.length === 0) return refuseWarnings ? warningRefusal(verdicts) : undefined;
+  const failed = verdicts.filter(({ status, accepted }) => status === CheckStatus.FAIL && !accepted);
+  if (failed.length === 0) return input.request.refuseWarnings ? warningRefusal(verdicts) : undefined;
 
   const facts = failed.map(({ id, message }) => `${id}  ${message}`);
   for (const { id, message } of failed) {
@@ -82,7 +88,7 @@ export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): Ra
   }
   const ids = failed.map(({ id }) => id);
   const wait = ids.join() === 'learner-ready' ? '; to wait for the node, add --promote-when ready' : '';
-  const hint = ids.some(isFinal)
+  const hint = ids.some((id) => isFinal(id, input))
     ? `fix the cause: this cannot be accepted${wait}`
     : `fix the cause, or accept the risk: --accept-risk ${ids.join()}${wait}`;
   return new RaftctlError('E_REFUSED', `${counted(ids.length, 'check')} failed: ${ids.join(', ')}`, { facts, hint });

@@ -44,7 +44,8 @@ export function describeTransition(from: ConfState | undefined, to: ConfState | 
 /**
  * Resolves a request to sets and members. An address comes from the request, the members, an announcement, or the
  * record of a removed member.
- * @throws RaftctlError E_USAGE if an id is named twice or has no address, or if no voter is left
+ * @throws RaftctlError E_USAGE if an id is named twice or has no address, or if no voter is left; E_CONFLICT if a name
+ * is taken or a voter would move
  */
 export function resolveTarget(facts: PlanningFacts, request: ChangeMembersRequest): Target {
   if (request.voters === undefined && request.learners === undefined && request.peers.length === 0) {
@@ -111,10 +112,27 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
       throw usage(`nodes ${owner} and ${id} have the same address, ${resolved.address}`, canReplace ? hint : undefined);
     }
     owners.set(resolved.address, id);
+    checkIdentity(facts, ids, resolved, known);
     const fields = ['address', 'name', 'zone', 'priority'] as const;
     if (known === undefined || fields.some((field) => known[field] !== resolved[field])) changed.push(resolved);
   }
   return changed;
+}
+
+/** Refuses a name that is taken, and a new address for a voter: nothing here tests that it answers there. */
+function checkIdentity(facts: PlanningFacts, ids: readonly number[], { id, name, address }: Member, known?: Member) {
+  if (known !== undefined && known.address !== address && facts.confState.voters.includes(id)) {
+    throw new RaftctlError('E_CONFLICT', `node ${id} has the address ${known.address}`, {
+      facts: [`wanted ${address}`],
+      hint: `to move it there: raftctl member update ${id} --address ${address}`,
+    });
+  }
+  const owner = facts.members.find((other) => other.id !== id && other.name === name && ids.includes(other.id));
+  if (owner !== undefined && name !== '' && name !== known?.name) {
+    throw new RaftctlError('E_CONFLICT', `node ${owner.id} has the name ${name}`, {
+      hint: `give node ${id} another name: raftctl member add ${id}=${address} --name NAME`,
+    });
+  }
 }
 
 /** The records that describe a node, in order of precedence. */

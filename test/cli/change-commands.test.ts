@@ -363,6 +363,21 @@ describe('member change revert', () => {
     expect(run.stderr).toContain('raftctl member change --voters 1,2,3 --learners none');
   });
 
+  test('of an aborted change does not undo later changes', async () => {
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), result: ChangeResult.ABORTED }));
+    nodes[0].on('listMembers', () => listing([1, 6, 7], []));
+    expect((await revert(changeId)).exitCode).toBe(10);
+  });
+
+  test('of a failed change removes the learners that it left', async () => {
+    const failed = { ...doneRecord(), result: ChangeResult.FAILED, addedLearners: [4], members: [] };
+    nodes[0].on('getChange', () => answer(failed));
+    nodes[0].on('listMembers', () => listing([1, 2, 3], [4]));
+    nodes[0].onStream('changeMembers', () => telling(...storyOf()));
+    await revert();
+    expect(nodes[0].requests('changeMembers')).toMatchObject([{ learners: { ids: [] } }]);
+  });
+
   test('refuses a running change, and suggests abort', async () => {
     nodes[0].on('getChange', () => answer(record()));
     nodes[0].on('listMembers', () => listing([1, 2, 3], []));

@@ -165,7 +165,7 @@ describe('a repeated command', () => {
 
   test.each([
     ['while its change runs', ChangeResult.RUNNING, { voters: [1, 2, 3], learners: [4, 7] }, 1],
-    ['after it', ChangeResult.DONE, { voters: [1, 2, 7], learners: [4] }, 1],
+    ['after it', ChangeResult.DONE, { voters: [1, 2, 7], learners: [4] }, 5],
     [
       'after it has failed and left the new node there',
       ChangeResult.FAILED,
@@ -182,7 +182,7 @@ describe('a repeated command', () => {
   test('is based on the current members if they have changed since', async () => {
     remember(ChangeResult.DONE, { voters: [1, 2], learners: [4] }, { voters: [1, 2], learners: [4] }, [1, 2, 4]);
     expect((await runCommand(MemberRemove, 'member:remove', ['3', ...at])).exitCode).toBe(0);
-    expect(asked()).toMatchObject({ voters: { ids: [1, 2] }, ifConfigIndex: 1 });
+    expect(asked()).toMatchObject({ voters: { ids: [1, 2] }, ifConfigIndex: 5 });
     nodes[0].on('listMembers', () =>
       ListMembersResponse.fromPartial({
         configIndex: 9,

@@ -122,6 +122,12 @@ describe('member promote', () => {
     expect(documentOf(run).errors).toMatchObject([{ code: 'E_CONFLICT', hint: 'raftctl member promote 4 5' }]);
   });
 
+  test.each(['--if-config-index=9', '--leader-after=2'])('resumes nothing against %s', async (flag) => {
+    nodes[0].on('listChanges', () => ({ changes: [waiting()] }));
+    expect((await promote('4', flag)).exitCode).toBe(10);
+    expect(nodes[0].requests('promoteChange')).toEqual([]);
+  });
+
   test('resumes nothing with --dry-run', async () => {
     nodes[0].on('listChanges', () => ({ changes: [waiting()] }));
     const run = await promote('4', '--dry-run', '--json');

@@ -79,3 +79,43 @@ describe('a change that is requested twice', () => {
     expect(config.learners).toEqual([winner]);
   });
 });
+
+describe('a script that changes the members', () => {
+  let cluster: InProcessCluster;
+  const member = (...args: string[]) => cluster.succeed<Change>(['member', ...args], [1]);
+  beforeAll(async () => {
+    cluster = await InProcessCluster.prepare({ ids: [1, 4, 5] });
+    await cluster.startNode(1);
+    await cluster.bootstrap([1]);
+  });
+  afterAll(() => cluster.close());
+
+  test('can start the new node between the plan and its application', async () => {
+    const file = join(cluster.folder, 'plan.json');
+    await member('plan', '--add', `4=${cluster.address(4)}`, '--out', file);
+    await cluster.startNode(4, { join: [cluster.address(1)] });
+    await expect.poll(async () => JSON.stringify(await member('list'))).toContain(cluster.address(4));
+    expect(await member('apply', '--yes', file)).toMatchObject({ phase: 'done' });
+  });
+
+  test('can repeat an addition and its revert under their request ids', async () => {
+    await cluster.startNode(5);
+    for (const _ of [1, 2])
+      expect((await member('add', cluster.address(5), '--request-id', 'a', '--yes')).id).toBe('a');
+    for (const _ of [1, 2]) expect((await member('change', 'revert', '--request-id', 'r', '--yes')).id).toBe('r');
+    expect((await cluster.succeed<ClusterStatus>(['status'], [1])).config.learners).toEqual([4]);
+  });
+
+  test('can try an accepted risk in a dry run', async () => {
+    await cluster.succeed(['wait', 'node=4:caught-up'], [1]);
+    const promote = ['member', 'promote', '4', '--dry-run'];
+    await cluster.stop(4);
+    await expect.poll(async () => (await cluster.run(promote, [1])).exitCode).toBe(9);
+    await cluster.succeed([...promote, '--accept-risk', 'learner-ready,incoming-quorum-live'], [1]);
+  });
+
+  test('can repeat a removal with other options', async () => {
+    await member('remove', '4', '--leader-after', '1', '--yes');
+    expect(await member('remove', '4', '--ignore-missing')).toMatchObject({ unchanged: true });
+  });
+});

@@ -71,4 +71,16 @@ describe('the target of a change', () => {
     const wanted = { ...request({ learners: [4, 5] }), peers };
     expect(() => planChange(cluster, wanted)).toThrow('nodes 2 and 5 have the same address, 10.0.0.2:7400');
   });
+
+  it('corrects the address of a learner, but does not move a voter', () => {
+    const moving = (id: number) => ({ ...request({}), peers: [{ id, name: '', address: 'new:1', addedIndex: 0 }] });
+    expect(planChange(cluster, moving(4)).target.members).toMatchObject([{ id: 4, address: 'new:1' }]);
+    expect(() => planChange(cluster, moving(2))).toThrow('node 2 has the address 10.0.0.2:7400');
+  });
+
+  it('refuses the name of a member that stays', () => {
+    const peers = [{ id: 5, name: 'n4', address: 'new:1', addedIndex: 0 }];
+    expect(() => planChange(cluster, { ...request({ learners: [4, 5] }), peers })).toThrow('node 4 has the name n4');
+    expect(planChange(cluster, { ...request({ learners: [5] }), peers }).target.members).toMatchObject(peers);
+  });
 });

@@ -18,7 +18,10 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
 
   async execute() {
     const client = await this.connect();
-    const { record } = await fetchChange(client, this.args.id ?? '');
+    const [last, previous] = this.flags['request-id'] === undefined ? [] : await client.changes.list(2);
+    // A retry must not undo its own first attempt.
+    const retried = last?.id === this.flags['request-id'] ? previous?.id : undefined;
+    const { record } = await fetchChange(client, this.args.id ?? retried ?? '');
     const target = reversal(record, await client.listMembers());
     this.progress(`back from change ${record.id}: ${setsText(toSets(record.to), toSets(record.from))}`);
     return this.change(target);

@@ -30,8 +30,8 @@ import { changeLine, planText } from './plan-text.js';
 import { MemberCommand } from './single-steps/member-command.js';
 import { targetFrom } from './target.js';
 
-function isRefused({ checks }: ChangePlan, acceptRisks: readonly string[]): boolean {
-  return checks.some(({ id, status }) => checkNames[status] === 'fail' && !acceptRisks.includes(id));
+function isRefused({ checks }: ChangePlan): boolean {
+  return checks.some(({ status, accepted }) => checkNames[status] === 'fail' && !accepted);
 }
 
 /** Base class of commands that change the members: it confirms the plan, sends it, and follows the change. */
@@ -70,11 +70,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     if (this.verbose) this.progress(`request ${request.requestId}`);
     await checkJoiners(client, request.peers);
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
-    const { plan, last, detached } = await this.#follow(
-      (signal) => client.changeMembers(asked, signal),
-      request,
-      request.acceptRisks,
-    );
+    const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');
     if (plan === undefined) return this.#fromRecord(request.requestId, detached);
     const data = toChangeData(plan, last, request.dryRun);
@@ -102,7 +98,6 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   #follow(
     open: Parameters<typeof followChange>[0],
     request: Pick<ChangeMembersRequest, 'requestId' | 'dryRun' | 'explicitLeave' | 'promotion'>,
-    acceptRisks: readonly string[] = [],
   ) {
     const flags = this.#changeFlags;
     const reporting = { quiet: this.quiet || request.dryRun, verbose: this.verbose };
@@ -116,7 +111,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
       emit: this.emit,
       onPlan: (made) => {
         this.#warn(made, request.dryRun);
-        if (!isRefused(made, acceptRisks)) this.#showStartHint();
+        if (!isRefused(made)) this.#showStartHint();
       },
     });
   }
@@ -188,8 +183,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     for await (const event of client.changeMembers({ ...request, dryRun: true })) {
       if (event.plan === undefined || event.unchanged) return false;
       const data = toChangeData(event.plan, event, true);
-      if (isRefused(event.plan, request.acceptRisks) || !data.checks.some(({ status }) => status === 'warn'))
-        return false;
+      if (isRefused(event.plan) || !data.checks.some(({ status }) => status === 'warn')) return false;
       process.stderr.write(`${await this.#planText(data)}\n`);
       this.#hasShownPlan = true;
       this.#showStartHint();

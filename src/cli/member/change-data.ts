@@ -29,7 +29,12 @@ export function toChangeData(plan: ChangePlan, last: ChangeMembersResponse, dryR
     /** The cluster already had the target configuration. */
     unchanged: last.unchanged,
     ...outlineOf(plan),
-    checks: plan.checks.map(({ id, status, message }) => ({ id, status: checkNames[status], message })),
+    checks: plan.checks.map(({ id, status, message, accepted }) => ({
+      id,
+      status: checkNames[status],
+      message,
+      ...(accepted && { accepted }),
+    })),
     safety: plan.safety.map(({ phase, sets, tolerates, minimalCuts }) => ({
       phase,
       sets,
@@ -62,7 +67,7 @@ export function recordedChange(record: ChangeRecord): ChangeData {
     id: record.id,
     phase: phaseNames[record.phase],
     dryRun: false,
-    unchanged: record.endedMs > 0,
+    unchanged: resultNames[record.result] === 'done',
     ...outlineOf(record),
     checks: [],
     safety: [],
@@ -203,11 +208,12 @@ export function checkWarning({ id, message }: { readonly id: string; readonly me
   return { code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` };
 }
 
-/** E_REFUSED if a check of the plan failed. */
+/** E_REFUSED if a check of the plan failed, and its risk is not accepted. */
 export function planRefusal({ checks }: ChangeData): RaftctlError | undefined {
-  const facts = checks.filter(({ status }) => status === 'fail').map(({ id, message }) => `${id}: ${message}`);
+  const failed = checks.filter(({ status, accepted }) => status === 'fail' && !accepted);
+  const facts = failed.map(({ id, message }) => `${id}: ${message}`);
   if (facts.length === 0) return undefined;
-  const isBlocked = checks.some(({ id, status }) => id === 'no-change-in-flight' && status === 'fail');
+  const isBlocked = failed.some(({ id }) => id === 'no-change-in-flight');
   const hint = isBlocked ? 'see what the running change waits for: raftctl member change status' : undefined;
   return new RaftctlError('E_REFUSED', 'the change would be refused', { facts, hint });
 }

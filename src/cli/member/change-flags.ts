@@ -70,7 +70,10 @@ export const joinerFlags = {
   zone: Flags.string({ description: 'failure zone of the new node', helpValue: 'ZONE' }),
 };
 
-type PlanFlagValues = Partial<Interfaces.InferredFlags<typeof planFlags & typeof promotionFlags & typeof spareFlag>>;
+/** Values of the flags that become part of a plan. */
+export type PlanFlagValues = Partial<
+  Interfaces.InferredFlags<typeof planFlags & typeof promotionFlags & typeof spareFlag>
+>;
 
 /** Values of `changeFlags`. */
 export type ChangeFlagValues = Interfaces.InferredFlags<typeof changeFlags>;

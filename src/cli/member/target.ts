@@ -2,11 +2,11 @@ import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
+import { ascending, sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { type SetsData, toSets } from './change-data.js';
-import type { ChangeTarget, spareFlag } from './change-flags.js';
+import type { ChangeTarget, PlanFlagValues, spareFlag } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';
 
 /** Flags of `member change`. A list that is not given stays the same. */
@@ -41,8 +41,8 @@ export function targetOf(flags: Interfaces.InferredFlags<typeof setFlags>): Chan
 
 /**
  * Derives a target from the current members, in a way that is safe to repeat. If `make` gives the target of the newest
- * change when applied to that change's old members, the command is a repeat. It then follows that change, reports its
- * result, or finishes what it left undone.
+ * change when applied to that change's old members, the command is a repeat. It then follows that change, or
+ * finishes what it left undone.
  */
 export function targetFrom(
   current: ListMembersResponse,
@@ -59,8 +59,7 @@ export function targetFrom(
   try {
     const target = make({ ...current, confState: from, configIndex: newest.fromIndex, members });
     if (sameSets(wantedSets(sets, target), settledSets(to))) {
-      const hasFailed = !isRunning && resultNames[newest.result] !== 'done';
-      return hasFailed ? { ...target, ifConfigIndex: current.configIndex } : target;
+      return isRunning ? target : { ...target, ifConfigIndex: current.configIndex };
     }
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError)) throw thrown;
@@ -220,8 +219,9 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   }
   const before = toSets(record.from);
   const now = toSets(current.confState);
-  const made = toSets(record.to);
-  if (!sameSets(now, made) && !sameSets(now, before) && resultNames[record.result] === 'done') {
+  const learners = ascending(new Set([...before.learners, ...record.addedLearners]));
+  const made = resultNames[record.result] === 'done' ? toSets(record.to) : { voters: before.voters, learners };
+  if (!sameSets(now, made) && !sameSets(now, before)) {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
       facts: [`it made     ${setsWords(made)}`, `they are now ${setsWords(now)}`],
       hint: `if that is what you want: raftctl member change ${asFlags(before)}`,
@@ -248,17 +248,28 @@ function setsWords({ voters, learners }: SetsData): string {
 
 /**
  * The running change that is waiting to promote these nodes, if there is one.
- * @throws RaftctlError E_CONFLICT if it promotes a different set
+ * @throws RaftctlError E_CONFLICT if it promotes a different set, or if it contradicts the flags
  */
-export async function waitingChange(client: Client, ids: readonly number[]): Promise<ChangeRecord | undefined> {
+export async function waitingChange(client: Client, ids: readonly number[], flags: PlanFlagValues) {
   const [newest] = await client.changes.list(1);
   if (newest === undefined || resultNames[newest.result] !== 'running') return undefined;
   if (phaseNames[newest.phase] !== 'ready' && newest.promotionRequested !== true) return undefined;
   const { voters } = toSets(newest.from);
   const newVoters = toSets(newest.to).voters.filter((id) => !voters.includes(id));
   if (!newVoters.some((id) => ids.includes(id))) return undefined;
-  if (newVoters.length === ids.length && newVoters.every((id) => ids.includes(id))) return newest;
-  throw new RaftctlError('E_CONFLICT', `change ${newest.id} promotes ${newVoters.join(', ')}, all at once`, {
-    hint: `raftctl member promote ${newVoters.join(' ')}`,
-  });
+  const conflict = (message: string) =>
+    new RaftctlError('E_CONFLICT', message, { hint: `raftctl member promote ${newVoters.join(' ')}` });
+  if (newVoters.length !== ids.length || !newVoters.every((id) => ids.includes(id))) {
+    throw conflict(`change ${newest.id} promotes ${newVoters.join(', ')}, all at once`);
+  }
+  const { 'leader-after': leaderAfter, 'if-config-index': wantedIndex } = flags;
+  if (leaderAfter !== undefined && leaderAfter !== newest.request?.leaderAfter) {
+    throw conflict(`change ${newest.id} promotes them, and has begun without --leader-after ${leaderAfter}`);
+  }
+  const { configIndex } = await client.listMembers();
+  if (wantedIndex !== undefined && wantedIndex !== configIndex) {
+    const message = `the configuration is that of index ${configIndex}, not ${wantedIndex}`;
+    throw new RaftctlError('E_CONFLICT', message, { hint: 'raftctl member list' });
+  }
+  return newest;
 }

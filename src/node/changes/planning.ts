@@ -85,7 +85,9 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
 
 /** Whether `retry` asks for the same as `first`. A retry may come from another user, under a newer configuration. */
 export function sameChange(first: ChangeMembersRequest | undefined, retry: ChangeMembersRequest): boolean {
-  const ignored = { ifConfigIndex: 0, planHash: undefined, by: undefined, refuseWarnings: undefined };
+  // A retry may say less about the new nodes, because the cluster knows them by now.
+  if (!retry.peers.every((peer) => first?.peers.some((named) => agrees(peer, named)))) return false;
+  const ignored = { peers: [], ifConfigIndex: 0, planHash: undefined, by: undefined, refuseWarnings: undefined };
   const bytes = (request: ChangeMembersRequest) => ChangeMembersRequest.encode({ ...request, ...ignored }).finish();
   return first !== undefined && Buffer.compare(bytes(first), bytes(retry)) === 0;
 }
@@ -127,12 +129,12 @@ export function planOf({ id, fromIndex, from, to, steps, members }: ChangeRecord
   return { ...plan, hash: planHash(plan), changeId: id };
 }
 
-/** SHA-256, in hex, of what a plan would do. Ignores data directories, which the cluster records at any time. */
+/** SHA-256, in hex, of what a plan would do. Ignores the name and the zone, which a new node reports when it starts. */
 export function planHash({ configIndex, from, to, members, steps }: ChangePlan): string {
-  const named = members.map((member) => ({ ...member, instance: undefined }));
+  const placed = members.map(({ id, address }) => ({ id, address }));
   // The best successor changes with lag and round trips, and is chosen again at the hand-over.
   const stable = steps.map((step) => (step.phase === ChangePhase.HANDING_OVER ? { ...step, text: '' } : step));
-  const essence = ChangePlan.fromPartial({ configIndex, from, to, members: named, steps: stable });
+  const essence = ChangePlan.fromPartial({ configIndex, from, to, members: placed, steps: stable });
   return createHash('sha256').update(ChangePlan.encode(essence).finish()).digest('hex');
 }
 
