@@ -39,7 +39,7 @@ export const etcdMemberRules: Rules = {
   },
 
   *otherCluster({ view }) {
-    for (const { address, clusterId } of view.strangers) {
+    for (const { address, id, clusterId } of view.strangers) {
       const isCopy = clusterId === view.clusterId;
       const what = isCopy
         ? `split brain: ${address} has this cluster's id, but other members and another leader`
@@ -50,7 +50,8 @@ export const etcdMemberRules: Rules = {
             'correct the endpoints',
             'if it was meant to join, it needs an empty data directory and --initial-cluster-state existing',
           ];
-      yield { id: 'other-cluster', code: 'W_WRONG_CLUSTER', severity: 'acts-now', what, next };
+      const effects = isCopy && ({ nodes: [id], explains: ['W_UNREACHABLE'] } as const);
+      yield { id: 'other-cluster', code: 'W_WRONG_CLUSTER', severity: 'acts-now', what, next, ...effects };
     }
   },
 
