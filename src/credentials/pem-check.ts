@@ -31,9 +31,31 @@ export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number): X
   return certificate;
 }
 
-/** Validates a CA file. @throws RaftctlError E_TLS */
-export function checkAuthorities(file: PemFile): void {
+const certificatePattern = /-----BEGIN ((?:X509 |TRUSTED )?CERTIFICATE)-----[^-]*(?:-----END \1-----)?/g;
+
+/** Parses all certificates of a CA file or a chain. @throws RaftctlError E_TLS if one is damaged, or there is none */
+export function certificatesIn(file: PemFile): X509Certificate[] {
   certificateIn(file);
+  const blocks = Buffer.from(file.bytes).toString('latin1').match(certificatePattern) ?? [];
+  return blocks.map((pem, at) => parse(`certificate ${at + 1} in ${file.name}`, () => new X509Certificate(pem)));
+}
+
+/** Longest certificate chain that is followed. */
+const chainMax = 10;
+
+/** Whether one of the authorities has signed the certificate, or a link of its chain. */
+export function isCertifiedBy(authorities: readonly X509Certificate[], certificate: X509Certificate): boolean {
+  let link: X509Certificate | undefined = certificate;
+  for (let links = 0; link !== undefined && links < chainMax; links++) {
+    const { fingerprint256 } = link;
+    const issued = link;
+    const isOurs = (authority: X509Certificate) =>
+      authority.fingerprint256 === fingerprint256 ||
+      (issued.checkIssued(authority) && issued.verify(authority.publicKey));
+    if (authorities.some(isOurs)) return true;
+    link = link.issuerCertificate;
+  }
+  return false;
 }
 
 /** Parses the first certificate of the file. */

@@ -19,6 +19,8 @@ interface CredentialsSource {
 
 interface CredentialsObserver {
   onTls(tls: TlsMaterial): void;
+  /** Called after `onTls`, if an authority is no longer trusted. */
+  onAuthorityRemoved?(): void;
   /** Called after each poll, even without a change, because certificates expire. */
   onPoll(): void;
 }
@@ -93,34 +95,52 @@ export class Credentials {
     return this.refresh();
   }
 
-  /** Reads the files if they have changed. Never rejects. */
+  /** Reads the files if they have changed, or were unusable: time or `chown` may have mended them. Never rejects. */
   async refresh(): Promise<void> {
     const seen = await fingerprint(this.source);
-    if (seen !== this.seen) await this.#load(seen);
+    if (seen !== this.seen || this.#problem !== undefined) await this.#load(seen);
     this.#observer?.onPoll();
   }
 
+  /** Tokens and TLS files are loaded separately, so that a bad certificate does not keep a removed token valid. */
   async #load(seen: string): Promise<void> {
-    const { source } = this;
+    const { logger } = this.source;
+    const [hasChanged, before, oldProblem] = [seen !== this.seen, this.tls, this.#problem];
     this.seen = seen;
-    try {
-      const now = await read(source);
-      this.#requireSameCluster(now.tls);
-      const isNewCertificate = now.tls !== undefined && this.tls?.cert.equals(now.tls.cert) !== true;
-      this.loaded = now;
-      this.#problem = undefined;
-      if (now.tls !== undefined) this.#observer?.onTls(now.tls);
-      const ends = now.tls === undefined ? {} : { certificateEnds: new Date(now.tls.shown.endsMs).toISOString() };
-      source.logger.info('credentials read again', { isNewCertificate, ...ends });
-    } catch (thrown) {
-      this.#problem = messageOf(thrown);
-      source.logger.warn('new credentials cannot be used: those before stay', { reason: this.#problem });
+    const results = await Promise.allSettled([this.#loadTls(), this.#loadTokens()]);
+    this.#problem =
+      results.flatMap((result) => ('reason' in result ? messageOf(result.reason) : [])).join('; ') || undefined;
+    const { tls } = this;
+    if (this.#problem === undefined) {
+      const isNewCertificate = tls !== undefined && before?.cert.equals(tls.cert) !== true;
+      const ends = tls === undefined ? {} : { certificateEnds: new Date(tls.shown.endsMs).toISOString() };
+      logger.info('credentials read again', { isNewCertificate, ...ends });
+    } else if (hasChanged || this.#problem !== oldProblem) {
+      logger.warn('new credentials cannot be used: those before stay', { reason: this.#problem });
     }
   }
 
-  #requireSameCluster(tls: TlsMaterial | undefined): void {
-    const [was, is] = [this.tls?.identity.clusterId, tls?.identity.clusterId];
+  async #loadTokens(): Promise<void> {
+    const { tokens: path } = this.source;
+    const tokens = path === undefined ? undefined : await readTokenFile(path);
+    this.loaded = { ...this.loaded, tokens };
+  }
+
+  async #loadTls(): Promise<void> {
+    const { tls: files, nodeId } = this.source;
+    const tls = files && (await readTlsFiles(files, nodeId));
+    const before = this.tls;
+    if (files === undefined || tls === undefined || before === undefined) return;
+    const [was, is] = [before.identity.clusterId, tls.identity.clusterId];
     if (was !== is) throw new RaftctlError('E_TLS', `the certificate is for cluster ${is} now, and was for ${was}`);
+    // With such files on all nodes, they would cut each other off.
+    if (before.isSelfTrusted && !tls.isSelfTrusted) {
+      throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`);
+    }
+    this.loaded = { ...this.loaded, tls };
+    this.#observer?.onTls(tls);
+    const trusted = new Set(tls.authorities.map(({ fingerprint256 }) => fingerprint256));
+    if (before.authorities.some((old) => !trusted.has(old.fingerprint256))) this.#observer?.onAuthorityRemoved?.();
   }
 }
 

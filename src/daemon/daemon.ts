@@ -169,7 +169,9 @@ class RunningDaemon implements Daemon {
       listener.closeRevoked(Date.now());
       dispatcher.endRevoked();
     };
-    credentials.watch({ onTls: (tls) => listener.secureWith(tls), onPoll }, credentialsPollMs);
+    // The listener checks only the connections that it has accepted.
+    const onAuthorityRemoved = () => this.#transport.reconnect('an authority is no longer trusted');
+    credentials.watch({ onTls: (tls) => listener.secureWith(tls), onAuthorityRemoved, onPoll }, credentialsPollMs);
     logger.info('serving', { address: this.address, metrics: this.metricsAddress, tls: credentials.tls !== undefined });
   }
 

@@ -5,7 +5,7 @@ import { parseAddress } from '../base/address.js';
 import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
-import { checkAuthorities, checkCertifiedKey } from '../credentials/index.js';
+import { certificatesIn, checkCertifiedKey, isCertifiedBy } from '../credentials/index.js';
 import type { NodeCertificate } from '../node/options.js';
 import type { TlsFiles } from './daemon-options.js';
 
@@ -16,6 +16,10 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly ca: Buffer;
   readonly cert: Buffer;
   readonly key: Buffer;
+  /** The certificates in `ca`. */
+  readonly authorities: readonly X509Certificate[];
+  /** Whether one of them has signed `cert`. */
+  readonly isSelfTrusted: boolean;
   /** For dialling peers. Creating one blocks the loop for milliseconds, and a dead peer is dialled twice a second. */
   readonly dialContext: SecureContext;
   readonly identity: NodeIdentityOfCertificate;
@@ -32,7 +36,7 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   const keyStats = await stat(files.key).catch(() => undefined);
   if (keyStats !== undefined) refuseOpenFile(files.key, keyStats, process, { code: 'E_TLS', isSecret: true });
   const [ca, cert, key] = await Promise.all([readPem(files.ca), readPem(files.cert), readPem(files.key)]);
-  checkAuthorities({ name: files.ca, bytes: ca });
+  const authorities = certificatesIn({ name: files.ca, bytes: ca });
   const certificate = checkCertifiedKey({ name: files.cert, bytes: cert }, { name: files.key, bytes: key }, Date.now());
   let dialContext: SecureContext;
   try {
@@ -44,7 +48,10 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
     });
   }
   const identity = checkIdentity(files.cert, certificate, nodeId);
-  return { ca, cert, key, dialContext, identity, shown: nodeCertificate({ cert }) };
+  const isSelfTrusted = certificatesIn({ name: files.cert, bytes: cert }).some((link) =>
+    isCertifiedBy(authorities, link),
+  );
+  return { ca, cert, key, authorities, isSelfTrusted, dialContext, identity, shown: nodeCertificate({ cert }) };
 }
 
 /** The names and expiry of a certificate, and the host name check that TLS would make. */

@@ -120,6 +120,12 @@ export class GrpcTransport implements Transport {
     for (const link of this.peers.values()) link.pingNow();
   }
 
+  /** Ends all connections to peers, so that each passes a new handshake. */
+  reconnect(reason: string): void {
+    for (const upload of this.uploads) upload.abort(new RaftctlError('E_TLS', reason));
+    for (const link of this.peers.values()) link.reconnect(reason);
+  }
+
   async close(): Promise<void> {
     this.closed = true;
     for (const upload of this.uploads) upload.abort(stopping());

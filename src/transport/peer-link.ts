@@ -177,6 +177,11 @@ export class PeerLink {
     };
   }
 
+  reconnect(reason: string): void {
+    this.reset(reason);
+    this.flush();
+  }
+
   /** Drops the queue and ends the stream gracefully. */
   async close(): Promise<void> {
     const { state } = this;

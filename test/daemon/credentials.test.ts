@@ -1,7 +1,7 @@
 import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { Credentials } from '../../src/daemon/credentials.js';
 import type { TlsFiles } from '../../src/daemon/index.js';
@@ -78,7 +78,16 @@ describe('credentials', () => {
       'not that of a node',
     ],
     ['expired', () => put(node, -0.5), 'has expired'],
-    ['tokens that are none', () => writeFileSync(tokens, 'root eve 00\n'), 'line 1: must be a role'],
+    [
+      'of an authority that has not signed the certificate',
+      () => writeFileSync(tls.ca, new TestAuthority().cert),
+      'no authority in',
+    ],
+    [
+      'damaged in their second authority',
+      () => writeFileSync(tls.ca, authority.cert + authority.cert.replace(/\n.*/, '')),
+      'certificate 2 in',
+    ],
   ])('that are %s are ignored and reported until they are fixed', async (_, spoil, reason) => {
     const credentials = await open();
     const before = credentials.tls;
@@ -88,7 +97,7 @@ describe('credentials', () => {
     expect(credentials.status().credentialsProblem).toContain(reason);
     await credentials.refresh();
     expect(logger.warnings).toHaveLength(1);
-    writeFileSync(tokens, '', { mode: 0o600 });
+    writeFileSync(tls.ca, authority.cert);
     chmodSync(tls.key, 0o600);
     put(node, 1);
     await credentials.refresh();
@@ -96,12 +105,34 @@ describe('credentials', () => {
     expect(credentials.tls).not.toBe(before);
   });
 
-  test('a removed token is no longer valid', async () => {
+  test('a bad token file does not block a new certificate', async () => {
+    const credentials = await open();
+    const before = { tls: credentials.tls, tokens: credentials.tokens };
+    writeFileSync(tokens, 'root eve 00\n');
+    put(node, 20);
+    await credentials.refresh();
+    expect(credentials.status().credentialsProblem).toContain('line 1: must be a role');
+    expect(credentials.tokens).toBe(before.tokens);
+    expect(credentials.tls?.cert).not.toEqual(before.tls?.cert);
+  });
+
+  test('a certificate that came too early is used once it is valid', async () => {
+    const credentials = await open();
+    put(node, 20);
+    const clock = vi.spyOn(Date, 'now').mockReturnValue(0);
+    await credentials.refresh().finally(() => clock.mockRestore());
+    expect(credentials.status().credentialsProblem).toContain('is not valid before');
+    await credentials.refresh();
+    expect(credentials.status().credentialsProblem).toBeUndefined();
+  });
+
+  test('a removed token is no longer valid, even while the certificate is unusable', async () => {
     const token = newToken();
     writeFileSync(tokens, tokenLine('admin', 'ops', token));
     const credentials = await open();
     expect(credentials.tokens?.ownerOf(token)).toMatchObject({ name: 'ops' });
     writeFileSync(tokens, '# nobody\n');
+    rmSync(tls.cert);
     await credentials.refresh();
     expect(credentials.tokens?.ownerOf(token)).toBeUndefined();
   });

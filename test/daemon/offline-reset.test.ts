@@ -61,11 +61,11 @@ test('a backup inside the data directory and other foreign files stay, and are n
   const dataDir = await stoppedNode(3, { terms: [1], commit: 2, term: 1 });
   const backupDir = join(dataDir, 'backups');
   await mkdir(backupDir);
-  await writeFile(join(dataDir, 'nightly.snap'), 'precious');
+  await writeFile(join(dataDir, 'nightly.partial'), 'precious');
   const amongOwn = resetNode({ dataDir, now, permit, backupDir: join(dataDir, 'snapshots') });
   await expect(amongOwn).rejects.toMatchObject({ code: 'E_USAGE' });
   const { backup } = await resetNode({ dataDir, now, permit, backupDir });
-  expect((await contentOf(dataDir)).sort()).toEqual(['backups', 'nightly.snap', 'retired-ids.json']);
+  expect((await contentOf(dataDir)).sort()).toEqual(['backups', 'nightly.partial', 'retired-ids.json']);
   const copied = await readdir(backup ?? '');
   expect([copied.includes('data.mdb'), copied.includes('backups')]).toEqual([true, false]);
 });

@@ -1,5 +1,6 @@
+import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChannelCredentials, Metadata, type StatusObject, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -83,8 +84,58 @@ test('a connection is cut when its authority is replaced, and others stay', asyn
   const { cert, key } = next.certify({ kind: 'client', clusterId: testClusterId, role: 'viewer', name: 'w' });
   const ofNext = ChannelCredentials.createSsl(Buffer.from(authority.cert), Buffer.from(key), Buffer.from(cert));
   const other = await watchStatus(daemon, ofNext);
-  writeFileSync(tls.ca, next.cert);
+  next.issueNode(join(running.folder, 'tls'), 1);
   expect((await ended).code).not.toBe(status.OK);
   const stillOpen = Symbol('still open');
   expect(await Promise.race([other.ended, Promise.resolve(stillOpen)])).toBe(stillOpen);
 });
+
+test.each([1, 2])('node %i is cut off when its authority is removed, whichever node has dialled', async (old) => {
+  const next = new TestAuthority();
+  const start = (id: number) => {
+    const tls = (id === old ? authority : next).issueNode(join(running.folder, `tls${id}`), id);
+    writeFileSync(tls.ca, authority.cert + next.cert);
+    return running.start(id, { tls, credentialsPollMs: 20 });
+  };
+  const nodes = [await start(1), await start(2)];
+  const { cert, key } = next.certify({ kind: 'client', clusterId: testClusterId, role: 'admin', name: 'ops' });
+  const admin = ChannelCredentials.createSsl(
+    Buffer.from(authority.cert + next.cert),
+    Buffer.from(key),
+    Buffer.from(cert),
+  );
+  await running.bootstrap(nodes, admin, testClusterId);
+  await running.writeOnLeader(nodes, 'key', admin);
+  writeFileSync(join(running.folder, `tls${3 - old}`, 'ca.pem'), next.cert);
+  await running.until(nodes[2 - old]!, ({ links }) => links.every(({ connected }) => !connected), admin);
+});
+
+test.skipIf(spawnSync('openssl', ['version']).status !== 0)(
+  'a connection with an intermediate authority survives the checks',
+  async () => {
+    const { folder } = running;
+    const openssl = (args: string) => execFileSync('openssl', args.split(' '), { cwd: folder, stdio: 'pipe' });
+    const make = (name: string, more: string) =>
+      openssl(
+        `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name} -keyout ${name}.key -out ${name}.pem ${more}`,
+      );
+    make('root', '-days 1');
+    make('middle', '-CA root.pem -CAkey root.key');
+    make(
+      'leaf',
+      `-CA middle.pem -CAkey middle.key -addext subjectAltName=URI:spiffe://raftctl/${testClusterId}/viewer/v`,
+    );
+    const pem = (...names: string[]) => Buffer.concat(names.map((name) => readFileSync(join(folder, name))));
+    const tls = authority.issueNode(join(folder, 'tls'), 1);
+    writeFileSync(tls.ca, authority.cert + pem('root.pem'));
+    const daemon = await running.start(1, { tls });
+    const chained = ChannelCredentials.createSsl(
+      Buffer.from(authority.cert),
+      pem('leaf.key'),
+      pem('leaf.pem', 'middle.pem'),
+    );
+    await watchStatus(daemon, chained);
+    for (const _ of [1, 2, 3]) await daemon.reloadCredentials();
+    expect(running.logger.warnings).toEqual([]);
+  },
+);

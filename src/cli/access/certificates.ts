@@ -87,7 +87,7 @@ function refuseTaken(dir: string, names: readonly string[]): void {
   const there = files.find((file) => existsSync(join(dir, file)));
   if (there === undefined) return;
   throw new RaftctlError('E_CONFLICT', `${join(dir, there)} already exists, and is not overwritten`, {
-    hint: 'move it away, or name another --dir',
+    hint: 'to renew it, move the certificate and its key away; another --dir would make a new authority',
   });
 }
 

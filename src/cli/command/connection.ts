@@ -5,7 +5,7 @@ import { normalizeAddress } from '../../base/address.js';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
 import type { ClientOptions, TlsOptions } from '../../client/index.js';
-import { checkAuthorities, checkCertifiedKey } from '../../credentials/index.js';
+import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
 import type { EtcdOptions } from '../../etcd/index.js';
 import { askPassword, etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
@@ -362,7 +362,7 @@ async function readTls(
 
 async function readAuthorities(file: string): Promise<Buffer> {
   const bytes = await readInputFile(file, { bytesMax });
-  checkAuthorities({ name: file, bytes });
+  certificatesIn({ name: file, bytes });
   return bytes;
 }
 

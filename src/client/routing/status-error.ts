@@ -120,7 +120,9 @@ function connectError(details: string, address: string, secured: boolean): Raftc
     return new RaftctlError('E_TLS', `${address} is not trusted as a node: ${reason}`, { hint });
   }
   if (/certificate|ALTNAME|issuer|SSL|TLS/.test(details)) {
-    const hint = 'name the authority with --cacert FILE, and the expected name with --tls-server-name';
+    const hint = details.includes('certificate has expired')
+      ? 'renew the certificate of that node, or check the clock of this machine'
+      : 'name the authority with --cacert FILE, and the expected name with --tls-server-name';
     return new RaftctlError('E_TLS', `the connection to ${address} cannot be secured: ${reason}`, { hint });
   }
   if (/ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EHOSTDOWN/.test(details)) {

@@ -90,8 +90,8 @@ export class Callers {
     if (certificate === undefined) return unauthenticated(from);
     const caller = this.#byCertificate.get(certificate) ?? this.#parse(certificate, from);
     this.#byCertificate.set(certificate, caller);
-    // A connection can outlive its certificate.
-    if ((caller.expiresMs ?? 0) < this.options.wallClock())
+    // A connection can outlive its certificate. Nodes stay connected, so that expiry does not stop the cluster at once.
+    if (caller.role !== 'node' && (caller.expiresMs ?? 0) < this.options.wallClock())
       throw refused(`the certificate of ${caller.name} has expired`);
     return caller;
   }

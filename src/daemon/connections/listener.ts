@@ -11,10 +11,10 @@ import { parseAddress } from '../../base/address.js';
 import { assert } from '../../base/assert.js';
 import { identityIn } from '../../base/certificate-identity.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
+import { certificatesIn, isCertifiedBy } from '../../credentials/index.js';
 import { monotonicClock } from '../host.js';
 import { type ConnectionLimits, ConnectionTable } from './connection-table.js';
 import { nameOf } from './read-pacer.js';
-import { readAuthorities, revocationOf } from './revocation.js';
 
 interface ListenerLimits extends ConnectionLimits {
   /** Timeout for the TLS handshake, and for the HTTP/2 preface. */
@@ -58,8 +58,8 @@ export class Listener {
   readonly #handshaking = new Set<string>();
   /** Plain connections whose protocol is not known yet. */
   readonly #silent = new Set<Socket>();
-  /** Connections with a client certificate. */
-  readonly #certified = new Set<TLSSocket>();
+  /** Connections with a client certificate. Node gives its chain only to the first call that asks for it. */
+  readonly #certified = new Map<TLSSocket, X509Certificate | undefined>();
   #authorities: readonly X509Certificate[] = [];
   readonly connections: ConnectionTable;
   #isClosed = false;
@@ -83,7 +83,7 @@ export class Listener {
     });
     if (security === undefined) return;
     this.#secure = this.#secureServer(security);
-    this.#authorities = readAuthorities(security.tls.ca);
+    this.#authorities = authoritiesOf(security.tls);
   }
 
   /** See `listenOn`. */
@@ -95,13 +95,13 @@ export class Listener {
   secureWith({ ca, cert, key }: Pems): void {
     assert(this.#secure !== undefined, 'a listener stays secured, or plain');
     this.#secure.setSecureContext({ ca, cert, key, minVersion });
-    this.#authorities = readAuthorities(ca);
+    this.#authorities = authoritiesOf({ ca });
   }
 
   /** Closes the connections whose certificates are no longer valid. @param nowMs Unix milliseconds */
   closeRevoked(nowMs: number): void {
-    for (const socket of this.#certified) {
-      const reason = revocationOf(socket.getPeerX509Certificate(), this.#authorities, nowMs);
+    for (const [socket, certificate] of this.#certified) {
+      const reason = revocationOf(certificate, this.#authorities, nowMs);
       if (reason === undefined) continue;
       this.onRefused(nameOf(socket), reason, 'E_TLS');
       socket.destroy();
@@ -194,7 +194,7 @@ export class Listener {
       if (identity?.kind === 'node' && isMember?.(identity.nodeId)) this.connections.markMember(nameOf(socket));
       if (identity?.kind === 'client') this.connections.markAuthenticated(nameOf(socket));
       if (!isBare) {
-        this.#certified.add(socket);
+        this.#certified.set(socket, socket.getPeerX509Certificate());
         socket.once('close', () => this.#certified.delete(socket));
       }
       if (socket.authorized || (isBare && withoutCertificate)) {
@@ -237,4 +237,24 @@ export async function listenOn(server: Server, address: string): Promise<number>
       : new RaftctlError('E_USAGE', `cannot listen on ${address}: ${messageOf(cause)}`, { cause });
   });
   return (server.address() as AddressInfo).port;
+}
+
+function authoritiesOf({ ca }: Pick<Pems, 'ca'>): X509Certificate[] {
+  return certificatesIn({ name: 'the CA file', bytes: Buffer.from(String(ca)) });
+}
+
+/**
+ * Why the certificate of an open connection is no longer valid; undefined if it is. Expired node certificates are
+ * tolerated, because they often all expire at once, which would stop the cluster.
+ * @param nowMs Unix milliseconds
+ */
+function revocationOf(
+  certificate: X509Certificate | undefined,
+  authorities: readonly X509Certificate[],
+  nowMs: number,
+): string | undefined {
+  if (certificate === undefined) return undefined;
+  if (!isCertifiedBy(authorities, certificate)) return 'the authority of its certificate is no longer trusted';
+  const isNode = identityIn(certificate.subjectAltName)?.kind === 'node';
+  return !isNode && Date.parse(certificate.validTo) < nowMs ? 'its certificate has expired' : undefined;
 }
