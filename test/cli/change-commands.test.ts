@@ -356,7 +356,7 @@ describe('member change revert', () => {
   });
 
   test('refuses if the members have changed since', async () => {
-    nodes[0].on('getChange', () => answer(doneRecord()));
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), configIndex: 120 }));
     nodes[0].on('listMembers', () => listing([1, 3], []));
     const run = await revert();
     expect(run.exitCode).toBe(10);
@@ -364,7 +364,7 @@ describe('member change revert', () => {
   });
 
   test('of an aborted change does not undo later changes', async () => {
-    nodes[0].on('getChange', () => answer({ ...doneRecord(), result: ChangeResult.ABORTED }));
+    nodes[0].on('getChange', () => answer({ ...doneRecord(), result: ChangeResult.ABORTED, configIndex: 119 }));
     nodes[0].on('listMembers', () => listing([1, 6, 7], []));
     expect((await revert(changeId)).exitCode).toBe(10);
   });

@@ -102,6 +102,8 @@ describe('a script that changes the members', () => {
     await cluster.startNode(5);
     for (const _ of [1, 2])
       expect((await member('add', cluster.address(5), '--request-id', 'a', '--yes')).id).toBe('a');
+    const elsewhere = await cluster.run(['member', 'add', '5=127.0.0.1:1', '--yes'], [1]);
+    expect(elsewhere.json.errors[0]?.code).toBe('E_CONFLICT');
     for (const _ of [1, 2]) expect((await member('change', 'revert', '--request-id', 'r', '--yes')).id).toBe('r');
     expect((await cluster.succeed<ClusterStatus>(['status'], [1])).config.learners).toEqual([4]);
   });

@@ -51,9 +51,9 @@ describe('the transition to a target', () => {
     expect(wayOf(plan(healthy(sets), wanted))).toEqual(expected);
   });
 
-  it('to another address is one change that updates the member', () => {
+  it('to another address of a learner is one change that updates the member', () => {
     const members = [1, 2].map((id) => ({ id, name: `n${id}`, address: `old:${id}`, addedIndex: 1 }));
-    const planned = plan(healthy({ voters: [1, 2] }, { members }), { peers: [2] });
+    const planned = plan(healthy({ voters: [1], learners: [2] }, { members }), { peers: [2] });
     expect(wayOf(planned)).toMatchObject({ final: 'u2', joint: false });
     expect(planned).toMatchObject({
       unchanged: false,

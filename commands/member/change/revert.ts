@@ -1,9 +1,9 @@
 import { Args } from '@oclif/core';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
-import { toSets } from '../../../src/cli/member/change-data.js';
+import { recordedChange, toSets } from '../../../src/cli/member/change-data.js';
 import { setsText } from '../../../src/cli/member/change-progress.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
-import { reversal } from '../../../src/cli/member/target.js';
+import { begunReversal, reversal } from '../../../src/cli/member/target.js';
 
 export default class MemberChangeRevert extends ChangeCommand<typeof MemberChangeRevert> {
   static override summary = 'undo a finished membership change';
@@ -18,10 +18,11 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
 
   async execute() {
     const client = await this.connect();
-    const [last, previous] = this.flags['request-id'] === undefined ? [] : await client.changes.list(2);
-    // A retry must not undo its own first attempt.
-    const retried = last?.id === this.flags['request-id'] ? previous?.id : undefined;
-    const { record } = await fetchChange(client, this.args.id ?? retried ?? '');
+    const begun = await begunReversal(client, this.flags['request-id'], this.args.id);
+    if (begun !== undefined) {
+      return this.flags['dry-run'] ? this.output({ ...recordedChange(begun), dryRun: true }) : this.resume(begun);
+    }
+    const { record } = await fetchChange(client, this.args.id ?? '');
     const target = reversal(record, await client.listMembers());
     this.progress(`back from change ${record.id}: ${setsText(toSets(record.to), toSets(record.from))}`);
     return this.change(target);

@@ -2,7 +2,7 @@ import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import { ascending, sameSets, settledSets, wantedSets } from '../../membership/index.js';
+import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { type SetsData, toSets } from './change-data.js';
@@ -58,7 +58,11 @@ export function targetFrom(
   const members = newest.members.filter(({ id }) => sets.voters.includes(id) || sets.learners.includes(id));
   try {
     const target = make({ ...current, confState: from, configIndex: newest.fromIndex, members });
-    if (sameSets(wantedSets(sets, target), settledSets(to))) {
+    const isElsewhere = ({ id, address }: Member) =>
+      current.members.some((it) => it.id === id && it.address !== address);
+    // Only the repeat of a failed change may correct the address of its new node.
+    const movesMember = resultNames[newest.result] === 'done' && target.peers?.some(isElsewhere);
+    if (!movesMember && sameSets(wantedSets(sets, target), settledSets(to))) {
       return isRunning ? target : { ...target, ifConfigIndex: current.configIndex };
     }
   } catch (thrown) {
@@ -219,11 +223,12 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   }
   const before = toSets(record.from);
   const now = toSets(current.confState);
-  const learners = ascending(new Set([...before.learners, ...record.addedLearners]));
-  const made = resultNames[record.result] === 'done' ? toSets(record.to) : { voters: before.voters, learners };
-  if (!sameSets(now, made) && !sameSets(now, before)) {
+  const wanted = toSets(record.to);
+  const isDone = resultNames[record.result] === 'done';
+  const isAsLeft = record.configIndex === current.configIndex || (isDone && sameSets(now, wanted));
+  if (!isAsLeft && !sameSets(now, before)) {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
-      facts: [`it made     ${setsWords(made)}`, `they are now ${setsWords(now)}`],
+      facts: [`its target   ${setsWords(wanted)}`, `they are now ${setsWords(now)}`],
       hint: `if that is what you want: raftctl member change ${asFlags(before)}`,
     });
   }
@@ -235,6 +240,14 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
     peers,
     ifConfigIndex: current.configIndex,
   };
+}
+
+/** The first attempt of a revert that is repeated under its request id. The retry must not undo that attempt. */
+export async function begunReversal(client: Client, requestId: string | undefined, id: string | undefined) {
+  const [last, ...earlier] = requestId === undefined ? [] : await client.changes.list(0);
+  const undone = earlier.find((record) => record.id === (id ?? record.id));
+  if (last === undefined || last.id !== requestId || undone === undefined) return undefined;
+  return sameSets(toSets(last.to), toSets(undone.from)) ? last : undefined;
 }
 
 /** `--voters 1,2 --learners none`. */

@@ -29,6 +29,9 @@ export const DATA_NAMES: readonly string[] = [
   RECOVERY_FILE,
 ];
 
+/** What a crash of a node, a compaction or a restore may leave. */
+const LEFTOVER_NAMES = [READERS_FILE, `compact${PARTIAL}`, `restore${PARTIAL}`];
+
 /** Returns the hint for a node that is running. @param endpoint a flag that addresses the node, or empty */
 export type HintIfRunning = (nodeId: number, endpoint: string) => string;
 
@@ -89,8 +92,7 @@ export class OfflineDirectory {
     // A node without a cluster has never voted, so its id stays usable.
     if (identity.clusterId !== '') await retireId(path, identity.nodeId);
     for (const name of await readdir(path)) {
-      const isData = DATA_NAMES.includes(name) || name === READERS_FILE || name.endsWith(PARTIAL);
-      if (isData) await removeAll(join(path, name));
+      if (DATA_NAMES.includes(name) || LEFTOVER_NAMES.includes(name)) await removeAll(join(path, name));
     }
     await syncPath(path);
     await rm(join(path, IDENTITY_FILE), { force: true });

@@ -91,6 +91,8 @@ async function refuseForeignFiles(path: string): Promise<void> {
   const foreign = names.find((name) => !ownNames.some((own) => name.startsWith(own)));
   // An interrupted restore of an empty directory may have left any of its files.
   if (foreign === undefined || names.includes(RECOVERY_FILE)) return;
+  // A reset leaves foreign files, and perhaps its backup.
+  if (names.includes(RETIRED_FILE) && !names.includes(DATA_FILE)) return;
   throw new RaftctlError('E_REFUSED', `${path} is neither empty nor the data directory of a node: it has ${foreign}`, {
     hint: 'name an empty directory, or the one that the node was started with',
   });
