@@ -15,7 +15,7 @@ import { formatDuration } from '../../src/cli/terminal/units.js';
 export default class BenchRun extends LoadCommand<typeof BenchRun> {
   static override summary = 'measure throughput and latency';
   static override description =
-    'Each client writes and reads its own key. The keys are removed afterwards, also after Ctrl-C. Without --rate the clients send as fast as the cluster answers, which slows down other users. With --rate, latency counts from the time a request was due.';
+    'Each client writes and reads its own key. The keys are removed afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Without --rate the clients send as fast as the cluster answers, which slows down other users. With --rate, latency counts from the time a request was due.';
   static override examples = [
     'raftctl bench run --clients 64 --out before.json',
     'raftctl bench run --rate 500 --read-ratio 90% --duration 1m',

@@ -2,12 +2,12 @@ import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { consistencyFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { toKvValueData } from '../../src/cli/kv/kv.js';
-import { afterFlagFor, hexFlag, keyText, pairsTable } from '../../src/cli/kv/values.js';
+import { afterFlagFor, hexFlag, keyNames, pairsTable } from '../../src/cli/kv/values.js';
 
 export default class KvList extends ClusterCommand<typeof KvList> {
   static override summary = 'list keys in order';
   static override description =
-    'On a terminal, long values are cut unless you give -o wide. --json also shows the revision of the list.';
+    'On a terminal, long values are cut unless you give -o wide. A list ends after 1 MiB of values, and says how to continue. -q prints all keys, which may come from several revisions. --json also shows the revision of the list.';
   static override examples = [
     'raftctl kv list',
     'raftctl kv list --prefix ships/',
@@ -15,7 +15,7 @@ export default class KvList extends ClusterCommand<typeof KvList> {
   ];
   static override flags = {
     prefix: Flags.string({ description: 'only keys with this prefix', default: '', helpValue: 'TEXT' }),
-    limit: numberFlag({ description: 'show at most N keys', min: 1, max: 1000, default: 1000 }),
+    limit: numberFlag({ description: 'show at most N keys [default: 1000, or all with -q]', min: 1, max: 1000 }),
     after: Flags.string({ description: 'start after this key', helpValue: 'KEY' }),
     'after-hex': hexFlag({ description: 'start after this binary key', exclusive: ['after'] }),
     consistency: consistencyFlag,
@@ -24,12 +24,16 @@ export default class KvList extends ClusterCommand<typeof KvList> {
 
   async execute() {
     const { prefix, limit, 'after-hex': afterBytes, after = afterBytes ?? '', consistency } = this.flags;
-    const { pairs, more, revision } = await (await this.connect()).kv.list({ prefix, limit, after, consistency });
+    const { kv } = await this.connect();
+    if (this.format === 'quiet' || this.format === 'name') {
+      return { data: null, text: '', names: await keyNames(kv, { prefix, after, consistency }, limit) };
+    }
+    const { pairs, more, revision } = await kv.list({ prefix, limit: limit ?? 0, after, consistency });
     const last = pairs.at(-1);
     if (more && last) this.caution({ code: 'W_MORE', message: `there are more keys: ${afterFlagFor(last)}` });
     const data = { pairs: pairs.map((pair) => toKvValueData(pair.key, pair)), more, revision };
     const width = this.format === 'wide' ? undefined : this.tableOptions.width;
     const text = () => pairsTable(pairs, { ...this.tableOptions, width });
-    return { data, text, names: pairs.map((pair) => `key/${keyText(pair)}`) };
+    return { data, text };
   }
 }

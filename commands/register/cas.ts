@@ -1,8 +1,8 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, proposalIdFlag } from '../../src/cli/command/flags.js';
 import { notSwapped, registerWriteOutput, toRegisterExpectation } from '../../src/cli/kv/kv.js';
-import { readPayload } from '../../src/cli/kv/payload.js';
+import { readValue, valueArg } from '../../src/cli/kv/values.js';
 
 export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
   static override summary = 'write the register if it matches an expectation';
@@ -12,9 +12,7 @@ export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
     'raftctl register cas "new" --expect-value "old"',
     'raftctl register cas @new.bin --expect-value @old.bin',
   ];
-  static override args = {
-    value: Args.string({ description: 'text, @FILE, or - for standard input', required: true }),
-  };
+  static override args = { value: valueArg };
   static override flags = {
     'expect-version': numberFlag({ description: 'only if it has this version; 0: it was never written' }),
     'expect-value': Flags.string({ description: 'only if it has this value: text or @FILE', helpValue: 'DATA' }),
@@ -25,7 +23,7 @@ export default class RegisterCas extends ClusterCommand<typeof RegisterCas> {
 
   async execute() {
     const expect = await toRegisterExpectation(this.flags['expect-version'], this.flags['expect-value']);
-    const value = await readPayload(this.args.value);
+    const value = Buffer.from(await readValue(this.args.value));
     const client = await this.session();
     const response = await client.register.compareAndWrite(expect, value);
     if (!response.swapped) this.fail(notSwapped('the register', response.version));

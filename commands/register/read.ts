@@ -17,7 +17,7 @@ export default class RegisterRead extends ClusterCommand<typeof RegisterRead> {
     const response = await (await this.connect()).register.read(this.flags.consistency);
     const { value: bytes = new Uint8Array(), version = 0, modifiedIndex = 0 } = response.value ?? {};
     const { data: value, dataEncoding: valueEncoding } = encodeBytes(bytes);
-    const content = this.flags.raw ? bytes : value && printable(value);
+    const content = this.flags.raw ? bytes : value && printable(valueEncoding === 'utf8' ? value : bytes);
     return { data: { value, valueEncoding, bytes: bytes.length, version, modifiedIndex }, text: '', content };
   }
 }

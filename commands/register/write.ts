@@ -1,8 +1,7 @@
-import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { registerWriteOutput } from '../../src/cli/kv/kv.js';
-import { readPayload } from '../../src/cli/kv/payload.js';
+import { readValue, valueArg } from '../../src/cli/kv/values.js';
 
 export default class RegisterWrite extends ClusterCommand<typeof RegisterWrite> {
   static override summary = 'write the register';
@@ -11,15 +10,13 @@ export default class RegisterWrite extends ClusterCommand<typeof RegisterWrite> 
     'raftctl register write @state.bin',
     'date | raftctl register write -',
   ];
-  static override args = {
-    value: Args.string({ description: 'text, @FILE, or - for standard input', required: true }),
-  };
+  static override args = { value: valueArg };
   static override flags = { 'request-id': proposalIdFlag };
   static override kind = 'RegisterWrite';
   static override mutating = true;
 
   async execute() {
-    const value = await readPayload(this.args.value);
+    const value = Buffer.from(await readValue(this.args.value));
     const client = await this.session();
     return registerWriteOutput(await client.register.write(value), client.clientId, true);
   }

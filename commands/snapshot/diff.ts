@@ -5,6 +5,7 @@ import { safeJson } from '../../src/cli/command/documents.js';
 import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
 import { collectDifferences, differenceLine, diffSummary } from '../../src/cli/snapshot/diff.js';
 import { LineWriter } from '../../src/cli/terminal/interrupted.js';
+import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
   static override summary = 'compare two snapshot files, key by key';
@@ -32,11 +33,12 @@ export default class SnapshotDiff extends BaseCommand<typeof SnapshotDiff> {
     const data = await collectDifferences({ before, after }, diffSnapshots(before, after), async (difference) => {
       if (this.format === 'ndjson') await lines.write(safeJson(JSON.stringify(difference)));
       if (this.format === 'table' || this.wide) await lines.write(differenceLine(difference));
+      if (this.format === 'name') await lines.write(escapeControl(`${difference.type}/${difference.name}`));
+      if (this.format === 'quiet') await lines.write(escapeControl(difference.name));
     });
     if (!data.same && this.flags['detailed-exitcode']) {
       this.answer(new RaftctlError('E_DIFFERS', `${before} and ${after} differ`));
     }
-    const names = data.differences.map(({ type, name }) => `${type}/${name}`);
-    return { data: this.format === 'ndjson' ? { ...data, differences: [] } : data, text: diffSummary(data), names };
+    return { data: this.format === 'ndjson' ? { ...data, differences: [] } : data, text: diffSummary(data) };
   }
 }

@@ -126,3 +126,25 @@ test('a list cuts long values to the width of a terminal, and not in a pipe', as
   expect(await rowAt(40)).toBe(`long  7        ${'x'.repeat(22)}...`);
   expect(await rowAt()).toContain(pairs[0]!.value);
 });
+
+test('a list of names has the keys of all pages', async () => {
+  for (const key of ['a', 'b', 'c', 'd', 'e']) await kv('put', `large/${key}`, `@${fileWith('x'.repeat(600_000))}`);
+  const names = async (...flags: string[]) => (await kv('list', '--prefix', 'large/', '-q', ...flags)).stdout;
+  expect(await names()).toBe('large/a\nlarge/b\nlarge/c\nlarge/d\nlarge/e\n');
+  expect(await names('--limit', '3')).toBe('large/a\nlarge/b\nlarge/c\n');
+});
+
+test('a key whose invalid bytes Node has replaced is refused', async () => {
+  expect((await kv('delete', 'caf\ufffd')).exitCode).toBe(2);
+});
+
+test('a batch that stops half way says so, and its hint applies nothing twice', async () => {
+  const propose = async (lines: string, ...flags: string[]) => {
+    const args = ['--batch', fileWith(lines), '-e', node.address, '--json', ...flags];
+    return JSON.parse((await runCommand(commands.get('propose')!, 'propose', args)).stdout);
+  };
+  const stopped = await propose('1\n2\noops\n4\n');
+  expect(stopped).toMatchObject({ data: { count: 2 }, errors: [{ code: 'E_PARTIAL', changed: 'yes' }] });
+  const again = await propose('1\n2\n3\n4\n', ...stopped.errors[0].hint.split(' ').slice(-2));
+  expect(again.data).toMatchObject({ count: 4, duplicates: 2 });
+});

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -25,6 +25,13 @@ async function* partsOf(content: string, go: Promise<void> = Promise.resolve()):
 }
 
 const verify = async () => ({ info: { index: 1, term: 1 } });
+
+test('a link or a device is never replaced', async () => {
+  const link = join(folder, 'link');
+  symlinkSync('elsewhere', link);
+  await expect(writeWholeFile(link, 0o600, async () => {})).rejects.toThrow('is a symbolic link');
+  await expect(refuseToOverwrite('/dev/null', true)).rejects.toThrow('not a regular file');
+});
 
 test('a file named - is never created', async () => {
   const refusal = { code: 'E_USAGE', message: 'this is written to a file, and not to standard output' };

@@ -112,13 +112,14 @@ describe('a new cluster', () => {
   });
 });
 
-test('a no-op leaves a register as it is', async () => {
+test('a no-op or an empty file leaves a register as it is', async () => {
   const cluster = await InProcessCluster.prepare({ ids: [1] });
   onTestFinished(() => cluster.close());
   await cluster.startNode(1, { stateMachine: 'register' });
   await cluster.bootstrap([1]);
   await cluster.succeed(['register', 'write', 'precious']);
   await cluster.succeed(['propose', '--noop']);
+  expect((await cluster.run(['register', 'write', '@/dev/null'])).exitCode).toBe(2);
   await cluster.succeed(['propose', '--noop', '--count', '3']);
   expect((await cluster.runText(['register', 'read'])).stdout).toContain('precious');
 });

@@ -1,6 +1,6 @@
 import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
-import type { RaftctlError } from '../../base/errors.js';
+import { type RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, withShownIds } from '../../base/wide-ids.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage, type TableOptions } from '../terminal/table.js';
@@ -112,6 +112,11 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     this.values = flags;
     this.args = args as typeof this.args;
     await this.#printAs(flags);
+    // Node replaces invalid bytes by this character, so two different keys would become the same.
+    if (this.argv.some((word) => word.includes('\ufffd'))) {
+      const hint = 'give binary values in a file or on standard input, and binary keys to raftctl kv txn';
+      throw usageError('an argument is not UTF-8 text', hint);
+    }
     if (this.format === 'table' && flags['output'] === undefined) refuseUnknownFormat(process.env);
   }
 

@@ -1,5 +1,6 @@
 import { normalizeAddress, normalizeEndpoint } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
+import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 
 /** The id and the address of a node. */
 export interface MemberAddress {
@@ -96,12 +97,9 @@ export function parseDuration(text: string): number {
   const ms = durationMsOf(text);
   if (ms === undefined)
     throw usageError(`"${text}" is not a duration`, 'write it with its unit, as 500ms, 2s, 5m, 1h30m, 7d or 2w');
-  if (ms > durationMsMax) throw usageError(`"${text}" is too long`, 'the longest duration is 24 days');
+  if (ms > TIMEOUT_MS_MAX) throw usageError(`"${text}" is too long`, 'the longest duration is 24 days');
   return ms;
 }
-
-/** The limit of `setTimeout`. */
-const durationMsMax = 2 ** 31 - 1;
 
 /** Bytes in each unit. */
 export const sizeUnits: Readonly<Record<string, number>> = {

@@ -26,8 +26,17 @@ export async function refuseExisting(path: string, hint: string): Promise<void> 
 
 /** Like `refuseExisting`, for a command with `--overwrite`. */
 export async function refuseToOverwrite(path: string, overwrite: boolean): Promise<void> {
-  if (overwrite) checkFileName(path);
-  else await refuseExisting(path, 'add --overwrite');
+  await refuseSpecialFile(path);
+  if (!overwrite) await refuseExisting(path, 'add --overwrite');
+}
+
+/** A rename would replace a device or a link itself, instead of writing to it. */
+async function refuseSpecialFile(path: string): Promise<void> {
+  checkFileName(path);
+  const found = await lstat(path).catch(() => undefined);
+  if (found === undefined || found.isFile()) return;
+  if (found.isSymbolicLink()) throw usageError(`${path} is a symbolic link`, 'name the file that it points to');
+  throw usageError(`${path} cannot be replaced: it is ${found.isDirectory() ? 'a directory' : 'not a regular file'}`);
 }
 
 /**
@@ -40,7 +49,7 @@ export async function writeWholeFile<Result>(
   mode: 0o600 | 0o644,
   fill: (file: FileHandle, partialPath: string) => Promise<Result>,
 ): Promise<Result> {
-  checkFileName(path);
+  await refuseSpecialFile(path);
   // A unique name keeps concurrent writers from corrupting each other's file.
   const partial = `${path}.${randomBytes(6).toString('hex')}.partial`;
   const file = await open(partial, 'wx', mode).catch((cause: unknown) => {

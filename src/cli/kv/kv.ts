@@ -1,4 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { counted } from '../../base/words.js';
 import type {
   Client,
   KvEvent,
@@ -13,6 +14,7 @@ import type {
 import type { Output } from '../command/base-command.js';
 import { stringifyWithRaw } from '../command/documents.js';
 import type { OutputFormat } from '../command/flags.js';
+import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { encodeBytes, type Proposals, readPayload } from './payload.js';
 import { keyData, keyText, valueData, valueText } from './values.js';
@@ -155,25 +157,49 @@ export async function proposeAll(client: Client, items: Proposals): Promise<{ ou
   let [count, duplicates, failed] = [0, 0, 0];
   let [first, last]: (ProposeResponse | undefined)[] = [];
   let refusal: { position: number; error: RaftctlError } | undefined;
-  for await (const outcome of outcomes) {
-    if ('failed' in outcome) {
-      failed += 1;
-      refusal ??= { position: outcome.position, error: outcome.failed };
-      continue;
+  let stop: RaftctlError | undefined;
+  try {
+    for await (const outcome of outcomes) {
+      if ('failed' in outcome) {
+        failed += 1;
+        refusal ??= { position: outcome.position, error: outcome.failed };
+        continue;
+      }
+      count += 1;
+      if (outcome.ok.duplicate) duplicates += 1;
+      if (first === undefined || outcome.ok.index < first.index) first = outcome.ok;
+      if (last === undefined || outcome.ok.index > last.index) last = outcome.ok;
     }
-    count += 1;
-    if (outcome.ok.duplicate) duplicates += 1;
-    if (first === undefined || outcome.ok.index < first.index) first = outcome.ok;
-    if (last === undefined || outcome.ok.index > last.index) last = outcome.ok;
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError)) throw thrown;
+    stop = thrown;
   }
-  if (first === undefined || last === undefined) {
-    throw refusal?.error ?? usageError('the batch is empty');
-  }
+  if (first === undefined || last === undefined) throw stop ?? refusal?.error ?? usageError('the batch is empty');
   const output = proposalOutput(last, client.clientId, { count, duplicates, firstIndex: first.index, failed });
+  if (stop !== undefined) return { output, error: stoppedBatch(stop, count, client.clientId) };
   if (refusal === undefined) return { output };
   const facts = [`proposal ${refusal.position + 1}: ${refusal.error.message}`];
-  const message = `${failed} of ${failed + count} proposals were refused`;
-  return { output, error: new RaftctlError('E_PARTIAL', message, { facts, changed: 'yes' }) };
+  const share = `${failed} of ${failed + count} proposals`;
+  if (refusal.error.code !== 'E_SESSION_EXPIRED') {
+    return { output, error: new RaftctlError('E_PARTIAL', `${share} were refused`, { facts, changed: 'yes' }) };
+  }
+  const hint = 'in a repeated batch, they were sent before: a new request id would apply them twice';
+  const details = { facts, hint, changed: 'unknown' } as const;
+  return {
+    output,
+    error: new RaftctlError('E_SESSION_EXPIRED', `the results of ${share} are no longer kept`, details),
+  };
+}
+
+/** The error for a batch that ended after a part was applied. A plain retry would apply that part again. */
+function stoppedBatch(cause: RaftctlError, count: number, requestId: string): RaftctlError {
+  const isUnknown = cause.changed === 'unknown';
+  const message = `the batch stopped after ${counted(count, 'applied proposal')}: ${cause.message}`;
+  return new RaftctlError(isUnknown ? cause.code : 'E_PARTIAL', message, {
+    facts: cause.facts,
+    changed: isUnknown ? 'unknown' : 'yes',
+    hint: `fix the cause, and send the whole batch again with --request-id ${shellWord(requestId)}`,
+  });
 }
 
 /** `count` proposals were applied, from `firstIndex` on. `duplicates` of them had been applied by an earlier run. */

@@ -2,7 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import * as Args from '@oclif/core/args';
 import * as Flags from '@oclif/core/flags';
 import { usageError } from '../../base/errors.js';
-import type { PlainPair } from '../../client/index.js';
+import { KV_LIST_LIMIT_MAX } from '../../base/kv-limits.js';
+import type { Client, PlainPair } from '../../client/index.js';
 import { RawJson } from '../command/documents.js';
 import { parseDuration } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
@@ -68,6 +69,20 @@ function isShallow(json: unknown, depthMax = 100): boolean {
 /** The key of a pair, on one line that is safe to show. */
 export function keyText({ key, keyBytes }: PlainPair): string {
   return keyBytes ? escapeBytes(keyBytes) : escapeControl(key);
+}
+
+type Kv = Client['kv'];
+
+/** The names of all listed keys, from as many pages as it takes. A script that loops over them sees no warning. */
+export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit = Infinity): Promise<string[]> {
+  const names: string[] = [];
+  for (let page = query; ; ) {
+    const { pairs, more } = await kv.list({ ...page, limit: Math.min(limit - names.length, KV_LIST_LIMIT_MAX) });
+    names.push(...pairs.map((pair) => `key/${keyText(pair)}`));
+    const last = pairs.at(-1);
+    if (!more || last === undefined || names.length >= limit) return names;
+    page = { ...query, after: last.keyBytes ?? last.key };
+  }
 }
 
 /** The value of a pair, on one line that is safe to show. */

@@ -32,6 +32,12 @@ export function playgroundDir(given: string | undefined, env: NodeJS.ProcessEnv)
 /** Marks a folder as a playground. Nothing is ever deleted from a folder without it. */
 const markFile = 'playground';
 
+/** A user's own file may have the same name. */
+function isMark(path: string): boolean {
+  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
+  return isFile && readFileSync(path, 'utf8').includes('raftctl playground --reset');
+}
+
 /**
  * Creates or reuses the folder of a playground. `reset` deletes the data and logs of its nodes, and nothing else.
  * @param refuseRunning throws if a node is using a data directory
@@ -43,7 +49,7 @@ export async function preparePlayground(
   refuseRunning: (dataDir: string) => Promise<void>,
 ): Promise<void> {
   const names = existsSync(dir) ? readdirSync(dir) : [];
-  if (names.length > 0 && !names.includes(markFile)) {
+  if (names.length > 0 && !isMark(join(dir, markFile))) {
     throw new RaftctlError('E_REFUSED', `${dir} is not empty, and no playground made it`, {
       hint: 'name another folder: --dir DIR',
     });

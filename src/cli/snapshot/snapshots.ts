@@ -28,7 +28,7 @@ export abstract class SnapshotsCommand<C extends typeof Command> extends Cluster
       else if (result.reason instanceof RaftctlError) errors.push({ node, error: result.reason });
       else throw result.reason;
     }
-    this.fail(summary(errors, ids.length));
+    this.fail(summary(errors, ids.length, this.mutating));
     const failed = errors.map(({ node, error }) => ({ node, code: error.code, message: error.message }));
     const names = snapshots.map(({ node, index, term }) => `snapshot/${node}:${index}-${term}`);
     return {
@@ -39,13 +39,20 @@ export abstract class SnapshotsCommand<C extends typeof Command> extends Cluster
   }
 }
 
-function summary(errors: readonly { node: number; error: RaftctlError }[], count: number): RaftctlError | undefined {
+function summary(
+  errors: readonly { node: number; error: RaftctlError }[],
+  count: number,
+  mutating: boolean,
+): RaftctlError | undefined {
   const [first] = errors;
   if (first === undefined) return undefined;
   if (count === 1) return first.error;
   const facts = errors.map(({ node, error }) => `node ${node}  ${error.message}`);
   if (errors.length === count) return new RaftctlError(first.error.code, 'all nodes failed', { facts });
-  return new RaftctlError('E_PARTIAL', `${errors.length} of ${count} nodes failed`, { facts, changed: 'yes' });
+  return new RaftctlError('E_PARTIAL', `${errors.length} of ${count} nodes failed`, {
+    facts,
+    changed: mutating ? 'yes' : 'no',
+  });
 }
 
 /** Snapshots as a table. */

@@ -27,9 +27,11 @@ export abstract class HistoryCommand<C extends typeof Command> extends ClusterCo
     const isWithin = withinPeriod(flags.since, flags.until);
     const { events, oldest } = await (await this.connect()).listEvents({ since: 0, types, limit: 0 });
     const found = events.filter(isWithin).filter((event) => matchesFilter(event, flags));
+    const older = found.length - flags.limit;
+    const message = `${counted(older, 'older event')} left out: --limit ${found.length} shows all`;
+    if (older > 0) this.note({ code: 'W_MORE', message });
     if (this.format === 'table' || this.wide) {
-      const older = found.length - flags.limit;
-      if (older > 0) this.progress(`${counted(older, 'older event')} left out: --limit ${found.length} shows all`);
+      if (older > 0) this.progress(message);
       if (found.length === 0) this.progress('no events match');
     }
     return { all: events, selected: found.slice(-flags.limit), oldest };

@@ -41,7 +41,7 @@ export async function tidyWhenInterrupted<Result>(
   const result = await work(stop.signal).finally(removeHandler);
   if (exitCode === undefined) return result;
   const place = leftBehind();
-  const rest = place === null ? 'nothing is left behind' : `the test data is still in ${place}`;
+  const rest = place === null ? 'the test data is removed' : `the test data is still in ${place}`;
   process.stderr.write(`interrupted: ${rest}\n`);
   process.exit(exitCode);
 }
