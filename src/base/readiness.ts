@@ -8,6 +8,9 @@ interface Status {
   readonly leader: number;
   readonly drained?: boolean | undefined;
   readonly log?: { readonly commit: number; readonly applied: number } | undefined;
+  readonly diskStalledMs?: number | undefined;
+  readonly receivesSnapshot?: boolean | undefined;
+  readonly clusterCommit?: number | undefined;
   readonly lost?: LostEntries | undefined;
 }
 
@@ -19,13 +22,16 @@ const applyLagMax = 1000;
 /** The reasons why a node is not ready to serve; empty if it is ready. For `node ready` and `/readyz`. */
 export function whyNotReady(status: Status): string[] {
   const { id, clusterId, leader, drained, log, lost } = status;
-  const { commit = 0, applied = 0 } = log ?? {};
+  const applied = log?.applied ?? 0;
+  const commit = Math.max(log?.commit ?? 0, status.clusterCommit ?? 0);
   return [
     ...(clusterId === '' ? ['it belongs to no cluster yet'] : []),
     ...(clusterId !== '' && status.role === roleNone ? ['it is not a member'] : []),
     ...(lost === undefined ? [] : [`${describeLoss('it', lost)}: ${replaceCommand(id)}`]),
     ...(clusterId !== '' && leader === 0 && lost === undefined ? ['it knows no leader'] : []),
     ...(drained ? ['it is drained'] : []),
+    ...(status.diskStalledMs ? ['its disk completes no flush'] : []),
+    ...(status.receivesSnapshot ? ['it is receiving a snapshot'] : []),
     ...(commit - applied > applyLagMax ? [`it has applied ${applied} of ${commit}`] : []),
   ];
 }

@@ -1,4 +1,5 @@
 /** Words that the messages of nodes, planners and commands share. */
+import { majority } from './majority.js';
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
@@ -17,6 +18,13 @@ export function formatBytes(bytes: number): string {
 /** `1 voter`, `2 voters`. */
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
+}
+
+/** `1 of 3 voters is reachable, 2 are needed`. @param set follows "voters", to name one of two sets */
+export function quorumShortage(live: number, size: number, set = ''): string {
+  const verb = (count: number) => (count === 1 ? 'is' : 'are');
+  const needed = majority(size);
+  return `${live} of ${size} voters${set} ${verb(live)} reachable, ${needed} ${verb(needed)} needed`;
 }
 
 /** The name of a node. Without one, it is `n` and the id. */

@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
@@ -69,8 +69,9 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     return { ...node, name: planned.find(({ id }) => id === node.id)?.name ?? (status.name || node.name), status };
   });
   requireOneFormat(probed);
+  requireOneMachine(probed);
   const spec: BootstrapSpec = {
-    clusterId: plan.clusterId ?? existingClusterId(probed) ?? (await newClusterId(context, nodes, dialDeadline())),
+    clusterId: plan.clusterId ?? existingClusterId(probed) ?? (await newClusterId(context, probed, dialDeadline())),
     name: plan.name,
     members: probed.map(({ status, ...node }) => ({ ...node, addedIndex: bootstrapIndex, instance: status.instance })),
     voters: voters.map(({ id }) => id),
@@ -89,7 +90,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   );
   const configIndex = Math.max(...results.map((result) => result.configIndex));
   return {
-    clusterId: spec.clusterId,
+    clusterId: agreed.clusterId,
     configIndex,
     changed: results.some(({ changed }) => changed),
     nodes: probed.map(({ status: _, ...node }) => node),
@@ -101,6 +102,14 @@ function requireOneFormat(nodes: readonly ProbedNode[]): void {
   throw new RaftctlError('E_REFUSED', 'the nodes have different data formats', {
     facts: nodes.map(({ name, address, status }) => `${name}  ${address}  ${describeFormat(status.dataFormat)}`),
     hint: sameReleaseHint,
+  });
+}
+
+function requireOneMachine(nodes: readonly ProbedNode[]): void {
+  if (new Set(nodes.map(({ status }) => status.stateMachine)).size <= 1) return;
+  throw new RaftctlError('E_REFUSED', 'the nodes run different state machines', {
+    facts: nodes.map(({ name, address, status }) => `${name}  ${address}  ${status.stateMachine}`),
+    hint: 'start them with the same --state-machine',
   });
 }
 
@@ -134,10 +143,14 @@ async function statusOnceStarted(context: ClientContext, address: string, deadli
   }
 }
 
-/** With TLS, the certificates of the nodes already name the cluster. */
-async function newClusterId(context: ClientContext, [first]: readonly BootstrapNode[], deadlineMs: number) {
-  const answer = first && (await context.connect(first.address).unary(Auth.whoAmI, {}, deadlineMs));
-  return answer?.clusterId ?? randomBytes(16).toString('hex');
+/**
+ * With TLS, the certificates already name the cluster. Otherwise the id derives from the random ids of the data
+ * directories, so that the same command on several machines at once makes one cluster.
+ */
+async function newClusterId(context: ClientContext, nodes: readonly ProbedNode[], deadlineMs: number) {
+  const answer = nodes[0] && (await context.connect(nodes[0].address).unary(Auth.whoAmI, {}, deadlineMs));
+  const directories = nodes.map(({ address, status }) => `${status.instance} ${address}`).sort();
+  return answer?.clusterId ?? createHash('sha256').update(directories.join()).digest('hex').slice(0, 32);
 }
 
 /** Undefined if all nodes are fresh. */

@@ -4,6 +4,7 @@ import { RaftctlError } from '../base/errors.js';
 import { majority } from '../base/majority.js';
 import { cutHint, mayBeCutOff } from '../base/peer-facts.js';
 import { shownId, standInFor } from '../base/wide-ids.js';
+import { quorumShortage } from '../base/words.js';
 import type { ClusterView, NodeView } from '../client/index.js';
 import type { StatusResponse } from '../gen/etcdserverpb/etcd.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
@@ -158,11 +159,10 @@ function alarmsOf(members: readonly SurveyedMember[]) {
 
 function explainAbsence(voters: readonly NodeView[], leader: NodeView | undefined): RaftctlError | undefined {
   const up = voters.filter(({ isRunning }) => isRunning).length;
-  const needed = majority(voters.length);
   const details = { retryable: true, hint: 'raftctl doctor' };
-  if (up >= needed) return leader ? undefined : new RaftctlError('E_NO_LEADER', 'there is no leader', details);
-  const count = `${up} of ${voters.length} voters ${up === 1 ? 'is' : 'are'} reachable`;
+  if (up >= majority(voters.length))
+    return leader ? undefined : new RaftctlError('E_NO_LEADER', 'there is no leader', details);
   const mayBeCut = voters.some(({ isRunning, error }) => !isRunning && mayBeCutOff(error?.code));
   if (mayBeCut) details.hint = `${cutHint}; if not, run raftctl doctor`;
-  return new RaftctlError('E_NO_QUORUM', `no quorum — ${count}, ${needed} are needed`, details);
+  return new RaftctlError('E_NO_QUORUM', `no quorum — ${quorumShortage(up, voters.length)}`, details);
 }

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../base/errors.js';
 import { describeLoss, replaceCommand } from '../base/peer-facts.js';
+import type { Message } from '../gen/raft/v1/raft.js';
 import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
 import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
@@ -37,6 +38,12 @@ export class NodeContext {
   supersededBy: number | undefined;
   /** While set, the node neither votes nor campaigns: its cluster may have been recovered without it. */
   abstains = false;
+  /** How long no flush has completed; undefined unless that is several election timeouts. */
+  diskStalledMs: number | undefined;
+  /** The offer of the snapshot that is being received. */
+  incomingSnapshot: Message | undefined;
+  /** The highest commit index that a member has reported. */
+  clusterCommit = 0;
   /** Set once the node knows that it has lost entries. */
   lost: LostEntries | undefined;
   /** Ticks since the start. */

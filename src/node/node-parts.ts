@@ -30,6 +30,9 @@ import type { StateView } from './ports.js';
 import { nodeStatus } from './report.js';
 import { Snapshots } from './snapshots.js';
 
+/** Election timeouts without a completed flush after which the disk counts as hung. */
+const stalledElections = 5;
+
 /** Creates the parts of a node, and passes them the events of the transport and the loop. */
 export class NodeParts {
   readonly context: NodeContext;
@@ -119,8 +122,10 @@ export class NodeParts {
       onLost: (lost) => recordLoss(this.context, lost),
       // A follower learns commits from its leader. A fresh node cannot tell which peers to trust.
       onCommitted: (entry) => {
-        const { core, members } = this.context;
-        if (core.raft.leaderId === 0 && members.length > 0) core.hearCommitted(entry);
+        const { core, members, clusterCommit } = this.context;
+        if (members.length === 0) return;
+        this.context.clusterCommit = Math.max(clusterCommit, entry.index);
+        if (core.raft.leaderId === 0) core.hearCommitted(entry);
       },
       onMembers: (from, members) => this.peers.hear(from, members),
     });
@@ -198,6 +203,7 @@ export class NodeParts {
     this.context.ticks++;
     this.context.quorum.invalidate();
     this.fencing.onTick();
+    this.watchFlushes();
     if (this.context.space.refresh()) this.options.transport.announceIntent();
     // Record first: a leader with a full disk starts a transfer next, which blocks proposals.
     this.recording.onTick();
@@ -214,6 +220,17 @@ export class NodeParts {
   private pingImpatientPeers(): void {
     const { peerTimings, electionTimeoutMs, core } = this.context;
     if (peerTimings.some(({ tickMs, electionTicks }) => tickMs * electionTicks < electionTimeoutMs)) core.ping();
+  }
+
+  /** A leader with a hung disk still sends heartbeats, so no election would replace it. */
+  private watchFlushes(): void {
+    const { config, logger } = this.options;
+    const { stalledTicks } = this.driver;
+    const isStalled = stalledTicks >= stalledElections * config.electionTicks;
+    const wasStalled = this.context.diskStalledMs !== undefined;
+    if (isStalled && !wasStalled) logger.warn('the disk completes no flush: the node declines the leadership');
+    if (wasStalled && !isStalled) logger.info('the disk completes flushes again');
+    this.context.diskStalledMs = isStalled ? stalledTicks * config.tickMs : undefined;
   }
 
   private onSoftState(state: SoftState): void {

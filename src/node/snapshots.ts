@@ -200,6 +200,10 @@ export class Snapshots {
     space.requireForSnapshot(Math.max(0, bytes - reusableBytes));
     options.logger.info('receiving a snapshot', { from: message.from, index: metadata.index });
     const sink = await store.snapshots.receive(metadata);
+    this.context.incomingSnapshot = message;
+    const onEnded = () => {
+      if (this.context.incomingSnapshot === message) this.context.incomingSnapshot = undefined;
+    };
     return {
       write: async (chunk) => {
         // Loading would overwrite the staged snapshot, which the core may be about to install.
@@ -210,9 +214,9 @@ export class Snapshots {
         this.complete = undefined;
         await sink.write(chunk);
       },
-      abort: () => sink.abort(),
+      abort: () => sink.abort().finally(onEnded),
       finish: async () => {
-        await sink.finish();
+        await sink.finish().finally(onEnded);
         this.complete = message;
       },
     };

@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { whyNotReady } from '../../src/base/readiness.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
 import { toHealthData } from '../../src/cli/health/health.js';
+import { toOkToStopData } from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
 import {
@@ -343,4 +345,21 @@ describe('a membership change', () => {
   test('whose joint configuration waits to be left by hand', () => {
     expect(ids(joint())).toEqual([['joint-left-open', 'warning']]);
   });
+});
+
+test.each<[string, Partial<NodeStatus>]>([
+  ['has a full disk', { space: { level: SpaceLevel.FULL, reserveBytes: 2, appendReserveBytes: 1 } }],
+  ['has a hung disk', { diskStalledMs: 9000 }],
+  ['receives a snapshot', { receivesSnapshot: true }],
+])('a voter that %s does not count for the tolerance', (_, fields) => {
+  const view = saying(steady(), 3, fields);
+  expect(assess(view, { now })).toMatchObject({ health: 'degraded', data: { quorum: { tolerates: 0 } } });
+  expect([toOkToStopData(view, [2]).ok, toOkToStopData(view, [3]).ok]).toEqual([false, true]);
+});
+
+test('a follower is not ready while it is far behind the others, or receives a snapshot', () => {
+  const status = steady().nodes[1]!.status!;
+  expect(whyNotReady(status)).toEqual([]);
+  expect(whyNotReady({ ...status, clusterCommit: 1_000_000 })).toEqual([expect.stringContaining('of 1000000')]);
+  expect(whyNotReady({ ...status, receivesSnapshot: true })).toEqual(['it is receiving a snapshot']);
 });

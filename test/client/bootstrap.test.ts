@@ -65,6 +65,17 @@ describe('bootstrap', () => {
     expect(nodes[0]?.requests('bootstrap')).toEqual([]);
   });
 
+  test('writes nothing if the state machines differ', async () => {
+    Object.assign(nodes[0]!.status, { stateMachine: 'register' });
+    expect((await errorOf(client.bootstrap(plan()))).code).toBe('E_REFUSED');
+    expect(nodes.map(({ bootstrapped }) => bootstrapped)).toEqual([undefined, undefined]);
+  });
+
+  test('makes one cluster if it runs twice at once', async () => {
+    const [one, two] = await Promise.all([client.bootstrap(plan()), client.bootstrap(plan())]);
+    expect(one.clusterId).toBe(two.clusterId);
+  });
+
   test('writes nothing if one node refuses', async () => {
     nodes[1]?.on('prepareBootstrap', () => new RaftctlError('E_ALREADY_BOOTSTRAPPED', 'it belongs to another cluster'));
     expect((await errorOf(client.bootstrap(plan()))).code).toBe('E_ALREADY_BOOTSTRAPPED');

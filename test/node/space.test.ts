@@ -1,4 +1,6 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { deferred } from '../../src/base/deferred.js';
+import { whyNotReady } from '../../src/base/readiness.js';
 import { ProgressState } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
@@ -113,6 +115,20 @@ describe('a cluster', () => {
     await setFree(leader.id, ample, AMPLE);
     await untilAlarms(leader.id, 'space-ample');
     expect((await alarmsOf(leader.id)).at(0)).toBe('space-low');
+  });
+
+  it('changes its leader when the disk of the leader hangs', async () => {
+    const { leader } = await three();
+    const mended = deferred<void>();
+    const write = leader.store.write.bind(leader.store);
+    const hang = vi.spyOn(leader.store, 'write').mockImplementation((batch) => write(batch).then(() => mended.promise));
+    const stuck = Promise.allSettled([put(leader, 'a', '"second"')]);
+    await cluster.until(() => ![0, leader.id].includes(leader.node.status().leader) || undefined);
+    expect(whyNotReady(leader.node.status())).toEqual(['its disk completes no flush']);
+    hang.mockRestore();
+    mended.resolve();
+    await stuck;
+    await cluster.until(() => whyNotReady(leader.node.status()).length === 0 || undefined);
   });
 
   it('has a follower that acknowledges nothing while its disk is full, and catches up afterwards', async () => {

@@ -1,6 +1,7 @@
 import { nameIn } from '../../base/words.js';
 import type { ChangeRecord, ClusterView, LogStatus, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { phaseNames, progressNames, roleName, spaceNames } from '../../client/wire-names.js';
+import { isoTime } from '../terminal/units.js';
 import { isActive, type SetName, setOf, toConfigData, toQuorumData } from './configuration.js';
 
 /** The cluster as `status --json` prints it. Most other output is made from it. Unknown values are null. */
@@ -165,9 +166,4 @@ export function statusesOf({ nodes }: ClusterView): NodeStatus[] {
 /** The name of a node, or its default name. */
 export function nameOf(id: number, { nodes }: ClusterView): string {
   return nameIn(nodes, id);
-}
-
-/** Milliseconds since 1970 as RFC 3339. */
-export function isoTime(ms: number | undefined): string | null {
-  return ms === undefined ? null : new Date(ms).toISOString();
 }

@@ -1,6 +1,7 @@
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
+import { spaceNames } from '../../client/wire-names.js';
 import { minimalCuts, quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
-import type { Situation } from '../../membership/what-if.js';
+import { type Situation, without } from '../../membership/what-if.js';
 
 /** A configuration in JSON output. */
 export type ConfigData = ReturnType<typeof toConfigData>;
@@ -62,18 +63,18 @@ export function configText(config: ConfigData): string {
 export function toQuorumData(view: ClusterView) {
   const { sets, live } = situationOf(view);
   const names = sets.length === 1 ? ['voters'] : ['incoming', 'outgoing'];
-  const tolerates = tolerance(sets, live);
+  const writers = writeSituationOf(view).live;
   return {
     sets: quorumSets(sets, live).map((set, at) => {
       return { name: names[at] ?? '', size: set.voters.length, needed: set.needed, live: set.live };
     }),
-    available: tolerates !== STOPPED,
+    available: tolerance(sets, live) !== STOPPED,
     /** The number of live voters that may fail, in the worst case, before writes stop. */
-    tolerates: Math.max(0, tolerates),
+    tolerates: Math.max(0, tolerance(sets, writers)),
     /** The same if all voters were up. */
     toleratesNominal: tolerance(sets, new Set(sets.flat())),
     /** The smallest sets of live voters whose loss stops writes. */
-    minimalCuts: minimalCuts(sets, live),
+    minimalCuts: minimalCuts(sets, writers),
   };
 }
 
@@ -99,6 +100,18 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
     logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : logs),
     declining: new Set(nodes.filter(({ status }) => status?.drained || status?.electionsPaused).map(({ id }) => id)),
   };
+}
+
+/** `situationOf` without the nodes that answer but acknowledge no entries. Writes cannot count on them. */
+export function writeSituationOf(view: ClusterView): Situation {
+  const unable = view.nodes.filter(
+    ({ status }) =>
+      spaceNames[status?.space?.level ?? 0] === 'full' || status?.diskStalledMs || status?.receivesSnapshot,
+  );
+  return without(
+    situationOf(view),
+    unable.map(({ id }) => id),
+  );
 }
 
 /** Whether a node answers the leader. `recentActive` is reset every election timeout, so the link counts too. */

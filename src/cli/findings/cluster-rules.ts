@@ -1,5 +1,5 @@
 import { cutHint, mayBeCutOff, sameReleaseHint, startAdvice } from '../../base/peer-facts.js';
-import { counted } from '../../base/words.js';
+import { counted, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { judgeSituation } from '../../membership/what-if.js';
@@ -30,6 +30,8 @@ export const clusterRules = {
   *noMargin({ view, data: { quorum } }) {
     if (!quorum.available || quorum.tolerates > 0 || quorum.toleratesNominal === 0) return;
     const nodes = quorum.minimalCuts.filter(({ length }) => length === 1).flat();
+    // Full or hung disks have stopped writes already, and have findings of their own.
+    if (nodes.length === 0) return;
     yield {
       id: 'no-margin',
       code: 'W_NO_MARGIN',
@@ -143,9 +145,9 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
   const situation = situationOf(view);
   const short = judgeSituation(situation).quorums.filter(({ live, needed }) => live < needed);
   const missing = members.filter(({ id }) => !situation.live.has(id) && short.some((set) => set.voters.includes(id)));
-  const counts = short.map(({ voters, live, needed }) => {
+  const counts = short.map(({ voters, live }) => {
     const set = config.joint ? ` of {${voters.toSorted((a, b) => a - b)}}` : '';
-    return `${live} of ${voters.length} voters${set} ${live === 1 ? 'is' : 'are'} reachable, ${needed} ${needed === 1 ? 'is' : 'are'} needed`;
+    return quorumShortage(live, voters.length, set);
   });
   const startable = missing.filter(({ error }) => error !== null).map(({ name }) => name);
   const shortfall = Math.max(...short.map(({ live, needed }) => needed - live));

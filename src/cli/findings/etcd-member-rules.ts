@@ -1,4 +1,4 @@
-import { counted } from '../../base/words.js';
+import { counted, quorumShortage } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
@@ -11,9 +11,8 @@ export const etcdMemberRules: Rules = {
     const voters = members.filter(({ set }) => set === 'voter');
     const down = voters.filter(({ running }) => !running);
     const isShort = view.absence?.code === 'E_NO_QUORUM';
-    const { live, needed } = quorum.sets[0] ?? {};
     const cause = isShort
-      ? `${live} of ${voters.length} voters ${live === 1 ? 'is' : 'are'} reachable, ${needed} are needed`
+      ? quorumShortage(quorum.sets[0]?.live ?? 0, voters.length)
       : 'enough voters run, but they have not agreed on a leader';
     const mayBeCut = down.some(
       (node) => !isNotStarted(node) && (leader !== null || node.error?.code === 'E_CONN_TIMEOUT'),

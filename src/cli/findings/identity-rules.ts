@@ -52,7 +52,7 @@ export const identityRules: Rules = {
   *strangers({ view, data }) {
     for (const { address, id, clusterId, incarnation } of view.strangers) {
       if (data.copies.some((copy) => copy.address === address)) continue;
-      const member = data.nodes.find((node) => node.address === address || node.id === id);
+      const member = data.nodes.find((node) => node.address === address || (node.id === id && !node.reachable));
       const explains = member?.address === address ? shutOut : [];
       const finding = { severity: 'acts-now', nodes: member ? [member.id] : [], explains } as const;
       const belongs = `node ${id} at ${address} belongs to`;
@@ -63,6 +63,8 @@ export const identityRules: Rules = {
         const evidence = ['it was started with an empty data directory'];
         const command = member ? replaceCommand(member.id) : 'raftctl member add --help';
         const next = [data.quorum.available ? command : `once there is a leader: ${command}`];
+        if (member)
+          next.unshift('first check its --data-dir and the mount; if a bootstrap was interrupted, repeat that');
         yield { ...finding, id: 'wiped-node', code: 'W_WIPED', what, evidence, next };
       } else if (clusterId !== view.clusterId) {
         const what = `${belongs} cluster ${clusterId}, not ${view.clusterId}`;

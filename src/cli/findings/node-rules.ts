@@ -113,13 +113,30 @@ export const nodeRules = {
           severity: 'acts-now',
           what: `${free}: it ${effect}${spaceSince === null ? '' : ` (since ${formatTime(spaceSince)})`}`,
           next: [`free some space in ${dataDir} on ${name}: the node resumes automatically`],
-          checks: { storage: 'fail' },
+          checks: { storage: 'fail', ...(space === 'full' && { replication: 'fail' }) },
           forMs: spaceSince === null ? null : now.getTime() - Date.parse(spaceSince),
         };
       } else if (diskFreeBytes !== null && diskFreeBytes < diskFreeBytesWanted(status)) {
         const next = [`free some space in ${dataDir} on ${name}`];
         yield { ...finding, code: 'W_DISK', severity: 'warning', what: free, next, checks: { storage: 'warn' } };
       }
+    }
+  },
+
+  *hungDisk({ view }) {
+    for (const { id, name, diskStalledMs: forMs, storage } of statusesOf(view)) {
+      if (forMs === undefined) continue;
+      yield {
+        id: 'hung-disk',
+        code: 'W_HUNG_DISK',
+        severity: 'acts-now',
+        what: `the disk of ${name} has completed no flush for ${formatDuration(forMs)}: it acknowledges no entries`,
+        next: [`check the device of ${storage?.dataDir} on ${name}: the node resumes automatically`],
+        nodes: [id],
+        explains: ['W_LAG', 'W_SILENT'],
+        checks: { storage: 'fail', replication: 'fail' },
+        forMs,
+      };
     }
   },
 

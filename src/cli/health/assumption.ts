@@ -5,7 +5,7 @@ import type { ClusterView } from '../../client/index.js';
 import type { VoterSets } from '../../membership/tolerance.js';
 import { type Situation, without } from '../../membership/what-if.js';
 import { nameOf } from '../cluster/cluster-data.js';
-import { situationOf } from '../cluster/configuration.js';
+import { writeSituationOf } from '../cluster/configuration.js';
 import { readJsonFile } from '../files/read-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { escapeControl } from '../terminal/style.js';
@@ -37,7 +37,7 @@ export function applyAssumption(view: ClusterView, assumption: Assumption): (Sit
   const { down = [], zones = [], leaderLost, partition = [], addDead = 0, during } = assumption;
   requireNodes(view, [...down, ...partition.flat()]);
   if (leaderLost && !view.ledBy) throw view.absence ?? new RaftctlError('E_NO_LEADER', 'there is no leader to lose');
-  const now = situationOf(view);
+  const now = writeSituationOf(view);
   const lost = [...down, ...zones.flatMap((zone) => nodesIn(view, zone)), ...(leaderLost ? [now.leader] : [])];
   const ids = view.nodes.map(({ id }) => id);
   const dead = Array.from({ length: addDead }, (_, at) =>

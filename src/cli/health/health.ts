@@ -1,14 +1,14 @@
 import { RaftctlError } from '../../base/errors.js';
 import { cutHint, replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes } from '../../base/words.js';
-import { isoTime, nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
 import type { Assessment } from '../findings/assess.js';
 import type { CheckId, Facts } from '../findings/finding.js';
 import { diskFreeBytesWanted } from '../findings/node-rules.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatTime } from '../terminal/units.js';
+import { formatTime, isoTime } from '../terminal/units.js';
 
 type HealthData = ReturnType<typeof toHealthData>;
 

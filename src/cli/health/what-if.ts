@@ -5,7 +5,7 @@ import { STOPPED } from '../../membership/tolerance.js';
 import { judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
 import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
-import { situationOf } from '../cluster/configuration.js';
+import { writeSituationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
@@ -140,7 +140,7 @@ function wrapLastColumn(heads: string[], rows: string[][], width: number): strin
  */
 export function toOkToStopData(view: ClusterView, ids: readonly number[], requireTolerance = 0) {
   requireNodes(view, ids);
-  const now = situationOf(view);
+  const now = writeSituationOf(view);
   const [before, after] = [toOutcomeData(now), toOutcomeData(without(now, ids))];
   const movesLeader = ids.includes(now.leader);
   const margins = { toleratesNow: before.tolerates, toleratesThen: after.tolerates, movesLeader };

@@ -3,12 +3,11 @@ import { once } from 'node:events';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { EventType, HistoryEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
-import { isoTime } from '../cluster/cluster-data.js';
 import { toConfigData } from '../cluster/configuration.js';
 import { closest } from '../command/errors.js';
 import { flagType } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';
-import { formatTime, orUnknown } from '../terminal/units.js';
+import { formatTime, isoTime, orUnknown } from '../terminal/units.js';
 
 /** An event in `history` and `watch`. Fields that are unknown or do not apply are null. */
 export type EventData = ReturnType<typeof toEventData>;
@@ -21,7 +20,7 @@ export function toEventData(event: HistoryEvent) {
     /** Its approximate position in the log. */
     index: event.seq,
     /** By the clock of the leader at that time. */
-    ts: isoTime(event.atMs || undefined),
+    ts: isoTime(event.atMs),
     type: eventTypeNames[event.type],
     term: event.term,
     node: event.node || null,

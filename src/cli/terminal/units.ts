@@ -47,6 +47,6 @@ export function formatTime(iso: string): string {
 }
 
 /** A timestamp in ISO 8601; null for 0, which the protocol uses for "not set". */
-export function isoTime(ms: number): string | null {
-  return ms === 0 ? null : new Date(ms).toISOString();
+export function isoTime(ms: number | undefined): string | null {
+  return ms ? new Date(ms).toISOString() : null;
 }

@@ -2,7 +2,7 @@ import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { cutHint, describeLoss, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
-import { nameOrDefault } from '../../base/words.js';
+import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
@@ -89,8 +89,7 @@ function noLeader(
     const up = set.length - missing.length;
     const needed = majority(set.length);
     if (up >= needed || !everyVoterAsked) continue;
-    const voters = `${up} of ${set.length} voters${sets.length === 1 ? '' : ` of {${set.join(',')}}`}`;
-    const message = `no leader — ${voters} ${up === 1 ? 'is' : 'are'} reachable, ${needed} ${needed === 1 ? 'is' : 'are'} needed`;
+    const message = `no leader — ${quorumShortage(up, set.length, sets.length === 1 ? '' : ` of {${set}}`)}`;
     // Starting does not help a node that already runs, without its data or in another cluster.
     const stopped = missing.filter(
       (id) =>

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { LeaseService } from '../../gen/etcdserverpb/etcd.js';
 import { backOff, callLeader, unary } from '../routing/calls.js';
 import type { Connection } from '../routing/connection.js';
@@ -11,9 +12,6 @@ import { mayPass } from './watch.js';
 
 /** The lease lasts at least `ttlSeconds` from `sentMs`, on the clock of `performance.now()`. */
 type Confirmed = Lease & { readonly sentMs: number };
-
-/** The limit of Node's timers. */
-const timerMaxMs = 2 ** 31 - 1;
 
 /** Calls etcd's Lease service. All calls are idempotent, so they need no session. */
 export class LeaseClient {
@@ -58,7 +56,7 @@ export class LeaseClient {
     const message = `lease ${granted.id} could not be renewed in time, and may have expired`;
     const reportOverdue = () => onOverdue(new RaftctlError('E_CONN_TIMEOUT', message));
     for (let last = granted; ; ) {
-      const leftMs = Math.max(0, Math.min(last.sentMs + 1000 * last.ttlSeconds - performance.now(), timerMaxMs));
+      const leftMs = Math.max(0, Math.min(last.sentMs + 1000 * last.ttlSeconds - performance.now(), TIMEOUT_MS_MAX));
       const overdue = setTimeout(reportOverdue, leftMs).unref();
       try {
         await sleep(leftMs / 3, undefined, { signal: this.context.signal });

@@ -1,4 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 
 /** Limits how long a call waits. */
 export interface CallOptions {
@@ -9,8 +10,6 @@ export interface CallOptions {
 }
 
 const defaultTimeoutMs = 10_000;
-/** Node fires a longer timer at once. */
-const timerMsMax = 2 ** 31 - 1;
 
 /** The calls of a signal share one listener, because Node warns of more than ten. */
 const callsBySignal = new WeakMap<AbortSignal, Set<() => void>>();
@@ -30,7 +29,7 @@ export function limitCall(
   const aborted = () => new RaftctlError('E_ABORTED', 'the call was aborted', { cause: signal?.reason });
   if (signal?.aborted) throw aborted();
   const late = () => new RaftctlError('E_CONN_TIMEOUT', `no answer within ${timeoutMs} ms`, { retryable: true });
-  const timer = timeoutMs > timerMsMax ? undefined : setTimeout(() => onEnd(lastError() ?? late()), timeoutMs);
+  const timer = timeoutMs > TIMEOUT_MS_MAX ? undefined : setTimeout(() => onEnd(lastError() ?? late()), timeoutMs);
   const onAbort = () => onEnd(aborted());
   const calls = signal && callsOf(signal).add(onAbort);
   return () => {

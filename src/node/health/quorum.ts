@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { cutHint, type Feature } from '../../base/peer-facts.js';
-import { nameOrDefault } from '../../base/words.js';
+import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark, LinkStatus } from '../ports.js';
@@ -97,9 +97,7 @@ export class QuorumWatch {
     const reachable = this.reachableIds(links);
     for (const voters of [confState.voters, confState.votersOutgoing]) {
       const count = voters.filter((id) => reachable.has(id)).length;
-      const needed = majority(voters.length);
-      if (voters.length === 0 || count >= needed) continue;
-      return `${count} of ${voters.length} voters ${count === 1 ? 'is' : 'are'} reachable, ${needed} are needed`;
+      if (voters.length > 0 && count < majority(voters.length)) return quorumShortage(count, voters.length);
     }
     return undefined;
   }

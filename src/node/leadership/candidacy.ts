@@ -13,8 +13,8 @@ const patienceElections = 4;
 const retryElections = 5;
 
 /**
- * Decides whether this node wants to lead. It never campaigns while its elections are paused. While it is drained, or
- * cooling down after a step-down, it campaigns only as a last resort: it may be the only node with the newest entry.
+ * Decides whether this node wants to lead. It never campaigns while its elections are paused. While it is drained, has a
+ * hung disk, or cools down after a step-down, it campaigns only as a last resort: it may be the only node with the newest entry.
  * Drain and pause survive a restart; the cooldown does not.
  */
 export class Candidacy {
@@ -32,7 +32,8 @@ export class Candidacy {
   }
 
   private get isWilling(): boolean {
-    return !this.settings.drained && this.context.ticks >= this.cooldownEndTick;
+    const { ticks, diskStalledMs } = this.context;
+    return !this.settings.drained && ticks >= this.cooldownEndTick && diskStalledMs === undefined;
   }
 
   /** The remaining cooldown. */
@@ -121,18 +122,24 @@ export class Candidacy {
     this.enforce();
   }
 
-  /** A leader that is low on disk space, or a last resort, hands over once it can. Until then it serves reads. */
+  /** A leader with a low or hung disk, or a last resort, hands over once it can. Until then it serves reads. */
   private maybeYield(): void {
-    const { isLeader, stopping, ticks, space, applied, options } = this.context;
-    if (!isLeader || stopping || ticks < this.nextYieldTick || !(space.isLow || this.isLastResort)) return;
+    const { isLeader, stopping, ticks, applied, options } = this.context;
+    const reason = this.reasonToYield;
+    if (!isLeader || stopping || ticks < this.nextYieldTick || reason === undefined) return;
     const voters = options.transport.links().filter(({ id }) => applied.confState.voters.includes(id));
     if (!voters.some((link) => link.connected && !link.declinesLeadership && link.space === SpaceLevel.AMPLE)) return;
     this.nextYieldTick = ticks + options.config.electionTicks * retryElections;
-    const reason = space.isLow ? 'the disk is low on space' : 'it led only because no other node could';
     handOver(this.context).then(
       ({ to }) => options.logger.info('handed over', { reason, to }),
       (thrown) => options.logger.warn('could not hand over the leadership', { reason, error: messageOf(thrown) }),
     );
+  }
+
+  private get reasonToYield(): string | undefined {
+    if (this.context.space.isLow) return 'the disk is low on space';
+    if (this.context.diskStalledMs !== undefined) return 'the disk completes no flush';
+    return this.isLastResort ? 'it led only because no other node could' : undefined;
   }
 
   /** Turns a switch on and hands over if this node leads. Turns it off again if no node takes over. */

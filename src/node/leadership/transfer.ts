@@ -133,7 +133,7 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     throw new RaftctlError('E_REFUSED', message, { hint: `raftctl node show ${target}` });
   }
   if (link.declinesLeadership) {
-    const reasons = 'it is drained, its elections are paused, or it has just stepped down';
+    const reasons = 'it is drained, its elections are paused, its disk is low or hung, or it has just stepped down';
     const hint = `raftctl node undrain ${target}, or raftctl node election resume ${target}`;
     throw new RaftctlError('E_TARGET_DECLINES', `node ${target} does not want to lead: ${reasons}`, { hint });
   }

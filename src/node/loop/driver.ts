@@ -66,6 +66,8 @@ const readysPerTurnMax = 16;
  */
 export class Driver {
   readonly inbox: Inbox;
+  /** Ticks since a write in flight last completed. Unlike the clock, they stand still while the process is busy. */
+  stalledTicks = 0;
   private scheduled = false;
   private stopped = false;
   private paused = false;
@@ -179,6 +181,7 @@ export class Driver {
     for (const message of batch.messages) this.step(message);
     for (let i = 0; i < batch.ticks; i++) {
       this.core.tick();
+      if (this.writesInFlight > 0) this.stalledTicks++;
       this.options.hooks.onTick();
     }
     if (batch.ticks > 0) {
@@ -296,6 +299,7 @@ export class Driver {
     this.writesInFlight++;
     const onFlushed = () => {
       this.writesInFlight--;
+      this.stalledTicks = 0;
       const elapsedMs = clock() - startedMs;
       metrics.flushed(elapsedMs, entries.length, bytesOf(entries));
       workload.flushed(elapsedMs);
