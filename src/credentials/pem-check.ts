@@ -33,7 +33,7 @@ export function checkCertifiedKey(cert: PemFile, key: PemFile, nowMs: number): X
 
 const certificatePattern = /-----BEGIN ((?:X509 |TRUSTED )?CERTIFICATE)-----[^-]*(?:-----END \1-----)?/g;
 
-/** Parses all certificates of a CA file or a chain. @throws RaftctlError E_TLS if one is damaged, or there is none */
+/** Parses all certificates of a CA file or a chain. @throws RaftctlError E_TLS unless it has some, all intact */
 export function certificatesIn(file: PemFile): X509Certificate[] {
   certificateIn(file);
   const blocks = Buffer.from(file.bytes).toString('latin1').match(certificatePattern) ?? [];

@@ -29,7 +29,7 @@ export const DATA_NAMES: readonly string[] = [
   RECOVERY_FILE,
 ];
 
-/** What a crash of a node, a compaction or a restore may leave. */
+/** Files that a crash of a node, a compaction or a restore may leave. */
 const LEFTOVER_NAMES = [READERS_FILE, `compact${PARTIAL}`, `restore${PARTIAL}`];
 
 /** Returns the hint for a node that is running. @param endpoint a flag that addresses the node, or empty */
