@@ -24,7 +24,7 @@ export default class ClusterBootstrap extends ClusterCommand<typeof ClusterBoots
     learner: zonedAddressFlag({ description: 'a learner and its address; @ZONE may follow' }),
     name: nameFlag({ description: 'name of the cluster', default: '' }),
     'cluster-id': Flags.string({
-      description: '32 hex digits [default: from the certificates, or random]',
+      description: '32 hex digits [default: from the certificates, or a new one]',
       helpValue: 'ID',
     }),
   };

@@ -70,13 +70,15 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   });
   requireOneFormat(probed);
   requireOneMachine(probed);
-  const spec: BootstrapSpec = {
-    clusterId: plan.clusterId ?? existingClusterId(probed) ?? (await newClusterId(context, probed, dialDeadline())),
+  const wanted = {
     name: plan.name,
     members: probed.map(({ status, ...node }) => ({ ...node, addedIndex: bootstrapIndex, instance: status.instance })),
     voters: voters.map(({ id }) => id),
     learners: learners.map(({ id }) => id),
   };
+  const clusterId =
+    plan.clusterId ?? existingClusterId(probed) ?? (await newClusterId(context, wanted, dialDeadline()));
+  const spec: BootstrapSpec = { clusterId, ...wanted };
   const prepared = await onEach(nodes, 'no', ({ id, address }) =>
     context.connect(address).unary(Cluster.prepareBootstrap, { spec, nodeId: id }, dialDeadline()),
   );
@@ -144,13 +146,21 @@ async function statusOnceStarted(context: ClientContext, address: string, deadli
 }
 
 /**
- * With TLS, the certificates already name the cluster. Otherwise the id derives from the random ids of the data
- * directories, so that the same command on several machines at once makes one cluster.
+ * With TLS, the certificates already name the cluster. Otherwise the id is a hash of the whole plan, with the random
+ * ids of its data directories. So equal plans that run at once make one cluster, and nodes of different plans refuse
+ * each other.
  */
-async function newClusterId(context: ClientContext, nodes: readonly ProbedNode[], deadlineMs: number) {
-  const answer = nodes[0] && (await context.connect(nodes[0].address).unary(Auth.whoAmI, {}, deadlineMs));
-  const directories = nodes.map(({ address, status }) => `${status.instance} ${address}`).sort();
-  return answer?.clusterId ?? createHash('sha256').update(directories.join()).digest('hex').slice(0, 32);
+async function newClusterId(context: ClientContext, plan: Omit<BootstrapSpec, 'clusterId'>, deadlineMs: number) {
+  const [first] = plan.members;
+  const answer = first && (await context.connect(first.address).unary(Auth.whoAmI, {}, deadlineMs));
+  const members = plan.members.map((member) => JSON.stringify([member, plan.voters.includes(member.id)])).sort();
+  return (
+    answer?.clusterId ??
+    createHash('sha256')
+      .update([plan.name, ...members].join())
+      .digest('hex')
+      .slice(0, 32)
+  );
 }
 
 /** Undefined if all nodes are fresh. */

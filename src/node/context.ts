@@ -42,8 +42,6 @@ export class NodeContext {
   diskStalledMs: number | undefined;
   /** The offer of the snapshot that is being received. */
   incomingSnapshot: Message | undefined;
-  /** The highest commit index that a member has reported. */
-  clusterCommit = 0;
   /** Set once the node knows that it has lost entries. */
   lost: LostEntries | undefined;
   /** Ticks since the start. */

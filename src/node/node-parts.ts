@@ -122,10 +122,8 @@ export class NodeParts {
       onLost: (lost) => recordLoss(this.context, lost),
       // A follower learns commits from its leader. A fresh node cannot tell which peers to trust.
       onCommitted: (entry) => {
-        const { core, members, clusterCommit } = this.context;
-        if (members.length === 0) return;
-        this.context.clusterCommit = Math.max(clusterCommit, entry.index);
-        if (core.raft.leaderId === 0) core.hearCommitted(entry);
+        const { core, members } = this.context;
+        if (core.raft.leaderId === 0 && members.length > 0) core.hearCommitted(entry);
       },
       onMembers: (from, members) => this.peers.hear(from, members),
     });

@@ -254,6 +254,8 @@ export interface LinkStatus {
   readonly abilities?: NodeAbilities | undefined;
   /** How far the peer's wall clock is ahead, give or take half a round trip. */
   readonly clockOffsetMs?: number | undefined;
+  /** The commit index in the last ping of a connected peer. */
+  readonly commit?: number | undefined;
   readonly declinesLeadership?: boolean | undefined;
   readonly space?: SpaceLevel | undefined;
   /** The address that the peer advertises, if it differs from `address`. */

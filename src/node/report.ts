@@ -58,7 +58,7 @@ export function nodeStatus(context: NodeContext) {
     space: context.space.report(),
     diskStalledMs: context.diskStalledMs,
     receivesSnapshot: context.incomingSnapshot && true,
-    clusterCommit: context.clusterCommit,
+    clusterCommit: Math.max(0, ...transport.links().map(({ commit = 0 }) => commit)),
     certificateEndsMs: context.options.certificate?.endsMs,
     instance: store.identity.instance,
     removed: context.removed.slice(0, removedShownMax),

@@ -171,6 +171,7 @@ export class PeerLink {
       distances: live?.lastPing?.distances?.peers,
       clockOffsetMs: live?.pulse.clockOffsetMs,
       declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),
+      commit: live?.lastPing?.committed?.index,
       space: live?.lastPing?.space,
       hasMoved: live?.lastPing?.hasMoved ?? false,
       saysAddress: live && this.addresses.elsewhere,

@@ -76,6 +76,17 @@ describe('bootstrap', () => {
     expect(one.clusterId).toBe(two.clusterId);
   });
 
+  test('gives plans with different voters different ids, so that their nodes never mix', async () => {
+    const [voter, learner] = plan().voters;
+    const { clusterId } = await client.bootstrap(plan());
+    for (const node of nodes) {
+      node.bootstrapped = undefined;
+      node.status = NodeStatus.fromPartial({ ...node.status, clusterId: '' });
+    }
+    const other = await client.bootstrap({ ...plan(), voters: [voter!], learners: [learner!] });
+    expect(other.clusterId).not.toBe(clusterId);
+  });
+
   test('writes nothing if one node refuses', async () => {
     nodes[1]?.on('prepareBootstrap', () => new RaftctlError('E_ALREADY_BOOTSTRAPPED', 'it belongs to another cluster'));
     expect((await errorOf(client.bootstrap(plan()))).code).toBe('E_ALREADY_BOOTSTRAPPED');

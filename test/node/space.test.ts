@@ -117,12 +117,16 @@ describe('a cluster', () => {
     expect((await alarmsOf(leader.id)).at(0)).toBe('space-low');
   });
 
-  it('changes its leader when the disk of the leader hangs', async () => {
-    const { leader } = await three();
+  it('replaces a leader whose disk hangs, once the others can elect without it', async () => {
+    const { leader, others } = await three();
+    await cluster.crash(others[0]);
     const mended = deferred<void>();
     const write = leader.store.write.bind(leader.store);
     const hang = vi.spyOn(leader.store, 'write').mockImplementation((batch) => write(batch).then(() => mended.promise));
     const stuck = Promise.allSettled([put(leader, 'a', '"second"')]);
+    await cluster.until(() => (leader.node.status().diskStalledMs ?? 0) > 5000 || undefined);
+    expect(leader.node.status().leader).toBe(leader.id);
+    await cluster.start(others[0]);
     await cluster.until(() => ![0, leader.id].includes(leader.node.status().leader) || undefined);
     expect(whyNotReady(leader.node.status())).toEqual(['its disk completes no flush']);
     hang.mockRestore();

@@ -114,8 +114,8 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     await this.#printAs(flags);
     // Node replaces invalid bytes by this character, so two different keys would become the same.
     if (this.argv.some((word) => word.includes('\ufffd'))) {
-      const hint = 'give binary values in a file or on standard input, and binary keys to raftctl kv txn';
-      throw usageError('an argument is not UTF-8 text', hint);
+      const hint = 'give such values in a file or on standard input, and such keys to raftctl kv txn';
+      throw usageError('an argument has invalid UTF-8, or the character U+FFFD that replaces it', hint);
     }
     if (this.format === 'table' && flags['output'] === undefined) refuseUnknownFormat(process.env);
   }

@@ -154,15 +154,17 @@ export async function toRegisterExpectation(version?: number, value?: string): P
 export async function proposeAll(client: Client, items: Proposals): Promise<{ output: Output; error?: RaftctlError }> {
   const outcomes =
     'payload' in items ? [{ ok: await client.propose(items.kind, items.payload) }] : client.proposeStream(items);
-  let [count, duplicates, failed] = [0, 0, 0];
+  let [count, duplicates, failed, expired] = [0, 0, 0, 0];
   let [first, last]: (ProposeResponse | undefined)[] = [];
-  let refusal: { position: number; error: RaftctlError } | undefined;
-  let stop: RaftctlError | undefined;
+  let [firstError, stop]: (RaftctlError | undefined)[] = [];
+  let refusal: string | undefined;
   try {
     for await (const outcome of outcomes) {
       if ('failed' in outcome) {
         failed += 1;
-        refusal ??= { position: outcome.position, error: outcome.failed };
+        firstError ??= outcome.failed;
+        if (outcome.failed.code === 'E_SESSION_EXPIRED') expired += 1;
+        else refusal ??= `proposal ${outcome.position + 1}: ${outcome.failed.message}`;
         continue;
       }
       count += 1;
@@ -174,32 +176,34 @@ export async function proposeAll(client: Client, items: Proposals): Promise<{ ou
     if (!(thrown instanceof RaftctlError)) throw thrown;
     stop = thrown;
   }
-  if (first === undefined || last === undefined) throw stop ?? refusal?.error ?? usageError('the batch is empty');
+  if (first === undefined || last === undefined) throw stop ?? firstError ?? usageError('the batch is empty');
   const output = proposalOutput(last, client.clientId, { count, duplicates, firstIndex: first.index, failed });
-  if (stop !== undefined) return { output, error: stoppedBatch(stop, count, client.clientId) };
-  if (refusal === undefined) return { output };
-  const facts = [`proposal ${refusal.position + 1}: ${refusal.error.message}`];
-  const share = `${failed} of ${failed + count} proposals`;
-  if (refusal.error.code !== 'E_SESSION_EXPIRED') {
-    return { output, error: new RaftctlError('E_PARTIAL', `${share} were refused`, { facts, changed: 'yes' }) };
-  }
-  const hint = 'in a repeated batch, they were sent before: a new request id would apply them twice';
-  const details = { facts, hint, changed: 'unknown' } as const;
-  return {
-    output,
-    error: new RaftctlError('E_SESSION_EXPIRED', `the results of ${share} are no longer kept`, details),
-  };
+  const error = batchError({ count, failed, expired, refusal, stop }, client.clientId);
+  return error === undefined ? { output } : { output, error };
 }
 
-/** The error for a batch that ended after a part was applied. A plain retry would apply that part again. */
-function stoppedBatch(cause: RaftctlError, count: number, requestId: string): RaftctlError {
-  const isUnknown = cause.changed === 'unknown';
-  const message = `the batch stopped after ${counted(count, 'applied proposal')}: ${cause.message}`;
-  return new RaftctlError(isUnknown ? cause.code : 'E_PARTIAL', message, {
-    facts: cause.facts,
-    changed: isUnknown ? 'unknown' : 'yes',
-    hint: `fix the cause, and send the whole batch again with --request-id ${shellWord(requestId)}`,
-  });
+/** `expired` of the `failed` proposals have a result that is no longer kept. `refusal` is the first of the others. */
+interface BatchEnd extends Record<'count' | 'failed' | 'expired', number> {
+  readonly refusal: string | undefined;
+  readonly stop: RaftctlError | undefined;
+}
+
+/** The error for a batch of which a part was applied. A plain retry would apply that part again. */
+function batchError({ count, failed, expired, refusal, stop }: BatchEnd, requestId: string): RaftctlError | undefined {
+  const lost = `the results of ${expired} of ${failed + count} proposals are no longer kept`;
+  const facts = [...(stop?.facts ?? []), ...(refusal === undefined ? [] : [refusal]), ...(expired === 0 ? [] : [lost])];
+  if (stop !== undefined) {
+    const message = `the batch stopped after ${counted(count, 'applied proposal')}: ${stop.message}`;
+    const hint = `fix the cause, add or remove no line, and send the batch again with --request-id ${shellWord(requestId)}`;
+    const changed = stop.changed === 'unknown' ? 'unknown' : 'yes';
+    return new RaftctlError(changed === 'unknown' ? stop.code : 'E_PARTIAL', message, { facts, changed, hint });
+  }
+  if (refusal !== undefined) {
+    const message = `${failed - expired} of ${failed + count} proposals were refused`;
+    return new RaftctlError('E_PARTIAL', message, { facts, changed: 'yes' });
+  }
+  const hint = 'in a repeated batch, they were sent before: a new request id would apply them twice';
+  return expired === 0 ? undefined : new RaftctlError('E_SESSION_EXPIRED', lost, { hint, changed: 'unknown' });
 }
 
 /** `count` proposals were applied, from `firstIndex` on. `duplicates` of them had been applied by an earlier run. */

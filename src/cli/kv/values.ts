@@ -31,7 +31,7 @@ export const hexFlag = flagType('HEX', (text) => {
 
 /** The flag of `kv list` that continues after a pair, in a form that can be typed. */
 export function afterFlagFor(pair: PlainPair): string {
-  if (keyText(pair) === pair.key && !pair.key.startsWith('-')) return `--after ${shellWord(pair.key)}`;
+  if (keyText(pair) === pair.key && !/^-|\ufffd/.test(pair.key)) return `--after ${shellWord(pair.key)}`;
   return `--after-hex ${Buffer.from(pair.keyBytes ?? pair.key).toString('hex')}`;
 }
 

@@ -2,6 +2,7 @@ import { deferred } from '../../base/deferred.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../../gen/raftctl/v1/node.js';
+import { STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { NodeSettings, NodeSwitches } from '../ports.js';
@@ -137,8 +138,13 @@ export class Candidacy {
   }
 
   private get reasonToYield(): string | undefined {
-    if (this.context.space.isLow) return 'the disk is low on space';
-    if (this.context.diskStalledMs !== undefined) return 'the disk completes no flush';
+    const { space, diskStalledMs, quorum, applied, options } = this.context;
+    if (diskStalledMs !== undefined) {
+      // This node cannot store a vote. If the election needs it, handing over would also stop the reads.
+      const others = new Set([...quorum.reachableIds()].filter((id) => id !== options.id));
+      return tolerance(voterSets(applied.confState), others) === STOPPED ? undefined : 'the disk completes no flush';
+    }
+    if (space.isLow) return 'the disk is low on space';
     return this.isLastResort ? 'it led only because no other node could' : undefined;
   }
 
