@@ -47,11 +47,12 @@ type ProbedNode = BootstrapNode & { readonly status: NodeStatus };
 const bootstrapIndex = 1;
 /** The pause between two attempts to reach a node that is starting. */
 const redialMs = 100;
+const sameMachineHint = 'start them with the same --state-machine';
 
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
  * @throws RaftctlError E_ALREADY_BOOTSTRAPPED if a node belongs to a different cluster; E_REFUSED if a voter may have
- * lost its data, or if the data formats differ
+ * lost its data, or if the data formats or state machines differ
  */
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
@@ -68,8 +69,8 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     const status = await statusOnceStarted(context, node.address, deadlineMs);
     return { ...node, name: planned.find(({ id }) => id === node.id)?.name ?? (status.name || node.name), status };
   });
-  requireOneFormat(probed);
-  requireOneMachine(probed);
+  requireAlike(probed, ({ dataFormat }) => describeFormat(dataFormat), 'have different data formats', sameReleaseHint);
+  requireAlike(probed, ({ stateMachine }) => stateMachine, 'run different state machines', sameMachineHint);
   const wanted = {
     name: plan.name,
     members: probed.map(({ status, ...node }) => ({ ...node, addedIndex: bootstrapIndex, instance: status.instance })),
@@ -99,20 +100,10 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   };
 }
 
-function requireOneFormat(nodes: readonly ProbedNode[]): void {
-  if (new Set(nodes.map(({ status }) => status.dataFormat)).size <= 1) return;
-  throw new RaftctlError('E_REFUSED', 'the nodes have different data formats', {
-    facts: nodes.map(({ name, address, status }) => `${name}  ${address}  ${describeFormat(status.dataFormat)}`),
-    hint: sameReleaseHint,
-  });
-}
-
-function requireOneMachine(nodes: readonly ProbedNode[]): void {
-  if (new Set(nodes.map(({ status }) => status.stateMachine)).size <= 1) return;
-  throw new RaftctlError('E_REFUSED', 'the nodes run different state machines', {
-    facts: nodes.map(({ name, address, status }) => `${name}  ${address}  ${status.stateMachine}`),
-    hint: 'start them with the same --state-machine',
-  });
+function requireAlike(nodes: readonly ProbedNode[], of: (status: NodeStatus) => string, problem: string, hint: string) {
+  if (new Set(nodes.map(({ status }) => of(status))).size <= 1) return;
+  const facts = nodes.map(({ name, address, status }) => `${name}  ${address}  ${of(status)}`);
+  throw new RaftctlError('E_REFUSED', `the nodes ${problem}`, { facts, hint });
 }
 
 /** After the first election, an empty voter is safe only if it has the data directory that the bootstrap recorded. */
@@ -154,13 +145,8 @@ async function newClusterId(context: ClientContext, plan: Omit<BootstrapSpec, 'c
   const [first] = plan.members;
   const answer = first && (await context.connect(first.address).unary(Auth.whoAmI, {}, deadlineMs));
   const members = plan.members.map((member) => JSON.stringify([member, plan.voters.includes(member.id)])).sort();
-  return (
-    answer?.clusterId ??
-    createHash('sha256')
-      .update([plan.name, ...members].join())
-      .digest('hex')
-      .slice(0, 32)
-  );
+  const hash = createHash('sha256').update([plan.name, ...members].join());
+  return answer?.clusterId ?? hash.digest('hex').slice(0, 32);
 }
 
 /** Undefined if all nodes are fresh. */

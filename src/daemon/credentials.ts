@@ -95,7 +95,7 @@ export class Credentials {
     return this.refresh();
   }
 
-  /** Reads the files if they have changed, or were unusable: time or `chown` may have mended them. Never rejects. */
+  /** Reads the files if they have changed, or if the last attempt failed. Never rejects. */
   async refresh(): Promise<void> {
     const seen = await fingerprint(this.source);
     if (seen !== this.seen || this.#problem !== undefined) await this.#load(seen);
@@ -128,12 +128,12 @@ export class Credentials {
 
   async #loadTls(): Promise<void> {
     const { tls: files, nodeId } = this.source;
-    const tls = files && (await readTlsFiles(files, nodeId));
     const before = this.tls;
-    if (files === undefined || tls === undefined || before === undefined) return;
+    if (files === undefined || before === undefined) return;
+    const tls = await readTlsFiles(files, nodeId);
     const [was, is] = [before.identity.clusterId, tls.identity.clusterId];
     if (was !== is) throw new RaftctlError('E_TLS', `the certificate is for cluster ${is} now, and was for ${was}`);
-    // With such files on all nodes, they would cut each other off.
+    // If all nodes took such a CA file, they would cut each other off.
     if (before.isSelfTrusted && !tls.isSelfTrusted) {
       throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`);
     }

@@ -98,7 +98,7 @@ export function refuseStrangers({ clusterId: own, strangers }: Survey): void {
   });
 }
 
-/** Whether two voters follow different leaders, one of which the other does not list. `--force-new-cluster` does that. */
+/** Whether two voters follow different leaders, and one does not list the other's. `--force-new-cluster` causes this. */
 function isSplit(one: Answer, other: Answer): boolean {
   const lacks = ({ members }: Answer, id: string) => Array.isArray(members) && members.every(({ ID }) => ID !== id);
   const [first, second] = [one.status.leader, other.status.leader];

@@ -27,5 +27,5 @@ export { rankSuccessors, type Succession } from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
 export { sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
-export { describeTransition, sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
+export { addressConflict, describeTransition, sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
 export { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from './tolerance.js';

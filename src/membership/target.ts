@@ -119,14 +119,17 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
   return changed;
 }
 
-/** Refuses a name that is taken, and a new address for a voter: nothing here tests that it answers there. */
+/** The error for a request that gives a member another address. Only `member update` tests a new address first. */
+export function addressConflict({ id, address }: Member, wanted: string): RaftctlError {
+  return new RaftctlError('E_CONFLICT', `node ${id} has the address ${address}`, {
+    facts: [`wanted ${wanted}`],
+    hint: `to move it there: raftctl member update ${id} --address ${wanted}`,
+  });
+}
+
+/** Refuses a new address for a voter, and a name that another member has. */
 function checkIdentity(facts: PlanningFacts, ids: readonly number[], { id, name, address }: Member, known?: Member) {
-  if (known !== undefined && known.address !== address && facts.confState.voters.includes(id)) {
-    throw new RaftctlError('E_CONFLICT', `node ${id} has the address ${known.address}`, {
-      facts: [`wanted ${address}`],
-      hint: `to move it there: raftctl member update ${id} --address ${address}`,
-    });
-  }
+  if (known && known.address !== address && facts.confState.voters.includes(id)) throw addressConflict(known, address);
   const owner = facts.members.find((other) => other.id !== id && other.name === name && ids.includes(other.id));
   if (owner !== undefined && name !== '' && name !== known?.name) {
     throw new RaftctlError('E_CONFLICT', `node ${owner.id} has the name ${name}`, {

@@ -22,6 +22,7 @@ const pageBytes = 256 * 1024;
 export function nodeStatus(context: NodeContext) {
   const { store, config, transport, clock, id, name, address, version, stateMachine } = context.options;
   const self = context.memberById(id);
+  const links = transport.links();
   return {
     id,
     name: self?.name || name,
@@ -43,7 +44,7 @@ export function nodeStatus(context: NodeContext) {
     transferee: context.core.raft.leadTransferee,
     leaderForMs: context.leaderSinceMs === undefined ? 0 : Math.round(clock() - context.leaderSinceMs),
     storage: store.status(),
-    links: transport.links().map((link) => ({ ...link, lastSeenMs: link.lastSeenMs && Math.round(link.lastSeenMs) })),
+    links: links.map((link) => ({ ...link, lastSeenMs: link.lastSeenMs && Math.round(link.lastSeenMs) })),
     snapshots: [...store.snapshots.list()],
     electionTimeoutMs: context.electionTimeoutMs,
     heartbeatIntervalMs: config.heartbeatTicks * config.tickMs,
@@ -58,7 +59,7 @@ export function nodeStatus(context: NodeContext) {
     space: context.space.report(),
     diskStalledMs: context.diskStalledMs,
     receivesSnapshot: context.incomingSnapshot && true,
-    clusterCommit: Math.max(0, ...transport.links().map(({ commit = 0 }) => commit)),
+    clusterCommit: Math.max(0, ...links.map(({ commit = 0 }) => commit)),
     certificateEndsMs: context.options.certificate?.endsMs,
     instance: store.identity.instance,
     removed: context.removed.slice(0, removedShownMax),

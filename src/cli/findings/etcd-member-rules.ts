@@ -38,19 +38,19 @@ export const etcdMemberRules: Rules = {
   },
 
   *otherCluster({ view }) {
+    const finding = { id: 'other-cluster', code: 'W_WRONG_CLUSTER', severity: 'acts-now' } as const;
     for (const { address, id, clusterId } of view.strangers) {
-      const isCopy = clusterId === view.clusterId;
-      const what = isCopy
-        ? `split brain: ${address} has this cluster's id, but other members and another leader`
-        : `${address} belongs to cluster ${clusterId}, not ${view.clusterId}`;
-      const next = isCopy
-        ? ['both sides take writes: compare them with etcdctl member list, and stop one']
-        : [
-            'correct the endpoints',
-            'if it was meant to join, it needs an empty data directory and --initial-cluster-state existing',
-          ];
-      const effects = isCopy && ({ nodes: [id], explains: ['W_UNREACHABLE'] } as const);
-      yield { id: 'other-cluster', code: 'W_WRONG_CLUSTER', severity: 'acts-now', what, next, ...effects };
+      if (clusterId === view.clusterId) {
+        const what = `split brain: ${address} has this cluster's id, but other members and another leader`;
+        const next = ['both sides take writes: compare them with etcdctl member list, and stop one'];
+        yield { ...finding, what, next, nodes: [id], explains: ['W_UNREACHABLE'] };
+        continue;
+      }
+      const next = [
+        'correct the endpoints',
+        'if it was meant to join, it needs an empty data directory and --initial-cluster-state existing',
+      ];
+      yield { ...finding, what: `${address} belongs to cluster ${clusterId}, not ${view.clusterId}`, next };
     }
   },
 

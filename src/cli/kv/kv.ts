@@ -182,9 +182,14 @@ export async function proposeAll(client: Client, items: Proposals): Promise<{ ou
   return error === undefined ? { output } : { output, error };
 }
 
-/** `expired` of the `failed` proposals have a result that is no longer kept. `refusal` is the first of the others. */
-interface BatchEnd extends Record<'count' | 'failed' | 'expired', number> {
+interface BatchEnd {
+  readonly count: number;
+  readonly failed: number;
+  /** Failed proposals whose result is no longer kept. */
+  readonly expired: number;
+  /** The first failure of another kind. */
   readonly refusal: string | undefined;
+  /** The error that ended the batch early. */
   readonly stop: RaftctlError | undefined;
 }
 

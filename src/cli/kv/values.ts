@@ -73,7 +73,7 @@ export function keyText({ key, keyBytes }: PlainPair): string {
 
 type Kv = Client['kv'];
 
-/** The names of all listed keys, from as many pages as it takes. A script that loops over them sees no warning. */
+/** The names of the keys of all pages. With `-q`, a script would not notice that a list is cut. */
 export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit = Infinity): Promise<string[]> {
   const names: string[] = [];
   for (let page = query; ; ) {

@@ -2,7 +2,7 @@ import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import { sameSets, settledSets, wantedSets } from '../../membership/index.js';
+import { addressConflict, sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { type SetsData, toSets } from './change-data.js';
@@ -95,12 +95,7 @@ export function demotion(current: ListMembersResponse, ids: readonly number[]): 
 /** Adds a member. @throws RaftctlError E_CONFLICT if the id has another address, or if this would demote a voter */
 export function addition(current: ListMembersResponse, member: Member, asVoter: boolean): ChangeTarget {
   const known = current.members.find(({ id }) => id === member.id);
-  if (known !== undefined && known.address !== member.address) {
-    throw new RaftctlError('E_CONFLICT', `node ${member.id} has the address ${known.address}`, {
-      facts: [`wanted ${member.address}`],
-      hint: `to move it there: raftctl member update ${member.id} --address ${member.address}`,
-    });
-  }
+  if (known !== undefined && known.address !== member.address) throw addressConflict(known, member.address);
   if (!asVoter && votersOf(current).includes(member.id)) {
     throw new RaftctlError('E_CONFLICT', `node ${member.id} at ${member.address} is a voter already`, {
       hint: `to make it a learner: raftctl member demote ${member.id}`,
@@ -245,7 +240,7 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
 /** The first attempt of a revert that is repeated under its request id. The retry must not undo that attempt. */
 export async function begunReversal(client: Client, requestId: string | undefined, id: string | undefined) {
   const [last, ...earlier] = requestId === undefined ? [] : await client.changes.list(0);
-  const undone = earlier.find((record) => record.id === (id ?? record.id));
+  const undone = id === undefined ? earlier[0] : earlier.find((record) => record.id === id);
   if (last === undefined || last.id !== requestId || undone === undefined) return undefined;
   return sameSets(toSets(last.to), toSets(undone.from)) ? last : undefined;
 }
@@ -279,8 +274,9 @@ export async function waitingChange(client: Client, ids: readonly number[], flag
   if (leaderAfter !== undefined && leaderAfter !== newest.request?.leaderAfter) {
     throw conflict(`change ${newest.id} promotes them, and has begun without --leader-after ${leaderAfter}`);
   }
+  if (wantedIndex === undefined) return newest;
   const { configIndex } = await client.listMembers();
-  if (wantedIndex !== undefined && wantedIndex !== configIndex) {
+  if (wantedIndex !== configIndex) {
     const message = `the configuration is that of index ${configIndex}, not ${wantedIndex}`;
     throw new RaftctlError('E_CONFLICT', message, { hint: 'raftctl member list' });
   }

@@ -42,11 +42,8 @@ export async function* snapshotParts(
     const needsQuorum = ['E_NO_LEADER', 'E_CONN_TIMEOUT'].includes(source.code);
     throw needsQuorum ? source.with({ hint: 'without a quorum, add --stale; recent writes may be missing' }) : source;
   }
-  if (!stale)
-    await alarmsUnlessCorrupt(
-      connection,
-      'find a sound member with raftctl cluster verify, then add --stale --from NAME',
-    );
+  const hint = 'find a sound member with raftctl cluster verify, then add --stale --from NAME';
+  if (!stale) await alarmsUnlessCorrupt(connection, hint);
   let isFirst = true;
   for await (const response of connection.stream(source.id ?? 'voter', MaintenanceService.snapshot, {})) {
     const bytes = response.blob.length + response.remainingBytes + sha256Bytes;

@@ -14,8 +14,8 @@ const patienceElections = 4;
 const retryElections = 5;
 
 /**
- * Decides whether this node wants to lead. It never campaigns while its elections are paused. While it is drained, has a
- * hung disk, or cools down after a step-down, it campaigns only as a last resort: it may be the only node with the newest entry.
+ * Decides whether this node wants to lead. It never campaigns while its elections are paused. A node that is drained,
+ * has a hung disk, or has just stepped down campaigns only as a last resort: it may be the only one with the newest entry.
  * Drain and pause survive a restart; the cooldown does not.
  */
 export class Candidacy {

@@ -8,7 +8,7 @@ import { bootRecord } from '../database/meta-records.js';
 import { IDENTITY_FILE, RETIRED_FILE } from '../directory/identity.js';
 import { exists, PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
 import { checkDirectory } from './check.js';
-import { DATA_NAMES, type OfflineDirectory } from './directory.js';
+import { COMPACT_FOLDER, DATA_NAMES, type OfflineDirectory } from './directory.js';
 import { type OfflineReading, readOffline } from './reading.js';
 
 /**
@@ -73,7 +73,7 @@ async function copyFolder(from: string, to: string, names?: readonly string[]): 
  * @throws RaftctlError E_CORRUPT if the old file is damaged or the new one differs; E_DISK
  */
 export async function compactDatabase(path: string): Promise<{ bytesBefore: number; bytesAfter: number }> {
-  const partial = join(path, `compact${PARTIAL}`);
+  const partial = join(path, COMPACT_FOLDER);
   const [oldFile, newFile] = [join(path, DATA_FILE), join(partial, DATA_FILE)];
   const digestOf = (reading: OfflineReading) => `${reading.logDigest()} ${reading.stateDigest()}`;
   try {

@@ -29,8 +29,12 @@ export const DATA_NAMES: readonly string[] = [
   RECOVERY_FILE,
 ];
 
-/** Files that a crash of a node, a compaction or a restore may leave. */
-const LEFTOVER_NAMES = [READERS_FILE, `compact${PARTIAL}`, `restore${PARTIAL}`];
+/** A compaction and a restore build their results in these subfolders, to stay on the same file system. */
+export const COMPACT_FOLDER = `compact${PARTIAL}`;
+export const RESTORE_FOLDER = `restore${PARTIAL}`;
+
+/** A reset also removes these, which a backup does not need. */
+const LEFTOVER_NAMES = [READERS_FILE, COMPACT_FOLDER, RESTORE_FOLDER];
 
 /** Returns the hint for a node that is running. @param endpoint a flag that addresses the node, or empty */
 export type HintIfRunning = (nodeId: number, endpoint: string) => string;

@@ -15,9 +15,7 @@ import { DirectoryLock, LOCK_FILE } from '../directory/lock.js';
 import { exists, removeAll, syncPath } from '../directory/small-files.js';
 import { removeJournal } from '../journal/journal.js';
 import { SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
-
-/** The new content is built in this subfolder, so that it is on the same file system. */
-const STAGING = 'restore.partial';
+import { RESTORE_FOLDER } from './directory.js';
 
 /** A locked directory whose content will be replaced. It is empty or belongs to a stopped node. */
 export class RestoredDirectory {
@@ -50,7 +48,7 @@ export class RestoredDirectory {
 
   /** Creates an empty folder for the new content. */
   async createStaging(): Promise<string> {
-    const folder = join(this.path, STAGING);
+    const folder = join(this.path, RESTORE_FOLDER);
     await removeAll(folder);
     await mkdir(folder, { mode: 0o700 });
     return folder;
@@ -73,14 +71,14 @@ export class RestoredDirectory {
 
   /** Removes the staging folder and releases the lock. Also removes a new directory that stayed empty. */
   async close(): Promise<void> {
-    await removeAll(join(this.path, STAGING));
+    await removeAll(join(this.path, RESTORE_FOLDER));
     if (this.isNew) await this.lock.releaseNew(this.path);
     else await this.lock.release();
   }
 }
 
 /** A new ext4 disk has `lost+found`. */
-const ownNames = [LOCK_FILE, IDENTITY_FILE, RECOVERY_FILE, RETIRED_FILE, STAGING, 'lost+found'];
+const ownNames = [LOCK_FILE, IDENTITY_FILE, RECOVERY_FILE, RETIRED_FILE, RESTORE_FOLDER, 'lost+found'];
 
 async function refuseForeignFiles(path: string): Promise<void> {
   if ((await readIdentity(path)) !== undefined) return;
