@@ -300,6 +300,8 @@ export interface PeerIdentity {
   /** Empty on a fresh node. */
   readonly clusterId: string;
   readonly incarnation: number;
+  /** The voters and learners of the bootstrap, as text. Undefined until the node has a state. */
+  readonly firstConfiguration?: string | undefined;
   readonly address: string;
   readonly version: string;
   readonly stateMachine: string;

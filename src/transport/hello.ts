@@ -39,6 +39,7 @@ export function makeHello(identity: PeerIdentity, to: number, told?: ToldCommit)
   return {
     clusterId: identity.clusterId,
     incarnation: identity.incarnation,
+    firstConfiguration: identity.firstConfiguration,
     from: identity.nodeId,
     to,
     address: identity.address,
@@ -125,6 +126,13 @@ function checkCluster(hello: PeerHello, identity: PeerIdentity): Refusal | undef
     return refused(`${own}, node ${hello.from} to ${quoted(hello.clusterId)}`);
   }
   if (hello.incarnation !== identity.incarnation) return otherIncarnation(hello, identity);
+  // The first log entry is the same in every cluster, so Raft itself cannot notice that two nodes began differently.
+  const [own, other] = [identity.firstConfiguration, hello.firstConfiguration];
+  if (own !== undefined && other !== undefined && own !== other) {
+    return refused(
+      `node ${identity.nodeId} was bootstrapped with ${quoted(own)}, node ${hello.from} with ${quoted(other)}`,
+    );
+  }
   // Every voter has applied a configuration. A voter without one has lost its data and was adopted again.
   const lostData = (id: number) => refused(`voter ${id} has lost its data: remove it and add it again as a new member`);
   if (hello.configIndex === 0 && identity.isVoter(hello.from)) return lostData(hello.from);

@@ -245,3 +245,22 @@ it('a node of another data format can neither join nor be added', async () => {
   await expect(add()).rejects.toMatchObject({ code: 'E_REFUSED' });
   await expect(add('version-compat')).rejects.toThrow('cannot be accepted as a risk');
 });
+
+describe('two bootstraps with one cluster id', () => {
+  it('leave nodes that refuse each other, so the lone voter of one cannot lead the voters of the other', async () => {
+    cluster = new MemoryCluster();
+    const ids = [1, 2, 3];
+    for (const id of ids) await cluster.start(id);
+    const spec = { clusterId: 'c0ffee00'.repeat(4), name: '', members: ids.map(MemoryCluster.member) };
+    await cluster.at(1).node.bootstrap({ ...spec, voters: [1], learners: [2, 3] }, 1);
+    for (const id of [2, 3]) await cluster.at(id).node.bootstrap({ ...spec, voters: ids, learners: [] }, id);
+
+    const leaderOf = (id: number) => cluster.at(id).node.status().leader;
+    await cluster.until(() => (leaderOf(1) !== 0 && leaderOf(2) !== 0) || undefined);
+
+    expect(leaderOf(2)).not.toBe(1);
+    expect(cluster.at(1).node.status().links[0]?.error).toBe(
+      'node 2 was bootstrapped with "voters 1,2,3", node 1 with "voters 1, learners 2,3"',
+    );
+  });
+});

@@ -1,3 +1,4 @@
+import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
 import type { NodeContext } from '../context.js';
 import { selfAbilities } from '../options.js';
 import type { PeerIdentity } from '../ports.js';
@@ -15,6 +16,9 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
     },
     get incarnation() {
       return store.identity.incarnation;
+    },
+    get firstConfiguration() {
+      return store.bootstrapSpec && describeSets(store.bootstrapSpec);
     },
     address,
     version,
@@ -53,4 +57,10 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
       return updates.hasMoved;
     },
   };
+}
+
+/** Peers compare this text, so it must stay the same in all versions. */
+function describeSets({ voters, learners }: BootstrapSpec): string {
+  const list = (ids: readonly number[]) => ids.toSorted((a, b) => a - b).join();
+  return learners.length === 0 ? `voters ${list(voters)}` : `voters ${list(voters)}, learners ${list(learners)}`;
 }
