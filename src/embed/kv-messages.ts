@@ -33,6 +33,7 @@ export interface KvPair {
 export const kvMessages: Messages = {
   encodeCommand(command: KvCommand) {
     if (!['put', 'cas', 'delete'].includes(command.op)) throw new TypeError('op must be put, cas or delete');
+    checkFields(command);
     return wire.KvCommand.encode({ op: operationOf(command) }).finish();
   },
   decodeResult(bytes): KvResult {
@@ -40,8 +41,9 @@ export const kvMessages: Messages = {
     return { applied, version };
   },
   encodeQuery(query: KvQuery) {
+    if (!['get', 'list'].includes(query.op)) throw new TypeError('op must be get or list');
+    checkFields(query);
     if (query.op === 'get') return wire.KvQuery.encode({ op: { $case: 'get', value: { key: keyOf(query) } } }).finish();
-    if (query.op !== 'list') throw new TypeError('op must be get or list');
     return wire.KvQuery.encode({ op: { $case: 'list', value: wire.KvListQuery.create(query) } }).finish();
   },
   decodeAnswer(bytes) {
@@ -52,6 +54,20 @@ export const kvMessages: Messages = {
     };
   },
 };
+
+const fieldsOf = {
+  put: ['key', 'value'],
+  cas: ['key', 'version', 'value'],
+  delete: ['key'],
+  get: ['key'],
+  list: ['prefix', 'after', 'limit'],
+};
+
+/** A field such as `ttlSeconds`, or `version` in a put, must not be ignored. */
+function checkFields({ op, ...fields }: KvCommand | KvQuery): void {
+  const unknown = Object.keys(fields).find((name) => !fieldsOf[op].includes(name));
+  if (unknown !== undefined) throw new TypeError(`${op} has no field ${unknown}, only ${fieldsOf[op].join(', ')}`);
+}
 
 function operationOf(command: KvCommand): wire.KvCommand['op'] {
   const key = keyOf(command);

@@ -80,6 +80,8 @@ test('the default state machine is the key-value store', async () => {
   await node.propose({ op: 'delete', key: 'a' });
   expect((await node.query({ op: 'get', key: 'a' })).pairs).toEqual([]);
   await expect(node.propose({ op: 'put', key: 'a', value: '\ud800' })).rejects.toMatchObject({ code: 'E_USAGE' });
+  const expiring = { op: 'put', key: 'a', value: 'one', ttlSeconds: 5 } as const;
+  await expect(node.propose(expiring)).rejects.toThrow('put has no field ttlSeconds');
 });
 
 test.each<[object, RegExp]>([
