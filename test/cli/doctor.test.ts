@@ -54,6 +54,12 @@ describe('the doctor', () => {
     ]);
   });
 
+  test('names a member that advertises an address at which it does not answer', () => {
+    expect(examined(steady(), { misplaced: [2] }).findings).toMatchObject([
+      { id: 'wrong-address', next: [expect.stringContaining('--advertise')] },
+    ]);
+  });
+
   test('finds nothing in a healthy cluster, and says what it checked', () => {
     const data = examined(steady());
     expect(data).toMatchObject({ looked: { nodes: 4, reachable: 4, leader: 1 }, findings: [] });

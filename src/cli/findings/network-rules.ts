@@ -17,9 +17,21 @@ export const networkRules: Rules = {
   *addresses({ view, data, extra }) {
     if (data.leader === null) return;
     const cutOff = movedNodes(statusesOf(view));
-    for (const { id, address: listed, saysAddress: address = '' } of statusesOf(view)) {
+    for (const { id, address: listed, saysAddress: address } of statusesOf(view)) {
       const isCutOff = cutOff.some((node) => node.id === id);
       if (!isCutOff && !extra?.misplaced?.some((node) => node.id === id)) continue;
+      if (address === undefined) {
+        yield {
+          id: 'wrong-address',
+          code: 'W_MOVED',
+          severity: 'warning',
+          what: `${nameOf(id, view)} runs, but does not answer at the address that it advertises, ${listed}`,
+          evidence: ['clients that are sent there cannot write while it leads'],
+          next: [`if the address is wrong, start ${nameOf(id, view)} again with the right --advertise`],
+          nodes: [id],
+        };
+        continue;
+      }
       yield {
         id: isCutOff ? 'moved-node' : 'wrong-address',
         code: 'W_MOVED',

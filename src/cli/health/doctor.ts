@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
-import type { ClusterView } from '../../client/index.js';
+import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { nameOf, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import type { Adapter } from '../command/adapter.js';
@@ -30,12 +30,17 @@ export async function examine(client: Adapter, first: ClusterView): Promise<Asse
   const view = isCatchingUp || !isSlow ? await client.view() : first;
   const change = changeId === null ? undefined : await optional(client.changes?.get(changeId));
   const history = await optional(client.listEvents?.({ since: 0, types: [], limit: eventsMax }));
-  // A node that advertises a new address may still answer at the listed one.
-  const moved = statusesOf(view).filter(({ saysAddress }) => saysAddress !== undefined);
-  const answers = await Promise.all(moved.map(({ address }) => optional(client.identify?.(address))));
-  const misplaced = moved.filter(({ id }, at) => answers[at]?.id !== id);
+  const misplaced = await findMisplaced(client, statusesOf(view));
   const earlier = isCatchingUp ? first : undefined;
   return assess(view, { extra: { earlier, change, events: history?.events, misplaced } });
+}
+
+/** The nodes that answered at an endpoint, but do not answer at their address in the member list. */
+async function findMisplaced(client: Adapter, nodes: readonly NodeStatus[]): Promise<NodeStatus[]> {
+  const answers = await Promise.all(nodes.map(({ address }) => optional(client.identify?.(address))));
+  const silent = nodes.filter(({ id }, at) => answers[at]?.id !== id);
+  // If no listed address answers, this client is outside the network of the cluster.
+  return silent.length < nodes.length ? silent : silent.filter(({ saysAddress }) => saysAddress !== undefined);
 }
 
 async function optional<Answer>(request: Promise<Answer> | undefined): Promise<Answer | undefined> {
