@@ -69,7 +69,6 @@ export interface CollectedNode {
   readonly members: readonly NamedNode[];
   /** The newest entries that this node did not know to be committed. */
   readonly tail: readonly EntryFacts[];
-  readonly snapshots: readonly { readonly index: number; readonly term: number; readonly bytes: number }[];
   /** SHA-256 of the log, and of the applied state. */
   readonly logDigest: string;
   readonly stateDigest: string;

@@ -252,8 +252,7 @@ export class LmdbStore implements LogStore {
       () => false,
     );
     this.status();
-    await environment.close();
-    await commits.journal.close(isSettled);
+    await commits.journal.close(isSettled).finally(() => environment.close());
     await this.#filesWritten;
     await lock?.release();
   }

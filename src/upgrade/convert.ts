@@ -12,13 +12,7 @@ import { concatBytes, KeyspacePrefix, scopedTxn, u64Bytes } from '../node/state/
 import { markOldFormat, readOldFormat, readRevision } from '../node/state/revision.js';
 import { UNKNOWN_DIGEST } from '../node/state/sessions.js';
 import { diskError } from '../storage/damage.js';
-import {
-  type Environment,
-  idleKeyspace,
-  onCommitError,
-  openEnvironment,
-  WriteBatch,
-} from '../storage/database/environment.js';
+import { type Environment, idleKeyspace, openEnvironment, WriteBatch } from '../storage/database/environment.js';
 import { appliedRecord, boundsRecord, readStoredState } from '../storage/database/meta-records.js';
 import { keyBytes, sealRecord } from '../storage/database/sealed-record.js';
 import type { Table } from '../storage/database/table.js';
@@ -56,7 +50,11 @@ export const upgradeDirectory: Upgrade = async ({ dataDir, logger }, environment
   const live = new KeyspaceReader(() => environment.states[stored.keyspace]);
   if (stored.applied.index > 0 && readOldFormat(live) === undefined) {
     const keyspace = idleKeyspace(stored.keyspace);
-    const target = new Target(environment, environment.states[keyspace], `make space in ${dataDir}, and start again`);
+    const target = new Target(
+      environment,
+      environment.states[keyspace],
+      `check the space in ${dataDir}, and start again: the upgrade is safe to repeat`,
+    );
     await target.clear();
     await target.convert(chunksOf(live), { formatVersion: from, stateMachine: identity.stateMachine });
     await writeIdentity(dataDir, { ...identity, upgradingFrom: from });
@@ -136,7 +134,6 @@ class Target {
 
   write(batch: WriteBatch): Promise<void> {
     return this.environment.write(batch.writes).catch((thrown: unknown) => {
-      onCommitError(thrown, () => {});
       throw diskError('the old data cannot be converted', thrown, { hint: this.hint });
     });
   }

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { applyRecovery, collectNode, type RecoveryStep } from '../../src/daemon/offline/index.js';
@@ -121,6 +121,22 @@ describe('a plan that is applied to both survivors', () => {
     const after = await collectNode(base, now);
     expect(await applyRecovery(plan, { dataDir: base, planId })).toMatchObject({ already: true, backup });
     expect(await collectNode(base, now)).toEqual(after);
+  });
+
+  test('gives each survivor its own backup, if their directories have the same name', async () => {
+    const { base, other, plan } = await survivors();
+    const [backupDir, namesake] = [temporaryFolder(), join(temporaryFolder(), basename(base))];
+    await rename(other, namesake);
+    const first = await applyRecovery(plan, { dataDir: base, planId, backupDir });
+    const second = await applyRecovery(plan, { dataDir: namesake, planId, backupDir, snapshot: first.snapshot });
+    expect(await collectNode(first.backup, now)).toMatchObject({ nodeId: 1 });
+    expect(await collectNode(second.backup, now)).toMatchObject({ nodeId: 2 });
+  });
+
+  test('needs none of their own snapshot files', async () => {
+    const { base } = await survivors();
+    await writeFile(join(base, 'snapshots', '3-1.snap'), 'cut short');
+    expect(await collectNode(base, now)).toMatchObject({ nodeId: 1 });
   });
 
   test('accepts a survivor that was started too early and fenced off', async () => {

@@ -51,7 +51,6 @@ export function collected(survivor: Survivor): CollectedNode {
     tail: all.flatMap((term, at) =>
       at + 1 > commit ? [{ index: at + 1, term, type: 'command' as const, size: 1 }] : [],
     ),
-    snapshots: [],
     logDigest: `log ${all.join(' ')} from ${compacted}`,
     stateDigest: `state up to ${commit}`,
   };

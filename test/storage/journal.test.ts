@@ -1,10 +1,10 @@
-import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { Journal } from '../../src/storage/journal/journal.js';
+import { JOURNAL_FILES, Journal } from '../../src/storage/journal/journal.js';
 import { JOURNAL_PAGE_BYTES, recordAt } from '../../src/storage/journal/record.js';
 import { replayJournal } from '../../src/storage/journal/replay.js';
 import { readOffline } from '../../src/storage/offline/reading.js';
@@ -56,6 +56,15 @@ describe('a durable but unsettled write', () => {
     const store = await storeAheadOfItsDatabase();
     const last = await readOffline(copyOf(dataDirOf(store)), ({ stored }) => stored.bounds.lastIndex);
     expect(last).toBe(4);
+  });
+
+  test('is missed if the journal was deleted after the crash, until the operator accepts the loss', async () => {
+    const copy = copyOf(dataDirOf(await storeAheadOfItsDatabase()));
+    for (const name of JOURNAL_FILES) rmSync(join(copy, name));
+    await expect(readOffline(copy, () => {})).rejects.toThrow('journal-a is missing');
+    await expect(openTestStore(copy)).rejects.toMatchObject({ code: 'E_CORRUPT' });
+    for (const name of JOURNAL_FILES) writeFileSync(join(copy, name), '');
+    expect((await openTestStore(copy)).lastIndex()).toBe(1);
   });
 
   test('is dropped alone if it is torn, because it was never acknowledged', async () => {

@@ -32,7 +32,6 @@ describe('reading the directory of a stopped node', () => {
       entries: shown([...reading.entries()]),
       hardState: reading.stored.hardState,
       applied: reading.stored.applied.index,
-      snapshots: (await reading.snapshots()).map(({ index }) => index),
       colour: String(reading.view.get(Buffer.from('colour'))),
     }));
     await directory.close();
@@ -40,7 +39,6 @@ describe('reading the directory of a stopped node', () => {
       entries: shown(run(2, 9, 1)),
       hardState: { term: 3, vote: 1, commit: 6 },
       applied: 5,
-      snapshots: [5],
       colour: 'green',
     });
     expect(await contentsOf(dataDir)).toEqual(before);
@@ -106,11 +104,7 @@ describe('damage is named', () => {
   const readAll = async (dataDir: string) => {
     const directory = await OfflineDirectory.open(dataDir);
     try {
-      return await directory.read(async (reading) => [
-        reading.logDigest(),
-        reading.stateDigest(),
-        await reading.snapshots(),
-      ]);
+      return await directory.read((reading) => [reading.logDigest(), reading.stateDigest()]);
     } finally {
       await directory.close();
     }
@@ -137,12 +131,6 @@ describe('damage is named', () => {
     const dataDir = await stoppedNode();
     await truncate(join(dataDir, 'data.mdb'), 0);
     await expect(readAll(dataDir)).rejects.toMatchObject({ code: 'E_CORRUPT' });
-  });
-
-  test('a snapshot file that is cut short', async () => {
-    const dataDir = await stoppedNode();
-    await truncate(join(dataDir, 'snapshots', '5-1.snap'), 40);
-    await expect(readAll(dataDir)).rejects.toThrow('5-1.snap is damaged');
   });
 });
 

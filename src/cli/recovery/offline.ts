@@ -41,13 +41,15 @@ export function offlineInfoOutput({ configIndex, confState, ...info }: OfflineIn
 type FsckData = Awaited<ReturnType<typeof offlineCheck>>;
 
 /** E_CORRUPT if `offline fsck` found damage. */
-export function fsckError({ dataDir, damaged, damagedCount }: FsckData): RaftctlError | undefined {
+export function fsckError({ dataDir, damaged, damagedCount, isDataSound }: FsckData): RaftctlError | undefined {
   if (damagedCount === 0) return undefined;
   const more = damagedCount - damaged.length;
   const message = `${counted(damagedCount, 'record')} of ${dataDir} ${damagedCount === 1 ? 'is' : 'are'} damaged`;
   return new RaftctlError('E_CORRUPT', message, {
     facts: more > 0 ? [...damaged, `and ${more} more`] : damaged,
-    hint: 'remove this node from the cluster, clear its data directory, and add it again under a new id',
+    hint: isDataSound
+      ? 'the log and the state are sound: delete the damaged snapshot files, which the node does not need'
+      : 'remove this node from the cluster, clear its data directory, and add it again under a new id',
   });
 }
 

@@ -8,7 +8,7 @@ import { OfflineDirectory, type OfflineReading } from '../../storage/offline/ind
 const TAIL_ENTRIES_MAX = 1000;
 
 /**
- * Reads and verifies all data of a stopped node, for `recover collect`.
+ * Reads and verifies the log and the state of a stopped node, for `recover collect`.
  * @throws RaftctlError as `OfflineDirectory.open`, E_NOT_BOOTSTRAPPED
  */
 export function collectNode(dataDir: string, now: Date): Promise<CollectedNode> {
@@ -21,8 +21,7 @@ export function collectFrom(directory: OfflineDirectory, now: Date): Promise<Col
   if (clusterId === '') {
     throw new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${nodeId} belongs to no cluster: it has nothing to recover`);
   }
-  return directory.read(async (reading) => {
-    const snapshots = await reading.snapshots();
+  return directory.read((reading) => {
     const { hardState, applied, bootstrapSpec } = reading.stored;
     return {
       ...{ clusterId, clusterName: bootstrapSpec?.name ?? '', incarnation, nodeId, instance, stateMachine },
@@ -33,7 +32,6 @@ export function collectFrom(directory: OfflineDirectory, now: Date): Promise<Col
       applied: { index: applied.index, term: applied.term },
       ...readLog(reading),
       members: readMembers(reading.view).map(({ id, name, address }) => ({ id, name, address })),
-      snapshots: snapshots.map(({ index, term, bytes }) => ({ index, term, bytes })),
       logDigest: reading.logDigest(),
       stateDigest: reading.stateDigest(),
     };

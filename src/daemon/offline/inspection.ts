@@ -7,7 +7,6 @@ import { ReplicatedState } from '../../node/state/replicated-state.js';
 import { SESSIONS_MAX } from '../../node/state/sessions.js';
 import { StateHash } from '../../node/state/state-hash.js';
 import {
-  backUpDirectory,
   checkDirectory,
   compactDatabase,
   copyVerified,
@@ -111,7 +110,7 @@ interface CompactOptions {
   readonly permit: (facts: LookedAt & { readonly confirmedBy: string }) => Promise<void>;
 }
 
-/** `offline compact`: makes a backup, then rewrites the database. @throws RaftctlError as `compactDatabase` */
+/** `offline compact`: rewrites the database, and keeps a backup. @throws RaftctlError as `compactDatabase` */
 export function offlineCompact({ dataDir, backupDir, now, permit }: CompactOptions) {
   const compact = async (directory: OfflineDirectory) => {
     const { source, name } = await directory.read((reading) => ({
@@ -120,8 +119,7 @@ export function offlineCompact({ dataDir, backupDir, now, permit }: CompactOptio
     }));
     await permit({ ...source, confirmedBy: name || directory.identity.clusterId || `n${source.nodeId}` });
     const backup = backupPath(dataDir, backupDir, `compact-${timestamp(now)}`);
-    await backUpDirectory(resolve(dataDir), backup);
-    return { ...source, ...(await compactDatabase(dataDir)), backup };
+    return { ...source, ...(await compactDatabase(dataDir, backup)) };
   };
   return OfflineDirectory.use(dataDir, compact, (id) => `stop node ${id} first`);
 }

@@ -79,7 +79,7 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
     const snapshot = isBase ? `${stem}.snap` : options.snapshot ? resolve(options.snapshot) : '';
     const note = await noteOfPlan(dataDir, planId);
     const already = note?.state === 'done';
-    const backup = note?.backup ?? `${stem}.backup`;
+    let backup = note?.backup ?? `${stem}.backup`;
     const result = { id, role, isBase, already, incarnation: plan.incarnation.after, index, term, backup, snapshot };
     if (already) return { ...result, lifted: [] };
 
@@ -88,7 +88,7 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
       await checkAsCollected(plan, survivor, directory);
       await (isBase ? machineOf(directory, options) : checkSnapshot(plan, id, snapshot));
       onStep?.('copy');
-      await backUpDirectory(dataDir, backup);
+      backup = await backUpDirectory(dataDir, backup);
       onStep?.('begin');
       await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'begun', backup });
     }
@@ -109,7 +109,7 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
     await directory.updateIdentity(changes).catch(rethrowAfterChanges);
     onStep?.('end');
     await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup }).catch(rethrowAfterChanges);
-    return { ...result, lifted };
+    return { ...result, backup, lifted };
   });
 }
 

@@ -11,7 +11,7 @@ export interface ResetFacts {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly incarnation: number;
-  /** Its last role; `unknown` if the directory is damaged. */
+  /** Its last role; `unknown` if the directory is damaged, or its disk is full. */
   readonly membership: 'voter' | 'learner' | 'none' | 'unknown';
   /** A reset of this directory was interrupted. */
   readonly isBegun: boolean;
@@ -39,8 +39,8 @@ export function resetNode({ dataDir, backupDir, now, permit }: ResetOptions): Pr
   return OfflineDirectory.use(dataDir, async (directory) => {
     const facts = await factsOf(directory);
     await permit(facts);
-    const backup = backupDir === null ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
-    if (backup !== null) await backUpDirectory(resolve(dataDir), backup);
+    const wanted = backupDir === null ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
+    const backup = wanted && (await backUpDirectory(resolve(dataDir), wanted));
     await directory.empty();
     return { ...facts, dataDir, backup };
   });
@@ -59,7 +59,7 @@ async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {
       return { ...identity, clusterName: stored.bootstrapSpec?.name ?? '', membership };
     });
   } catch (thrown) {
-    if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_CORRUPT') throw thrown;
+    if (!(thrown instanceof RaftctlError) || !['E_CORRUPT', 'E_DISK'].includes(thrown.code)) throw thrown;
     return { ...identity, clusterName: '', membership: 'unknown' };
   }
 }

@@ -4,7 +4,6 @@ import { RaftctlError } from '../../base/errors.js';
 import { type RestoredNode, type RestorePlan, type RestoreResult, replacesCluster } from '../../recovery/index.js';
 import {
   backUpDirectory,
-  exists,
   installSnapshotFile,
   RestoredDirectory,
   refuseRetiredId,
@@ -60,7 +59,13 @@ export async function applyRestore(plan: RestorePlan & RestoreResult, options: R
       const staging = await directory.createStaging();
       await build(plan, file, staging, id);
       if (note === undefined) {
-        if (directory.identity !== undefined) backup = await makeBackup(path, options);
+        if (directory.identity !== undefined) {
+          onStep?.('copy');
+          backup = await backUpDirectory(
+            path,
+            backupPath(path, options.backupDir, `restore-${shortId(planId)}.backup`),
+          );
+        }
         onStep?.('begin');
         await writeRecoveryNote(path, { kind: 'restore', planId, state: 'begun', backup });
       }
@@ -130,14 +135,4 @@ async function build(plan: RestorePlan & RestoreResult, source: string, folder: 
     await installSnapshotFile(store, file);
   });
   await rm(file);
-}
-
-/** Copies the directory to an unused path. An interrupted run may have left a backup that is outdated by now. */
-async function makeBackup(path: string, { backupDir, planId, onStep }: RestoreOptions): Promise<string> {
-  onStep?.('copy');
-  const first = backupPath(path, backupDir, `restore-${shortId(planId)}.backup`);
-  let backup = first;
-  for (let number = 2; await exists(backup); number++) backup = `${first}-${number}`;
-  await backUpDirectory(path, backup);
-  return backup;
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
 import { messageOf } from '../../base/errors.js';
 import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
@@ -131,9 +132,10 @@ export class Environment {
     // All guards run before the first write, so that one that throws leaves no partial transaction.
     for (const { table, key } of writes) table.guard?.(key);
     const before = statsOf(this.database).lastTxnId;
-    await this.database.batch(() => {
+    const queueAll = () => {
       for (const { table, key, value } of writes) table.queue(key, value);
-    });
+    };
+    await this.database.batch(queueAll).catch(throwCommitError);
     // If the number did not grow, LMDB has overwritten an earlier commit (ITS#9496). Only removals may commit nothing.
     const after = statsOf(this.database).lastTxnId;
     if (after <= before && writes.some(({ value }) => value !== undefined)) {
@@ -145,9 +147,10 @@ export class Environment {
 }
 
 /** lmdb reports why a commit failed in a second promise. If its rejection is not handled, the process ends. */
-export function onCommitError(thrown: unknown, report: (cause: unknown) => void): void {
-  const cause = thrown instanceof Error && 'commitError' in thrown ? thrown.commitError : undefined;
-  if (cause instanceof Promise) cause.catch(report);
+async function throwCommitError(thrown: unknown): Promise<never> {
+  // lmdb does not promise to settle it.
+  if (thrown instanceof Error && 'commitError' in thrown) await Promise.race([thrown.commitError, pause(1000)]);
+  throw thrown;
 }
 
 /** Collects writes in order. The caller must not change keys or values until the database has them. */

@@ -43,6 +43,8 @@ export interface JournalMark {
   readonly id: number;
   /** The database has all records with a lower sequence number. */
   readonly settled: number;
+  /** The journal files exist, and may have later records. False after a clean stop. */
+  readonly hasFiles: boolean;
 }
 
 /** The owner of the database and the time of its last start. */
@@ -56,10 +58,13 @@ export const boundsRecord = new MetaRecord('log-bounds', LogBounds);
 export const appliedRecord = new MetaRecord('applied-state', AppliedState);
 export const bootstrapRecord = new MetaRecord('bootstrap-spec', BootstrapSpec);
 export const journalMark = new MetaRecord<JournalMark>('journal', {
-  encode: ({ id, settled }, writer = new BinaryWriter()) => writer.fixed64(id).fixed64(settled),
+  encode: ({ id, settled, hasFiles }, writer = new BinaryWriter()) =>
+    writer.fixed64(id).fixed64(settled).bool(hasFiles),
   decode: (bytes) => {
     const reader = new BinaryReader(bytes);
-    return { id: Number(reader.fixed64()), settled: Number(reader.fixed64()) };
+    const [id, settled] = [Number(reader.fixed64()), Number(reader.fixed64())];
+    // Earlier builds wrote no flag.
+    return { id, settled, hasFiles: reader.pos < reader.len && reader.bool() };
   },
 });
 export const bootRecord = new MetaRecord<BootRecord>('boot', {

@@ -3,8 +3,13 @@ import { diskError } from '../damage.js';
 
 /** Whether a write failed because the disk or the user's quota is full, and changed nothing. */
 export function isDiskFull(thrown: unknown): boolean {
-  if (thrown instanceof RaftctlError) return thrown.changed === 'no' && isDiskFull(thrown.cause);
-  return codeOf(thrown) === 'ENOSPC' || codeOf(thrown) === 'EDQUOT';
+  return isCausedBy(thrown, ['ENOSPC', 'EDQUOT']);
+}
+
+/** Whether a call of the system failed with one of these codes, and changed nothing. */
+function isCausedBy(thrown: unknown, codes: readonly unknown[]): boolean {
+  if (thrown instanceof RaftctlError) return thrown.changed === 'no' && isCausedBy(thrown.cause, codes);
+  return codes.includes(codeOf(thrown));
 }
 
 /** The error that stops a node after a failed write or flush. */
@@ -32,13 +37,14 @@ export class DiskFailure {
     this.#listener(reason);
   }
 
-  /** Awaits work on files and reports its failure. A full disk or a refusal fails only for the caller. */
+  /** Awaits work on files and reports its failure. A refusal, a full disk or too many open files fail only the caller. */
   async watch<T>(work: Promise<T>): Promise<T> {
     try {
       return await work;
     } catch (thrown) {
       const isRefusal = thrown instanceof RaftctlError && thrown.code !== 'E_DISK' && thrown.code !== 'E_CORRUPT';
-      if (!isRefusal && !isDiskFull(thrown)) this.report(writeFailed(thrown));
+      const isShortage = isDiskFull(thrown) || isCausedBy(thrown, ['EMFILE', 'ENFILE']);
+      if (!isRefusal && !isShortage) this.report(writeFailed(thrown));
       throw thrown;
     }
   }

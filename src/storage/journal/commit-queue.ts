@@ -2,7 +2,7 @@ import { type Deferred, deferred } from '../../base/deferred.js';
 import { messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { storeClosed } from '../damage.js';
-import { type Environment, onCommitError, WriteBatch } from '../database/environment.js';
+import { type Environment, WriteBatch } from '../database/environment.js';
 import { journalMark } from '../database/meta-records.js';
 import type { Write } from '../database/table.js';
 import { type DiskFailure, writeFailed } from '../directory/disk-failure.js';
@@ -172,7 +172,7 @@ export class CommitQueue {
     this.#lastWrites = undefined;
     this.#next = newWait();
     this.#isSettleDue = false;
-    journalMark.write(last, this.environment, { id: this.journal.id, settled: this.journal.rotate() });
+    journalMark.write(last, this.environment, { id: this.journal.id, settled: this.journal.rotate(), hasFiles: true });
     this.#settling = wait.promise;
     // After the next transaction begins, the file of these records is overwritten. None may be in flight by then.
     const flushed = this.#flushed;
@@ -190,7 +190,6 @@ export class CommitQueue {
   }
 
   #fail(thrown: unknown): Error {
-    onCommitError(thrown, (cause) => this.logger.error('LMDB could not commit', { reason: messageOf(cause) }));
     if (this.#failure === undefined) {
       this.#failure = writeFailed(thrown);
       this.logger.error('the store accepts no more writes', { reason: messageOf(thrown) });

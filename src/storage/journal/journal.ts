@@ -2,7 +2,8 @@ import { constants, write } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.js';
-import type { Environment } from '../database/environment.js';
+import { type Environment, WriteBatch } from '../database/environment.js';
+import { type JournalMark, journalMark } from '../database/meta-records.js';
 import type { Write } from '../database/table.js';
 import { syncPath } from '../directory/small-files.js';
 import { JOURNAL_GROWTH_BYTES, JOURNAL_RECORDS_IN_FLIGHT_MAX } from '../limits.js';
@@ -46,7 +47,7 @@ export class Journal {
     private readonly environment: Environment,
   ) {}
 
-  /** @param id must already be flushed to the journal mark of the database */
+  /** Creates the files, and then records in the database that they exist. @param id from `replayJournal` */
   static async open(dataDir: string, id: number, environment: Environment): Promise<Journal> {
     const { O_RDWR, O_CREAT, O_DSYNC } = constants;
     const handles: FileHandle[] = [];
@@ -58,6 +59,7 @@ export class Journal {
     try {
       const files = [await openFile(JOURNAL_FILES[0]), await openFile(JOURNAL_FILES[1])] as const;
       await syncPath(dataDir);
+      await writeMark(environment, { id, settled: 0, hasFiles: true });
       return new Journal(dataDir, id, files, environment);
     } catch (thrown) {
       for (const handle of handles) await handle.close();
@@ -102,7 +104,13 @@ export class Journal {
   async close(isSettled: boolean): Promise<void> {
     await Promise.allSettled(this.#inFlight);
     for (const { handle } of this.files) await handle.close();
-    if (isSettled) await removeJournal(this.dataDir);
+    if (!isSettled) return;
+    // If the disk is too full for the mark, the files stay, as after a crash.
+    const mark = { id: this.id, settled: this.#count, hasFiles: false };
+    await writeMark(this.environment, mark).then(
+      () => removeJournal(this.dataDir),
+      () => {},
+    );
   }
 
   #write(file: JournalFile, record: Buffer, position: number): Promise<void> {
@@ -112,6 +120,12 @@ export class Journal {
     file.growth = file.growth.then(() => grow(file, end));
     return file.growth.then(() => writeThrough(file.handle, record, position));
   }
+}
+
+function writeMark(environment: Environment, mark: JournalMark): Promise<void> {
+  const batch = new WriteBatch();
+  journalMark.write(batch, environment, mark);
+  return environment.write(batch.writes);
 }
 
 async function grow(file: JournalFile, end: number): Promise<void> {

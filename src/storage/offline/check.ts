@@ -14,7 +14,7 @@ const RECORDS_PER_TURN = 1000;
 
 /**
  * Verifies all checksums in a data directory: small files, log, state and snapshot files. Continues after damage if it
- * can. Returns how much it checked, and one sentence for each finding.
+ * can. Returns how much it checked, and one sentence for each finding. `isDataSound` ignores the snapshot files.
  */
 export async function checkDirectory(reading: OfflineReading, clusterId: string) {
   const { dataDir, environment } = reading;
@@ -25,6 +25,7 @@ export async function checkDirectory(reading: OfflineReading, clusterId: string)
   if (isReadable) await checkTable(environment.meta, findings);
   const entries = isReadable ? await checkLog(reading, findings) : 0;
   const stateRecords = isReadable ? await checkTable(environment.states[reading.stored.keyspace], findings) : 0;
+  const isDataSound = findings.count === 0;
   const paths = await reading.snapshotPaths();
   for (const path of paths) {
     await findings.attempt(async () => {
@@ -32,7 +33,8 @@ export async function checkDirectory(reading: OfflineReading, clusterId: string)
       if (header.clusterId !== clusterId) findings.add(`${path} belongs to cluster ${header.clusterId}`);
     });
   }
-  return { entries, stateRecords, snapshotFiles: paths.length, damaged: findings.listed, damagedCount: findings.count };
+  const { listed: damaged, count: damagedCount } = findings;
+  return { entries, stateRecords, snapshotFiles: paths.length, damaged, damagedCount, isDataSound };
 }
 
 async function checkLog(reading: OfflineReading, findings: Findings): Promise<number> {

@@ -5,26 +5,31 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { diskError, inconsistent } from '../damage.js';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE, WriteBatch } from '../database/environment.js';
 import { bootRecord } from '../database/meta-records.js';
-import { IDENTITY_FILE, RETIRED_FILE } from '../directory/identity.js';
+import { IDENTITY_FILE, RETIRED_FILE, readIdentity } from '../directory/identity.js';
 import { exists, PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
 import { checkDirectory } from './check.js';
 import { COMPACT_FOLDER, DATA_NAMES, type OfflineDirectory } from './directory.js';
 import { type OfflineReading, readOffline } from './reading.js';
 
 /**
- * Copies a node's files before a command changes them, unless `to` exists.
+ * Copies a node's files before a command changes them, and returns the path of the copy. If `wanted` exists, the path
+ * gets a number: that folder may be outdated, or belong to another node.
  * @throws RaftctlError E_DISK; E_USAGE if the command would remove the copy too
  */
-export async function backUpDirectory(from: string, to: string): Promise<void> {
+export async function backUpDirectory(from: string, wanted: string): Promise<string> {
   const hint = 'name a writable folder with enough space for the backup: --backup-dir DIR';
-  const [folder = ''] = relative(from, to).split(sep);
-  if (DATA_NAMES.includes(folder)) throw usageError(`${to} is among the files of the node`, hint);
-  if (!(await exists(to))) await copyAtomically(from, to, hint);
+  const [folder = ''] = relative(from, wanted).split(sep);
+  if (DATA_NAMES.includes(folder)) throw usageError(`${wanted} is among the files of the node`, hint);
+  let to = wanted;
+  for (let number = 2; await exists(to); number++) to = `${wanted}-${number}`;
+  await copyAtomically(from, to, hint);
+  return to;
 }
 
 /** The copy gets its name only after it is flushed and `finish` has run on it. */
 async function copyAtomically(from: string, to: string, hint: string, finish?: (copy: string) => Promise<void>) {
-  const partial = `${to}${PARTIAL}`;
+  // Only an interrupted copy of the same directory has this name, so it is safe to remove.
+  const partial = `${to}.${(await readIdentity(from))?.instance.slice(0, 8)}${PARTIAL}`;
   try {
     await removeAll(partial);
     await copyFolder(from, partial, [...DATA_NAMES, IDENTITY_FILE, RETIRED_FILE]);
@@ -52,12 +57,13 @@ export async function copyVerified({ path, identity }: OfflineDirectory, to: str
   });
 }
 
-/** Copies and flushes a folder, without partial files. @param names copies only these entries */
+/** Copies and flushes a folder, without partial files. It follows links. @param names copies only these entries */
 async function copyFolder(from: string, to: string, names?: readonly string[]): Promise<void> {
   await mkdir(to, { mode: 0o700 });
-  for (const entry of await readdir(from, { withFileTypes: true })) {
-    if (entry.name.endsWith(PARTIAL) || names?.includes(entry.name) === false) continue;
-    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+  for (const name of await readdir(from)) {
+    if (name.endsWith(PARTIAL) || names?.includes(name) === false) continue;
+    const [source, target] = [join(from, name), join(to, name)];
+    const entry = await stat(source);
     if (entry.isDirectory()) await copyFolder(source, target);
     if (entry.isFile()) {
       await copyFile(source, target, constants.COPYFILE_FICLONE);
@@ -70,9 +76,10 @@ async function copyFolder(from: string, to: string, names?: readonly string[]): 
 /**
  * Rewrites the database of a stopped node without its free pages. The new file is compared with the old one, and then
  * replaces it atomically.
+ * @param backupPath as for `backUpDirectory`. The backup is made last, so that a failed compaction leaves none.
  * @throws RaftctlError E_CORRUPT if the old file is damaged or the new one differs; E_DISK
  */
-export async function compactDatabase(path: string): Promise<{ bytesBefore: number; bytesAfter: number }> {
+export async function compactDatabase(path: string, backupPath?: string) {
   const partial = join(path, COMPACT_FOLDER);
   const [oldFile, newFile] = [join(path, DATA_FILE), join(partial, DATA_FILE)];
   const digestOf = (reading: OfflineReading) => `${reading.logDigest()} ${reading.stateDigest()}`;
@@ -86,10 +93,11 @@ export async function compactDatabase(path: string): Promise<{ bytesBefore: numb
       throw new RaftctlError('E_CORRUPT', `the compacted database of ${path} differs from the original`);
     }
     const sizes = { bytesBefore: (await stat(oldFile)).size, bytesAfter: (await stat(newFile)).size };
+    const backup = backupPath === undefined ? '' : await backUpDirectory(path, backupPath);
     await rename(newFile, oldFile);
     await syncPath(path);
     await rm(join(path, READERS_FILE), { force: true });
-    return sizes;
+    return { ...sizes, backup };
   } catch (thrown) {
     throw diskError(`${path} cannot be compacted`, thrown);
   } finally {

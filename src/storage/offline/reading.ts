@@ -2,20 +2,16 @@ import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { RaftctlError } from '../../base/errors.js';
 import type { Entry } from '../../gen/raft/v1/raft.js';
-import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import type { StateRecord } from '../../node/ports.js';
 import { damagedData } from '../damage.js';
 import { type Environment, openEnvironment } from '../database/environment.js';
 import { readStoredState, type StoredState } from '../database/meta-records.js';
-import { withFile } from '../directory/small-files.js';
 import { settleJournal } from '../journal/replay.js';
 import { type EntryLog, openLog } from '../log/entry-log.js';
 import { logKey } from '../log/log-record.js';
 import { checkDataFile, hasDatabase } from '../page-check/page-check.js';
 import { COMPLETE, SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
-import { readSummary } from '../snapshots/snapshot-file.js';
 import { chunksOf, KeyspaceReader } from '../state/keyspace-reader.js';
 
 /**
@@ -101,17 +97,5 @@ export class OfflineReading {
     const folder = join(this.dataDir, SNAPSHOT_FOLDER);
     const names = await readdir(folder).catch(() => []);
     return names.filter((name) => name.endsWith(COMPLETE)).map((name) => join(folder, name));
-  }
-
-  /** The snapshot files, newest first. Reads only their headers and trailers. */
-  async snapshots(): Promise<SnapshotInfo[]> {
-    const found: SnapshotInfo[] = [];
-    for (const path of await this.snapshotPaths()) {
-      const refuse = (cause: unknown) => {
-        throw new RaftctlError('E_CORRUPT', `the snapshot file ${path} is damaged`, { cause });
-      };
-      found.push((await withFile(path, 'r', (handle) => readSummary(handle).catch(refuse))).info);
-    }
-    return found.sort((a, b) => b.index - a.index);
   }
 }
