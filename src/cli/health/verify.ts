@@ -87,7 +87,7 @@ export async function verifyText({ index, unit, nodes }: VerifyData, options: Ta
   const rows = nodes.map(({ id, ok, records, bytes, hash, skippedReason }) => {
     const state = ok === null ? 'skipped' : ok ? 'same' : 'DIFFERS';
     const sizes = hasRecords(nodes) ? [orUnknown(records), orUnknown(bytes, formatBytes)] : [];
-    return [String(id), state, ...sizes, hash === null ? skippedReason : hash.slice(0, 16)];
+    return [String(id), state, ...sizes, hash === null ? skippedReason : hash.replace(/^(\w{16})\w+$/, '$1')];
   });
   const title = `${unit} ${index}   ${nodes.filter(({ ok }) => ok).length} of ${nodes.length} nodes have the same state`;
   const heads = hasRecords(nodes) ? ['RECORDS', 'SIZE', 'SHA256'] : ['HASH'];

@@ -53,18 +53,21 @@ export async function* snapshotParts(
   }
 }
 
-/** Chooses the revision at which members are compared. It reads no key, because a CORRUPT alarm may stop all reads. */
+/**
+ * Chooses the revision at which members are compared: the highest, because the leader itself may have lost writes.
+ * It reads no key, because a CORRUPT alarm may stop all reads.
+ */
 export async function beginStateHash(connection: EtcdConnection, at: number, bytesPerSecond: number) {
   if (at !== 0 || bytesPerSecond !== 0) {
     throw usageError('etcd is compared at its current revision, at full speed', 'leave out --at and --rate');
   }
-  const { header } = await connection.call('voter', MaintenanceService.status, {});
-  return { index: header?.revision ?? 0, unit: 'revision' };
+  const { members } = await connection.survey();
+  return { index: Math.max(0, ...members.map(({ status }) => status?.header?.revision ?? 0)), unit: 'revision' };
 }
 
 /** A member's hash of all keys up to a revision. Waits for a lagging member until `performance.now()` is the deadline. */
 export async function awaitStateHash(connection: EtcdConnection, id: number, revision: number, deadlineMs: number) {
-  const { raftIndex: commit } = await connection.call('voter', MaintenanceService.status, {});
+  const commit = Math.max(...(await connection.survey()).members.map(({ status }) => status?.raftIndex ?? 0));
   const hashAt = (at: number) => {
     const timeoutMs = Math.max(deadlineMs - performance.now(), connection.options.timeoutMs);
     return connection.call(id, MaintenanceService.hashKv, { revision: String(at) }, timeoutMs);
