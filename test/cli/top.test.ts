@@ -81,6 +81,7 @@ describe('a frame of top', () => {
     expect(topScreen(emptyState, now, size)[0]).toContain('looking for the cluster');
     const lost = seeCluster(state, new RaftctlError('E_CONN_REFUSED', 'nobody answers'), now);
     expect(topScreen(lost, now, size).join('\n')).toContain('! nobody answers');
+    expect(topScreen(lost, now, size).join('\n')).not.toMatch(/leader n1|quorum/);
     expect(topScreen(seeCluster(lost, steady(), now), now, size).join('\n')).not.toContain('nobody answers');
   });
 

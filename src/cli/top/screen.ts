@@ -57,7 +57,8 @@ export function topScreen(state: TopState, now: Date, terminal: Terminal): strin
 function* headerLines(state: TopState, now: Date, width: number): Iterable<Line> {
   const { cluster, problem, events } = state;
   const clock = now.toTimeString().slice(0, 8);
-  if (cluster === undefined) return yield [`${problem?.message ?? 'looking for the cluster'}   ${clock}`, 'bold'];
+  if (problem !== undefined) return yield [`! ${problem.message}   ${clock}`, 'red'];
+  if (cluster === undefined) return yield [`looking for the cluster   ${clock}`, 'bold'];
   const { view, health, causes } = cluster;
   const { leader, config, quorum, nodes, change, changeState } = cluster.data;
   const name = `${view.name} ${view.clusterId.slice(0, 8)}`.trim();
@@ -79,8 +80,7 @@ function* headerLines(state: TopState, now: Date, width: number): Iterable<Line>
   // Figures that do not fit are left out whole.
   yield [fitParts(figures, width, '  ', '').split('\n')[0] ?? ''];
   if (state.showConfig) yield [configText(config)];
-  if (problem !== undefined) yield [`! ${problem.message}`, 'red'];
-  else if (change) yield [`! change ${change} ${changeState?.phase ?? 'runs'}: ${changeState?.text ?? ''}`, 'yellow'];
+  if (change) yield [`! change ${change} ${changeState?.phase ?? 'runs'}: ${changeState?.text ?? ''}`, 'yellow'];
 }
 
 /** The keys. If they do not fit, the least important ones are left out. */

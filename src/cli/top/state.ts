@@ -13,8 +13,8 @@ export const eventsMax = 50;
 
 /** Everything that a frame is drawn from. Each input produces a new state. */
 export interface TopState {
-  readonly cluster?: Assessment;
-  /** Why `cluster` is out of date. */
+  readonly cluster?: Assessment | undefined;
+  /** Why there is no `cluster`. */
   readonly problem?: RaftctlError | undefined;
   /** Oldest first, like the samples below. */
   readonly events: readonly EventData[];
@@ -35,7 +35,7 @@ export const emptyState: TopState = { events: [], lags: new Map(), commits: [], 
 /** Takes a new view of the cluster, unless the screen is paused. */
 export function seeCluster(state: TopState, view: ClusterView | RaftctlError, now: Date): TopState {
   if (state.paused) return state;
-  if (view instanceof RaftctlError) return { ...state, problem: view };
+  if (view instanceof RaftctlError) return { ...state, cluster: undefined, problem: view };
   return { ...state, cluster: assess(view, { now }), problem: undefined };
 }
 

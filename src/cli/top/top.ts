@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { RaftctlError } from '../../base/errors.js';
+import { pause } from '../../load/index.js';
 import type { Adapter } from '../command/adapter.js';
 import { toEventData } from '../status/events.js';
 import { INTERRUPTED_EXIT } from '../terminal/interrupted.js';
@@ -10,6 +11,7 @@ import { emptyState, eventsMax, press, sample, seeCluster, seeEvent } from './st
 
 const frameMs = 250;
 const sampleMs = 1000;
+const retryMs = 2000;
 /** In raw mode, Ctrl-C arrives as a key and not as a signal. */
 const ctrlC = '\u0003';
 
@@ -53,14 +55,23 @@ export async function runTop(client: Adapter, watch: Adapter['watch'], style: St
   }
 }
 
-/** Recent events, then new ones. If no node serves them, `top` continues without events. */
+/** Recent events, then new ones. While no node serves them, `top` continues without events. */
 async function* eventsOf(client: Adapter, signal: AbortSignal) {
   if (!client.listEvents || !client.watchEvents) return;
-  try {
-    const { events } = await client.listEvents({ since: 0, types: [], limit: eventsMax });
-    yield* events;
-    yield* client.watchEvents({ since: events.at(-1)?.seq ?? 0 }, signal);
-  } catch (thrown) {
-    if (!(thrown instanceof RaftctlError)) throw thrown;
+  let since: number | undefined;
+  for (; !signal.aborted; await pause(retryMs, signal)) {
+    try {
+      if (since === undefined) {
+        const { events } = await client.listEvents({ since: 0, types: [], limit: eventsMax });
+        since = events.at(-1)?.seq ?? 0;
+        yield* events;
+      }
+      for await (const event of client.watchEvents({ since }, signal)) {
+        since = event.seq;
+        yield event;
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof RaftctlError)) throw thrown;
+    }
   }
 }
