@@ -16,10 +16,9 @@ export async function closedLoop(call: Call, options: LoadTimes & { readonly inF
       try {
         await call(caller);
         const nowMs = performance.now();
-        if (window.includes(nowMs)) {
-          window.answered();
-          window.took(nowMs - beganMs);
-        }
+        if (window.includes(nowMs)) window.answered();
+        // Answers after the end count for the latency. Otherwise a stall that lasts until then would be hidden.
+        if (nowMs >= window.fromMs) window.took(nowMs - beganMs);
       } catch (thrown) {
         // Failures after the end count too. Requests to a dead server fail only at their deadline.
         if (performance.now() >= window.fromMs) window.failed(thrown);

@@ -27,7 +27,14 @@ test('a closed loop keeps one request in flight per caller', async () => {
   const report = await reportOf(closedLoop(call, { inFlight: 4, warmUpMs: 100, measureMs: 1000 }));
   expect(most).toBe(4);
   expect(report).toMatchObject({ answered: 400, perSecond: 400, measuredMs: 1000, errors: {}, late: 0 });
-  expect(report.latencies.summary()).toMatchObject({ count: 400, max: 10 });
+  expect(report.latencies.summary()).toMatchObject({ count: 404, max: 10 });
+});
+
+test('a closed loop shows a stall that lasts beyond its end', async () => {
+  const startedMs = performance.now();
+  const call = () => after(performance.now() - startedMs < 500 ? 10 : 3000)();
+  const report = await reportOf(closedLoop(call, { inFlight: 1, warmUpMs: 0, measureMs: 1000 }));
+  expect(report.latencies.summary().max).toBeCloseTo(3000, -2);
 });
 
 test('an open loop counts the time that requests waited for a stalled server', async () => {
@@ -95,5 +102,5 @@ test('reports of concurrent generators add up, also after a JSON round trip', as
   const two = await reportOf(closedLoop(after(20), { inFlight: 2, warmUpMs: 0, measureMs: 1000 }));
   const merged = mergeReports([one, reportFromJson(JSON.parse(JSON.stringify(two)))]);
   expect(merged).toMatchObject({ perSecond: one.perSecond + two.perSecond, measuredMs: 1000 });
-  expect(merged.latencies.summary()).toMatchObject({ count: one.answered + two.answered, max: 20 });
+  expect(merged.latencies.summary()).toMatchObject({ count: 200, max: 20 });
 });
