@@ -17,7 +17,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
     'Starts nodes as separate processes on the loopback interface, bootstraps them, and runs a few commands. On a terminal the tour waits for Enter after each screen, and the cluster stays up until Ctrl-C; otherwise it stops after the tour. Data is kept between runs.';
   static override examples = [
     'raftctl playground',
-    'raftctl playground --nodes 5 --port 9000',
+    'raftctl playground --nodes 5 --port 9000 --dir five-nodes',
     'raftctl playground --reset',
   ];
   static override kind = 'Playground';
@@ -31,7 +31,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
   async execute() {
     const { nodes: count, port, reset } = this.flags;
     const dir = playgroundDir(this.flags.dir, process.env);
-    await preparePlayground(dir, reset, async (dataDir) => {
+    await preparePlayground(dir, { layout: `--nodes ${count} --port ${port}`, reset }, async (dataDir) => {
       const { refuseRunning } = await import('../src/daemon/offline/index.js');
       await refuseRunning(dataDir);
     });

@@ -31,7 +31,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     const cluster = await this.adapter();
     const { databases } = cluster;
     if (databases === undefined) {
-      const text = 'nothing to do: these nodes keep no old revisions, and reuse free space';
+      const text = 'nothing to do: these nodes compact their history themselves, and reuse free space';
       return { data: { result: 'unchanged', steps: [], members: [] }, text };
     }
     // `inspect` may wait for an election, so the plan needs a newer view.

@@ -99,7 +99,7 @@ groups:
           description: Run raftctl top, and look for a slow disk or link.
 
       - alert: RaftctlSlowReads
-        expr: histogram_quantile(0.99, rate(raftctl_call_seconds_bucket{method=~"KvService/Get|RegisterService/Read|ProposalService/Query"}[5m])) > 0.25
+        expr: histogram_quantile(0.99, rate(raftctl_call_seconds_bucket{method=~"KvService/Get|KV/Range|RegisterService/Read|ProposalService/Query"}[5m])) > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -29,3 +29,8 @@ test('a shell completes groups, commands and flags, even after the completion ca
   rmSync(join(home, '.cache/raftctl/autocomplete/functions'), { recursive: true });
   expect(await offered('status', '--wa')).toEqual(['--watch']);
 });
+
+test('bash still completes file names', async () => {
+  const { stdout } = await runShell('eval "$(raftctl completion bash)"; complete -p raftctl', home);
+  expect(stdout).toContain('-o default');
+});

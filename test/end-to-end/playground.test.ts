@@ -44,3 +44,9 @@ test('the playground reuses the data of the last run, unless --reset is given', 
   expect(await versionOf()).toBe('4');
   expect(await versionOf('--reset')).toBe('2');
 });
+
+test('the playground refuses another number of nodes before it starts any', async () => {
+  const refused = await playground('--nodes', '5');
+  expect([refused.exitCode, refused.stderr]).toEqual([9, expect.stringContaining('--nodes 3')]);
+  expect(readdirSync(dir)).not.toContain('n5');
+});

@@ -40,26 +40,34 @@ function isMark(path: string): boolean {
 
 /**
  * Creates or reuses the folder of a playground. `reset` deletes the data and logs of its nodes, and nothing else.
+ * @param layout the flags that must be the same in each run
  * @param refuseRunning throws if a node is using a data directory
- * @throws RaftctlError E_REFUSED for a foreign folder, E_DATA_DIR_LOCKED if one of the nodes is running
+ * @throws RaftctlError E_REFUSED for a foreign folder or another layout, E_DATA_DIR_LOCKED if a node is running
  */
 export async function preparePlayground(
   dir: string,
-  reset: boolean,
+  { layout, reset }: { readonly layout: string; readonly reset: boolean },
   refuseRunning: (dataDir: string) => Promise<void>,
 ): Promise<void> {
   const names = existsSync(dir) ? readdirSync(dir) : [];
-  if (names.length > 0 && !isMark(join(dir, markFile))) {
+  const mark = join(dir, markFile);
+  if (names.length > 0 && !isMark(mark)) {
     throw new RaftctlError('E_REFUSED', `${dir} is not empty, and no playground made it`, {
       hint: 'name another folder: --dir DIR',
     });
   }
   mkdirSync(dir, { recursive: true, mode: 0o700 });
-  writeFileSync(join(dir, markFile), 'raftctl playground --reset removes the nodes in this folder.\n');
-  if (!reset) return;
   const ofNodes = names.filter((name) => /^n[1-9][0-9]{0,2}(?:\.log)?$/.test(name)).map((name) => join(dir, name));
-  for (const path of ofNodes) if (statSync(path).isDirectory()) await refuseRunning(path);
-  for (const path of ofNodes) rmSync(path, { recursive: true, force: true });
+  if (reset) {
+    for (const path of ofNodes) if (statSync(path).isDirectory()) await refuseRunning(path);
+    for (const path of ofNodes) rmSync(path, { recursive: true, force: true });
+  } else if (ofNodes.length > 0) {
+    const before = /^It was made with (.*)$/m.exec(readFileSync(mark, 'utf8'))?.[1] ?? layout;
+    const hint = 'use the same flags, or add --reset to delete its data';
+    if (before !== layout)
+      throw new RaftctlError('E_REFUSED', `the playground in ${dir} was made with ${before}`, { hint });
+  }
+  writeFileSync(mark, `raftctl playground --reset removes the nodes in this folder.\nIt was made with ${layout}\n`);
 }
 
 /** Ids of the nodes to start: the first `count`, and those that an earlier run added. */

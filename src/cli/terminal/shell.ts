@@ -19,7 +19,9 @@ const generator = '@oclif/plugin-autocomplete';
 /** The line that loads the completion functions of this program into a shell. */
 export function loadingLine(shell: Shell, config: Interfaces.Config): string {
   const file = join(config.cacheDir, 'autocomplete', scripts[shell]);
-  return shell === 'powershell' ? `. '${file.replaceAll("'", "''")}'` : `source ${shellWord(file)}`;
+  if (shell === 'powershell') return `. '${file.replaceAll("'", "''")}'`;
+  // With the generated function alone, bash no longer completes file names.
+  return `source ${shellWord(file)}${shell === 'bash' ? '; compopt -o default raftctl' : ''}`;
 }
 
 /** Writes the completion functions to the cache, unless they are up to date. This runs for every new terminal. */
