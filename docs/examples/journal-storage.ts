@@ -99,12 +99,13 @@ export class JournalStorage implements Storage {
 
   /** Discards entries up to and including `index`. */
   compact(index: number): void {
-    this.#append([{ kind: 'compacted', index }]);
+    if (index >= this.firstIndex()) this.#append([{ kind: 'compacted', index }]);
   }
 
   #append(records: readonly JournalRecord[]): void {
-    this.#journal.push(...records);
+    // A record that throws must stay out of the journal, or every restart would throw too.
     for (const record of records) this.#take(record);
+    this.#journal.push(...records);
   }
 
   /** Applies a record, either just written or replayed after a restart. */

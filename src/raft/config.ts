@@ -48,7 +48,7 @@ export interface Config {
   readonly skipBcastCommit: boolean;
   /** Merges a new append into an unsent one to the same peer. */
   readonly batchAppend: boolean;
-  /** A node of higher priority does not vote for one of lower priority with an equal log. */
+  /** A node of higher priority does not vote for one of lower priority with an equal log, for two campaigns. */
   readonly priority: number;
   /** Maximum bytes of uncommitted proposals on a leader. */
   readonly maxUncommittedSize: number;
@@ -65,7 +65,10 @@ export interface Config {
   readonly disableProposalForwarding: boolean;
   /** Accepts any configuration change, even if another is pending (etcd `DisableConfChangeValidation`). */
   readonly disableConfChangeValidation: boolean;
-  /** A leader that is removed or made a learner steps down when that is applied (etcd `StepDownOnRemoval`). */
+  /**
+   * A leader that is removed or made a learner steps down when that is applied (etcd `StepDownOnRemoval`). Otherwise a
+   * removed leader keeps leading and drops all proposals, until the application stops it.
+   */
   readonly stepDownOnRemoval: boolean;
   /** Sends the commit index on responses and vote messages, so that it travels faster (raft-rs). */
   readonly piggybackCommit: boolean;
@@ -130,7 +133,7 @@ export function defaultConfig(id: number, random: Random = defaultRandom(id), lo
     applyUnstableEntries: false,
     disableProposalForwarding: false,
     disableConfChangeValidation: false,
-    stepDownOnRemoval: false,
+    stepDownOnRemoval: true,
     piggybackCommit: false,
     snapshotRetryTimeouts: 3,
     guardEntries: true,

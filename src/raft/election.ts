@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.js';
 import { EntryType, type Message, MessageType } from '../gen/raft/v1/raft.js';
+import { maxElectionTick } from './config.js';
 import { INVALID_ID, INVALID_INDEX } from './counts.js';
 import { RaftError } from './errors.js';
 import { hasAllCommitted } from './lost-entries.js';
@@ -19,6 +20,9 @@ import { traceState } from './trace.js';
 
 /** `transfer`: the leader asked for the campaign, so it bypasses pre-vote, lease and priority. */
 type CampaignType = 'pre-election' | 'election' | 'transfer';
+
+/** A node gives up its priority after time for this many campaigns of its own. It may not reach a quorum. */
+const OUTRANKING_CAMPAIGNS_MAX = 2;
 
 /** Starts an ordinary campaign, with a pre-vote if that is enabled. */
 export function hup(raft: Raft): void {
@@ -106,8 +110,9 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     raft.raftLog.isUpToDate(message.index, message.logTerm) &&
     hasAllCommitted(raft, { index: message.index, term: message.logTerm });
   const isRival = preVote && raft.config.settleRivals && hasJustBegun(raft);
-  const hasPriority = message.index > raft.raftLog.lastIndex() || !outranks(raft, message);
-  if (canVote && isUpToDate && hasPriority && !(isRival && winsTie(raft, message))) {
+  const isOutranked = canVote && isUpToDate && outranks(raft, message);
+  if (isOutranked) raft.outrankingTicks ??= 0;
+  if (canVote && isUpToDate && !isOutranked && !(isRival && winsTie(raft, message))) {
     // For a pre-vote, this is the future term.
     response.term = message.term;
     send(raft, response);
@@ -134,9 +139,12 @@ function hasJustBegun({ role, electionElapsed }: Raft): boolean {
 }
 
 /** Between pre-candidates with equal logs and priorities, the higher id wins. */
-function winsTie({ id, priority, raftLog }: Raft, rival: Message): boolean {
-  const isEqual = rival.index === raftLog.lastIndex() && rival.logTerm === raftLog.lastTerm();
-  return isEqual && priorityOf(rival) === priority && id > rival.from;
+function winsTie(raft: Raft, rival: Message): boolean {
+  return hasEqualLog(raft, rival) && priorityOf(rival) === raft.priority && raft.id > rival.from;
+}
+
+function hasEqualLog({ raftLog }: Raft, request: Message): boolean {
+  return request.index === raftLog.lastIndex() && request.logTerm === raftLog.lastTerm();
 }
 
 /** Lets the election timeout expire at the next tick, unless there is a leader or this node is a candidate. */
@@ -152,11 +160,13 @@ export function heardFromLeader({ checkQuorum, earlierLease, leaderId, electionE
 }
 
 /**
- * Whether this node withholds its vote because of its higher priority. It does not if it may not campaign, or during a
- * leadership transfer: both could leave the group without a leader.
+ * Whether this node withholds its vote because of its higher priority. That must not leave the group without a leader.
+ * So it does so only if it could lead instead, never in a leadership transfer, and only for a limited time.
  */
-function outranks(raft: Raft, message: Message): boolean {
-  return raft.campaigns && raft.priority > priorityOf(message) && !isTransferCampaign(message);
+function outranks(raft: Raft, request: Message): boolean {
+  if (raft.priority <= priorityOf(request) || isTransferCampaign(request)) return false;
+  const hasTimeLeft = (raft.outrankingTicks ?? 0) < OUTRANKING_CAMPAIGNS_MAX * maxElectionTick(raft.config);
+  return hasTimeLeft && raft.promotable && hasEqualLog(raft, request);
 }
 
 function priorityOf(message: Message): number {
@@ -256,6 +266,7 @@ function reset(raft: Raft, term: number): void {
   raft.electedBy = [];
   raft.randomizedElectionTimeout = raft.drawElectionTimeout();
   raft.leadTransferee = INVALID_ID;
+  raft.hasSentTimeoutNow = false;
   raft.takesOverWhenApplied = false;
   raft.pendingConfIndex = INVALID_INDEX;
   raft.pendingRequestSnapshot = INVALID_INDEX;

@@ -4,6 +4,7 @@ import { configuredIds } from './conf-change.js';
 import { INVALID_ID, INVALID_INDEX, isNodeId } from './counts.js';
 import { startCampaign } from './election.js';
 import { RaftError } from './errors.js';
+import { AwaitedChanges } from './guarded-changes.js';
 import { emptyConfState, newMessage, snapshotIndex, snapshotTerm } from './messages.js';
 import { forwardProposal } from './proposals.js';
 import { forward, type Raft, send } from './raft.js';
@@ -146,6 +147,7 @@ function installSnapshot(raft: Raft, snapshot: Snapshot): boolean {
     return false;
   }
   raftLog.restore(snapshot);
+  if (raft.config.guardConfChanges) raft.awaitedChanges = new AwaitedChanges(true);
   traceApplyConfChange(raft, confState.voters);
   restore(raft.tracker, raftLog.lastIndex() + 1, confState);
   raft.tracker.get(raft.id)?.maybeUpdate(raftLog.lastIndex());

@@ -50,17 +50,27 @@ const OVERDUE_TIMEOUTS_MAX = 5;
 
 /** Changes that were handed out, but not passed to `applyConfChange` yet. They do not count as applied. */
 export class AwaitedChanges {
-  #changes: { readonly index: number; readonly steps: string }[] = [];
+  #changes: { readonly index: number; readonly steps: string; readonly base: ConfState }[] = [];
   #overdueTicks = 0;
   /** The highest index that the application has reported applied. */
   reported = 0;
+
+  /** @param followsSnapshot a snapshot from the leader has replaced all changes that were handed out before */
+  constructor(private readonly followsSnapshot = false) {}
 
   /** Records a change, unless it has no effect. */
   add(entry: Entry): void {
     const change = decodeConfChange(entry);
     const { base } = change;
     if (base === undefined || confStateEqual(base, resultOf(base, change).toConfState())) return;
-    this.#changes.push({ index: entry.index, steps: stringifyConfChange(change.changes) });
+    this.#changes.push({ index: entry.index, steps: stringifyConfChange(change.changes), base });
+  }
+
+  /** Whether a change is older than the snapshot. Applying it now would bring back old members. */
+  isSuperseded({ base, changes }: ConfChangeV2): boolean {
+    if (!this.followsSnapshot || base === undefined) return false;
+    const [next] = this.#changes;
+    return next?.steps !== stringifyConfChange(changes) || !confStateEqual(next.base, base);
   }
 
   /** Records a call of `applyConfChange`. */

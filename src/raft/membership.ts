@@ -25,6 +25,7 @@ export interface MembershipTarget {
 
 /** Switches to a new configuration. Unlike in Thesis §4.1, that happens on apply, not on append. */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
+  if (raft.awaitedChanges?.isSuperseded(change)) return raft.tracker.conf.toConfState();
   const { conf, changes } = applyToBase(raft.tracker.conf, change);
   traceApplyConfChange(raft, conf.voters.incoming.ids);
   raft.tracker.applyConf(conf, changes, raft.raftLog.lastIndex());

@@ -51,6 +51,8 @@ export class Raft {
   leaderId = INVALID_ID;
   /** The target of the leadership transfer in progress; 0: none. Proposals are dropped meanwhile. */
   leadTransferee = INVALID_ID;
+  /** This leader has asked a node to campaign. That message may still arrive after the transfer has ended. */
+  hasSentTimeoutNow = false;
   /** The leader has asked this node to campaign, but it must first apply a configuration change. */
   takesOverWhenApplied = false;
   /** Bound on the index of the last configuration change. No other is accepted until it is applied (Thesis §4.1). */
@@ -65,7 +67,9 @@ export class Raft {
   heartbeatElapsed = 0;
   /** Ticks left of a lease that this node may have granted before it restarted. */
   earlierLease = 0;
-  /** Exists once a guarded change was handed out. */
+  /** Ticks without a leader since this node first withheld its vote because of its priority. */
+  outrankingTicks: number | undefined;
+  /** Exists once a guarded change was handed out, or a snapshot has arrived. */
   awaitedChanges: AwaitedChanges | undefined;
   /** Ticks since this node began to lead. */
   leaderTicks = 0;
@@ -171,7 +175,8 @@ export class Raft {
 
   /** Whether no other leader can exist: a quorum was active in this period, and no transfer bypasses the lease. */
   get inLease(): boolean {
-    if (this.role !== 'leader' || !this.checkQuorum || this.leadTransferee !== INVALID_ID) return false;
+    if (this.role !== 'leader' || !this.checkQuorum) return false;
+    if (this.leadTransferee !== INVALID_ID || this.hasSentTimeoutNow) return false;
     const active = new Set<number>([this.id]);
     for (const [id, progress] of this.tracker.progress) {
       if (progress.recentActive) active.add(id);

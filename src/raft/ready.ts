@@ -23,7 +23,7 @@ export interface Ready {
   readonly number: number;
   /** Leader and role, if they have changed. */
   readonly ss: SoftState | undefined;
-  /** Term, vote and commit, if they have changed. */
+  /** Term, vote and commit, if they have changed or `committedEntries` has a guarded configuration change. */
   readonly hs: HardState | undefined;
   /** Reads that may be answered once their index is applied. */
   readonly readStates: readonly ReadState[];
@@ -36,7 +36,7 @@ export interface Ready {
   readonly messages: readonly Message[];
   /** Votes, acknowledgements, and all messages of a node that is not the leader. */
   readonly persistedMessages: readonly Message[];
-  /** False if at most the commit index has changed, which needs no flush. */
+  /** False if at most the commit index has changed. That needs a flush only before a guarded configuration change. */
   readonly mustSync: boolean;
 }
 
@@ -114,10 +114,11 @@ export class ReadyTracker {
       throw new FatalRaftError(`ready() was called before Ready ${this.#open.number} was advanced`);
     const { snapshot } = raft.raftLog.unstable;
     const { snapshotToRestore } = raft;
-    let committedEntries = snapshotToRestore === undefined ? this.#takeCommitted() : [];
+    let committedEntries = snapshotToRestore === undefined ? this.#takeCommitted('ready') : [];
     if (snapshot !== undefined) {
-      this.commitSince = Math.max(this.commitSince, snapshotIndex(snapshot));
-      raft.awaitedChanges = undefined;
+      // The snapshot also replaces a state that was applied ahead of the log (`maxApplyUnpersistedLogLimit`).
+      this.commitSince = snapshotIndex(snapshot);
+      raft.raftLog.applied = Math.min(raft.raftLog.applied, this.commitSince);
     } else if (this.#unread !== undefined) {
       committedEntries = [...this.#unread.splice(0), ...committedEntries];
     }
@@ -127,10 +128,11 @@ export class ReadyTracker {
     const messages = takeMessages(raft);
     const afterAppend = takeAfterAppend(raft);
     const leads = raft.role === 'leader';
+    const hasChange = guardedChangeIn(raft, committedEntries) >= 0;
     const ready: Ready = {
       number: ++this.#number,
       ss: this.softStateChange(),
-      hs: this.hardStateChange(),
+      hs: hasChange ? raft.hardState : this.hardStateChange(),
       readStates: takeReadStates(raft),
       entries,
       snapshot: snapshot ?? snapshotToRestore,
@@ -138,6 +140,7 @@ export class ReadyTracker {
       messages: leads ? messages : [],
       persistedMessages: leads ? afterAppend.toOthers : joined(messages, afterAppend.toOthers),
       mustSync:
+        hasChange ||
         entries.length > 0 ||
         snapshot !== undefined ||
         raft.term !== this.#hardState.term ||
@@ -213,7 +216,7 @@ export class ReadyTracker {
   takeLight(): LightReady {
     const { raft } = this;
     this.#refuseAfterFailure();
-    const committedEntries = this.#takeCommitted();
+    const committedEntries = this.#takeCommitted('light');
     const { committed } = raft.raftLog;
     const { term, vote, commit } = this.#hardState;
     if (committed !== commit) this.#hardState = { term, vote, commit: committed };
@@ -248,9 +251,11 @@ export class ReadyTracker {
     if (failure !== undefined) throw failure;
   }
 
-  #takeCommitted(): Entry[] {
+  #takeCommitted(taker: 'ready' | 'light'): Entry[] {
     const { raft } = this;
-    const entries = raft.raftLog.nextEntriesSince(this.commitSince, raft.maxCommittedSizePerReady);
+    let entries = raft.raftLog.nextEntriesSince(this.commitSince, raft.maxCommittedSizePerReady);
+    const change = taker === 'light' ? guardedChangeIn(raft, entries) : -1;
+    if (change >= 0) entries = entries.slice(0, change);
     const last = entries.at(-1);
     if (last === undefined) return entries;
     this.commitSince = last.index;
@@ -258,6 +263,14 @@ export class ReadyTracker {
     if (raft.config.guardConfChanges) awaitChanges(raft, entries);
     return raft.config.guardEntries ? entries.map(copyEntry) : entries;
   }
+}
+
+/**
+ * The position of the first guarded configuration change, or -1. Such a change goes only into a Ready that flushes its
+ * commit index. Otherwise a restart would replay only the earlier changes, and wait for members that are gone.
+ */
+function guardedChangeIn(raft: Raft, entries: readonly Entry[]): number {
+  return raft.config.guardConfChanges ? entries.findIndex(isConfChangeEntry) : -1;
 }
 
 function awaitChanges(raft: Raft, entries: readonly Entry[]): void {

@@ -107,6 +107,7 @@ export function sendTimeoutNow(raft: Raft, to: number): void {
   const message = newMessage(MessageType.TIMEOUT_NOW, to);
   const progress = raft.tracker.get(to);
   if (progress !== undefined) attachMatched(raft, progress, message);
+  raft.hasSentTimeoutNow = true;
   send(raft, message);
 }
 

@@ -74,6 +74,9 @@ function answerLowerTerm(raft: Raft, message: Message): void {
 export function tick(raft: Raft): boolean {
   raft.awaitedChanges?.tick(raft.config.electionTick);
   if (raft.earlierLease > 0) raft.earlierLease--;
+  if (raft.outrankingTicks !== undefined) {
+    raft.outrankingTicks = raft.leaderId === INVALID_ID ? raft.outrankingTicks + 1 : undefined;
+  }
   raft.termLimit.tick(raft.term, raft.leaderId !== INVALID_ID);
   return raft.role === 'leader' ? tickHeartbeat(raft) : tickElection(raft);
 }

@@ -49,11 +49,17 @@ function expectSnapshot(storage: Storage, index: number, term: number): void {
   assert.throws(() => storage.snapshot(index + 1, 2), SnapshotTemporarilyUnavailableError);
 }
 
+/** A node that loses its vote could vote twice in a term. */
+function expectVote(storage: Storage): void {
+  const { term, vote } = storage.initialState().hardState;
+  assert.deepEqual({ term, vote }, { term: 3, vote: 1 }, 'the term and the vote must be kept');
+}
+
 /** A case that changes a storage that holds `log()`, and checks it before and after a restart. */
 function after(change: (storage: WritableStorage) => unknown, check: (storage: Storage) => void) {
   return async (harness: StorageHarness) => {
     const storage = await harness.create();
-    await storage.write({ entries: log(), hs: { term: 3, vote: 0, commit: 3 } });
+    await storage.write({ entries: log(), hs: { term: 3, vote: 1, commit: 3 } });
     await change(storage);
     check(storage);
     check(await harness.reopen(storage));
@@ -110,7 +116,7 @@ export const contractCases: Cases = {
     (storage) => assert.deepEqual({ ...storage.initialState().confState }, joint),
   ),
 
-  'a compaction keeps the term of its last entry, the later entries and the snapshot': after(
+  'a compaction keeps the term of its last entry, the later entries, the snapshot and the vote': after(
     async (storage) => {
       await storage.createSnapshot(3, structuredClone(joint), toBytes('state'));
       await storage.compact(2);
@@ -121,16 +127,34 @@ export const contractCases: Cases = {
       assert.throws(() => storage.term(1), CompactedError);
       assert.throws(() => read(storage, 2, 4), CompactedError);
       expectSnapshot(storage, 3, 2);
+      expectVote(storage);
     },
   ),
 
-  "the leader's snapshot replaces the whole log and the configuration": after(
+  'a compaction of entries that are already gone changes nothing': after(
+    async (storage) => {
+      await storage.write({ snapshot: leadersSnapshot(), entries: [entry(6, 3)] });
+      await storage.compact(2);
+    },
+    (storage) => expectLog(storage, 6, [entry(6, 3)]),
+  ),
+
+  'a snapshot of an earlier index keeps the current configuration': after(
+    async (storage) => {
+      await storage.setConfState(structuredClone(joint));
+      await storage.createSnapshot(3, { ...emptyConfState(), voters: [1, 3] }, toBytes('state'));
+    },
+    (storage) => assert.deepEqual({ ...storage.initialState().confState }, joint),
+  ),
+
+  "the leader's snapshot replaces the whole log and the configuration, but not the vote": after(
     (storage) => storage.write({ snapshot: leadersSnapshot(), entries: [] }),
     (storage) => {
       expectLog(storage, 6, []);
       assert.equal(storage.term(5), 3);
       assert.deepEqual({ ...storage.initialState().confState }, joint);
       expectSnapshot(storage, 5, 3);
+      expectVote(storage);
     },
   ),
 

@@ -191,7 +191,14 @@ describe('defects of raft-rs', () => {
     network.ignore(MessageType.TIMEOUT_NOW);
     network.node(1).transferLeader(2);
     expect(network.node(1).raft.inLease).toBe(false);
-    network.node(1).transferLeader(1);
+    network.node(1).abortLeaderTransfer();
+    expect(network.node(1).raft.inLease, 'the request to campaign may still arrive').toBe(false);
+    network.recover();
+    network.node(1).transferLeader(2);
+    network.settle();
+    network.node(2).transferLeader(1);
+    network.settle();
+    network.tick(1);
     expect(network.node(1).raft.inLease).toBe(true);
     network.isolate(1);
     network.tick(1, 10);

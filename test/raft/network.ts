@@ -32,6 +32,7 @@ export function testConfig(id: number, settings: Partial<Config> = {}): Config {
     maxSizePerMsg: NO_LIMIT,
     preVote: false,
     checkQuorum: false,
+    stepDownOnRemoval: false,
     guardEntries: false,
     guardConfChanges: false,
     ...settings,

@@ -31,7 +31,6 @@ export function newCore(
     skipBcastCommit: true,
     // Clients follow the leader hint instead.
     disableProposalForwarding: true,
-    stepDownOnRemoval: true,
     // The transport reports each snapshot, the loop never changes bytes, and the store writes the configuration with
     // the applied index. A recovery also forces a configuration, which a guarded change would undo.
     snapshotRetryTimeouts: NO_LIMIT,

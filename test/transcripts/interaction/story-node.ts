@@ -92,6 +92,7 @@ export function storyConfig(id: number): Config {
     snapshotRetryTimeouts: NO_LIMIT,
     preVote: false,
     checkQuorum: false,
+    stepDownOnRemoval: false,
     guardEntries: false,
     guardConfChanges: false,
   };
