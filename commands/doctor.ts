@@ -25,7 +25,7 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     const { out, overwrite } = this.flags;
     if (out !== undefined) await refuseToOverwrite(out, overwrite);
     const client = await this.adapter();
-    const cluster = await examine(client, await this.view());
+    const cluster = await examine(client, await this.view(), !this.flags['no-discover']);
     const data = diagnose(cluster);
     const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);
     this.answer(doctorError(data));

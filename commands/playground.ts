@@ -8,6 +8,7 @@ import {
   nodeIds,
   playgroundDir,
   preparePlayground,
+  rememberLayout,
   takeTour,
 } from '../src/cli/node/playground.js';
 
@@ -31,7 +32,8 @@ export default class Playground extends BaseCommand<typeof Playground> {
   async execute() {
     const { nodes: count, port, reset } = this.flags;
     const dir = playgroundDir(this.flags.dir, process.env);
-    await preparePlayground(dir, { layout: `--nodes ${count} --port ${port}`, reset }, async (dataDir) => {
+    const layout = `--nodes ${count} --port ${port}`;
+    await preparePlayground(dir, { layout, reset }, async (dataDir) => {
       const { refuseRunning } = await import('../src/daemon/offline/index.js');
       await refuseRunning(dataDir);
     });
@@ -49,7 +51,7 @@ export default class Playground extends BaseCommand<typeof Playground> {
       const endpoints = nodes.map(({ address }) => address);
       const first = nodes.slice(0, count);
       const made = this.format === 'table' ? takeTour(this.config, first, endpoints) : makeCluster(first, endpoints);
-      const outcome = await Promise.race([made, interrupted]);
+      const outcome = await Promise.race([made.then(() => rememberLayout(dir, layout)), interrupted]);
       if (outcome !== 'interrupted' && process.stdin.isTTY && this.format === 'table') {
         this.progress(nextSteps(cluster, nodes));
         await interrupted;

@@ -300,7 +300,7 @@ export interface PeerIdentity {
   /** Empty on a fresh node. */
   readonly clusterId: string;
   readonly incarnation: number;
-  /** The voters and learners of the bootstrap, as text. Undefined until the node has a state. */
+  /** The voters and learners of the bootstrap, as text. Undefined on a fresh node, and after a recovery. */
   readonly firstConfiguration?: string | undefined;
   readonly address: string;
   readonly version: string;

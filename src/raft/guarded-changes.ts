@@ -63,19 +63,20 @@ export class AwaitedChanges {
     const change = decodeConfChange(entry);
     const { base } = change;
     if (base === undefined || confStateEqual(base, resultOf(base, change).toConfState())) return;
-    this.#changes.push({ index: entry.index, steps: stringifyConfChange(change.changes), base });
+    this.#changes.push({ index: entry.index, steps: stepsOf(change), base });
   }
 
   /** Whether a change is older than the snapshot. Applying it now would bring back old members. */
-  isSuperseded({ base, changes }: ConfChangeV2): boolean {
+  isSuperseded(change: ConfChangeV2): boolean {
+    const { base } = change;
     if (!this.followsSnapshot || base === undefined) return false;
     const [next] = this.#changes;
-    return next?.steps !== stringifyConfChange(changes) || !confStateEqual(next.base, base);
+    return next?.steps !== stepsOf(change) || !confStateEqual(next.base, base);
   }
 
   /** Records a call of `applyConfChange`. */
   remove(change: ConfChangeV2): void {
-    if (this.#changes[0]?.steps !== stringifyConfChange(change.changes)) return;
+    if (this.#changes[0]?.steps !== stepsOf(change)) return;
     this.#changes.shift();
     this.#overdueTicks = 0;
   }
@@ -97,4 +98,9 @@ export class AwaitedChanges {
         'to reject or alter committed changes, turn guardConfChanges off on all nodes',
     );
   }
+}
+
+/** The same steps may have no effect in a simple change, and yet enter a joint configuration. */
+function stepsOf({ transition, changes }: ConfChangeV2): string {
+  return `${transition} ${stringifyConfChange(changes)}`;
 }

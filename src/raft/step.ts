@@ -55,13 +55,14 @@ function takeHigherTerm(raft: Raft, message: Message): boolean {
 }
 
 /**
- * Tells a stale leader the current term, because check-quorum or pre-vote may prevent the election that would depose
- * it. Also tells a stale pre-candidate, which would otherwise wait forever. Other stale messages are ignored.
+ * Tells a stale leader the current term if no election may depose it: with check-quorum or pre-vote, or if this node
+ * cannot campaign. Also tells a stale pre-candidate, which would otherwise wait forever. Other stale messages are ignored.
  */
 function answerLowerTerm(raft: Raft, message: Message): void {
   const { msgType } = message;
   if (msgType === MessageType.APPEND || msgType === MessageType.HEARTBEAT) {
-    if (raft.checkQuorum || raft.config.preVote) send(raft, newMessage(MessageType.APPEND_RESPONSE, message.from));
+    const mayDepose = raft.promotable && !raft.checkQuorum && !raft.config.preVote;
+    if (!mayDepose) send(raft, newMessage(MessageType.APPEND_RESPONSE, message.from));
   } else if (msgType === MessageType.REQUEST_PRE_VOTE) {
     const response = newMessage(MessageType.REQUEST_PRE_VOTE_RESPONSE, message.from);
     response.term = raft.term;

@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
 import {
+  ConfChangeTransition,
   decodeConfChange,
+  EMPTY,
   type Entry,
   isConfChangeEntry,
   MemStorage,
   MessageType,
+  parseConfChange,
   RawNode,
 } from '../../src/raft/index.js';
 import { bytes, entry, message, Network, Peer, storageWith, testConfig } from './network.js';
@@ -34,6 +37,20 @@ test('a change that is applied after a newer snapshot does not bring back the ol
   // Later changes still count.
   changeTo([5]);
   expect(slow.node.applyConfChange(decodeConfChange(queue.at(-1)!)).learners).toEqual([5]);
+});
+
+test('after a snapshot, a change without effect is not taken for the next one with the same steps', () => {
+  const network = Network.ofVoters(3, guarded);
+  network.isolate(3);
+  network.campaign(1);
+  network.peer(1).compact();
+  for (const transition of [ConfChangeTransition.AUTO, ConfChangeTransition.EXPLICIT]) {
+    network.node(1).proposeConfChange(EMPTY, { transition, changes: parseConfChange('v3'), context: EMPTY });
+    network.settle();
+  }
+  network.recover();
+  network.tick(1, 2);
+  expect(network.peer(3).confState.votersOutgoing).toEqual([1, 2, 3]);
 });
 
 test('a change comes only in a Ready that flushes its commit index', () => {

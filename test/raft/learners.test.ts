@@ -132,3 +132,12 @@ describe('the members of a node', () => {
     expect(network.node(1).raft.term).toBeLessThanOrEqual(2);
   });
 });
+
+test('a learner with a later term tells the leader, because it cannot depose it by a campaign', () => {
+  const network = Network.of({ voters: [1], learners: [2] });
+  network.campaign(1);
+  network.peer(2).storage.setHardState({ term: 9, vote: 0, commit: 1 });
+  network.powerCycle(2);
+  network.tick(1, 30);
+  expect(network.node(2).raft).toMatchObject({ leaderId: 1, term: 10 });
+});

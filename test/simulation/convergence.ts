@@ -1,4 +1,6 @@
+import { randomInt } from '../../src/base/random.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
+import { isConfChangeEntry } from '../../src/raft/messages.js';
 import { deliver } from './actions.js';
 import { hold } from './ledger.js';
 import type { SimNode } from './sim-node.js';
@@ -22,6 +24,7 @@ export function awaitConvergence(simulation: Simulation): void {
     node.input((raw) => raw.knobs.setMaxCommittedSizePerReady(NO_LIMIT));
     if (node.alive === undefined) node.start();
   }
+  electWithBareQuorum(simulation);
   const committedBefore = simulation.ledger.committedIndex;
   let proposed: { readonly term: number; readonly index: number } | undefined;
   for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -39,6 +42,35 @@ export function awaitConvergence(simulation: Simulation): void {
     }
   }
   hold(false, 'I12 the group converges after healing', () => `${ROUNDS_MAX} rounds, ${committedBefore} were committed`);
+}
+
+/** Stops all voters but a bare quorum, which must then elect a leader. With all voters up, one vote is never missed. */
+function electWithBareQuorum(simulation: Simulation): void {
+  const voters = settledVoters(simulation);
+  if (voters.length < 3) return;
+  const first = randomInt(simulation.random, 0, voters.length);
+  const quorum = [...voters.slice(first), ...voters].slice(0, Math.floor(voters.length / 2) + 1);
+  const stopped = simulation.nodes.filter((node) => !quorum.includes(node));
+  for (const node of stopped) node.crash(node.disk.pendingCount);
+  for (let round = 0; leaderOf(simulation) === undefined; round++) {
+    hold(round < ROUNDS_MAX, 'I12 a bare quorum elects a leader', () => `voters ${quorum.map(({ id }) => id)}`);
+    playRound(simulation);
+  }
+  for (const node of stopped) node.start();
+}
+
+/** The voters, if all of them agree on a simple configuration and have no later change in their logs. */
+function settledVoters({ nodes }: Simulation): SimNode[] {
+  const rafts = nodes.flatMap(({ alive }) => alive?.raft ?? []);
+  const { conf } = rafts.reduce((a, b) => (b.raftLog.applied > a.raftLog.applied ? b : a)).tracker;
+  const isSettled = ({ id, tracker, raftLog }: (typeof rafts)[number]) => {
+    if (!conf.voters.contains(id)) return true;
+    const unapplied = raftLog.entries(Math.max(raftLog.applied + 1, raftLog.firstIndex()), NO_LIMIT, {
+      kind: 'gen-ready',
+    });
+    return String(tracker.conf) === String(conf) && !unapplied.some(isConfChangeEntry);
+  };
+  return !conf.isJoint() && rafts.every(isSettled) ? nodes.filter(({ id }) => conf.voters.contains(id)) : [];
 }
 
 /** Ticks every node once, then delivers messages and flushes writes. */

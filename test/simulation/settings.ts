@@ -18,6 +18,8 @@ export interface Settings {
   readonly lose: number;
   readonly duplicate: number;
   readonly reorder: number;
+  /** The election priority of each node, from node 1 on. */
+  readonly priorities: readonly number[];
   /** Overrides of the default configuration, for all nodes. */
   readonly config: Partial<Config>;
 }
@@ -36,6 +38,7 @@ export function drawSettings(random: Random, steps: number): Settings {
     lose: oneOf(0, 0.01, 0.1, 0.3),
     duplicate: oneOf(0, 0.02, 0.1),
     reorder: oneOf(0, 0.1, 0.5),
+    priorities: chance(0.5) ? [] : Array.from({ length: 7 }, () => oneOf(0, 1, 2)),
     config: {
       electionTick: 10,
       heartbeatTick: oneOf(1, 3),
@@ -59,6 +62,7 @@ export function drawSettings(random: Random, steps: number): Settings {
 
 /** The configuration of one node of the run. */
 export function configOf(settings: Settings, id: number, applied: number, random: Random): Config {
-  const config = { ...defaultConfig(id, random, silentLogger), ...settings.config, applied };
+  const priority = settings.priorities[id - 1] ?? 0;
+  const config = { ...defaultConfig(id, random, silentLogger), ...settings.config, applied, priority };
   return { ...config, maxUncommittedSize: Math.max(config.maxUncommittedSize, config.maxSizePerMsg) };
 }

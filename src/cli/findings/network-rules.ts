@@ -25,8 +25,8 @@ export const networkRules: Rules = {
           id: 'wrong-address',
           code: 'W_MOVED',
           severity: 'warning',
-          what: `${nameOf(id, view)} runs, but does not answer at the address that it advertises, ${listed}`,
-          evidence: ['clients that are sent there cannot write while it leads'],
+          what: `${nameOf(id, view)} runs, but this client cannot reach the address that it advertises, ${listed}`,
+          evidence: ['clients that cannot reach it there cannot write while it leads'],
           next: [`if the address is wrong, start ${nameOf(id, view)} again with the right --advertise`],
           nodes: [id],
         };

@@ -17,8 +17,11 @@ const eventsMax = 200;
 /** `data` of `doctor`. */
 export type DoctorData = ReturnType<typeof diagnose>;
 
-/** Assesses the cluster with more facts than `status` has: a second view, the history, and the running change. */
-export async function examine(client: Adapter, first: ClusterView): Promise<Assessment> {
+/**
+ * Assesses the cluster with more facts than `status` has: a second view, the history, and the running change.
+ * @param discover whether it may dial other addresses than the endpoints
+ */
+export async function examine(client: Adapter, first: ClusterView, discover: boolean): Promise<Assessment> {
   const { nodes, change: changeId } = toStatusData(first, new Date());
   const isCatchingUp = nodes.some(
     ({ progress }) => progress?.recentActive && (progress.state !== 'replicate' || progress.lag !== 0),
@@ -30,7 +33,7 @@ export async function examine(client: Adapter, first: ClusterView): Promise<Asse
   const view = isCatchingUp || !isSlow ? await client.view() : first;
   const change = changeId === null ? undefined : await optional(client.changes?.get(changeId));
   const history = await optional(client.listEvents?.({ since: 0, types: [], limit: eventsMax }));
-  const misplaced = await findMisplaced(client, statusesOf(view));
+  const misplaced = discover ? await findMisplaced(client, statusesOf(view)) : [];
   const earlier = isCatchingUp ? first : undefined;
   return assess(view, { extra: { earlier, change, events: history?.events, misplaced } });
 }

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  appendFileSync,
   closeSync,
   existsSync,
   mkdirSync,
@@ -61,13 +62,22 @@ export async function preparePlayground(
   if (reset) {
     for (const path of ofNodes) if (statSync(path).isDirectory()) await refuseRunning(path);
     for (const path of ofNodes) rmSync(path, { recursive: true, force: true });
-  } else if (ofNodes.length > 0) {
-    const before = /^It was made with (.*)$/m.exec(readFileSync(mark, 'utf8'))?.[1] ?? layout;
-    const hint = 'use the same flags, or add --reset to delete its data';
-    if (before !== layout)
-      throw new RaftctlError('E_REFUSED', `the playground in ${dir} was made with ${before}`, { hint });
   }
-  writeFileSync(mark, `raftctl playground --reset removes the nodes in this folder.\nIt was made with ${layout}\n`);
+  if (reset || ofNodes.length === 0)
+    return writeFileSync(mark, 'raftctl playground --reset removes the nodes in this folder.\n');
+  const before = layoutIn(dir) ?? layout;
+  const hint = 'use the same flags, or add --reset to delete its data';
+  if (before !== layout)
+    throw new RaftctlError('E_REFUSED', `the playground in ${dir} was made with ${before}`, { hint });
+}
+
+/** Records the layout of a playground whose cluster has formed. */
+export function rememberLayout(dir: string, layout: string): void {
+  if (layoutIn(dir) === undefined) appendFileSync(join(dir, markFile), `It was made with ${layout}\n`);
+}
+
+function layoutIn(dir: string): string | undefined {
+  return /^It was made with (.*)$/m.exec(readFileSync(join(dir, markFile), 'utf8'))?.[1];
 }
 
 /** Ids of the nodes to start: the first `count`, and those that an earlier run added. */

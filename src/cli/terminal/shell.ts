@@ -21,7 +21,7 @@ export function loadingLine(shell: Shell, config: Interfaces.Config): string {
   const file = join(config.cacheDir, 'autocomplete', scripts[shell]);
   if (shell === 'powershell') return `. '${file.replaceAll("'", "''")}'`;
   // With the generated function alone, bash no longer completes file names.
-  return `source ${shellWord(file)}${shell === 'bash' ? '; compopt -o default raftctl' : ''}`;
+  return `source ${shellWord(file)}${shell === 'bash' ? '; complete -o default -F _raftctl_autocomplete raftctl' : ''}`;
 }
 
 /** Writes the completion functions to the cache, unless they are up to date. This runs for every new terminal. */

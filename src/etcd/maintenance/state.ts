@@ -86,8 +86,8 @@ export async function awaitStateHash(connection: EtcdConnection, id: number, rev
       return { phase: DONE, hash: String(answer.hash), compactedTo: answer.compactRevision };
     }
     if (!answer.message.includes('future revision')) throw answer;
-    // The member has applied the entries that made the revision, so it has lost writes.
-    if (raftAppliedIndex >= commit) return { phase: DONE, hash: `ends at revision ${header?.revision}` };
+    // The member has applied the entries that made the revision, so it lacks writes. The text serves as its hash.
+    if (raftAppliedIndex >= commit) return { phase: DONE, hash: 'ends before this revision' };
     if (performance.now() >= deadlineMs) return { phase: WAITING, hash: '', appliedIndex: header?.revision ?? 0 };
   }
 }

@@ -18,7 +18,8 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
       return store.identity.incarnation;
     },
     get firstConfiguration() {
-      return store.bootstrapSpec && describeSets(store.bootstrapSpec);
+      // A recovery or a restore gives all nodes the same state, however they began.
+      return store.bootstrapSpec && store.identity.incarnation === 1 ? describeSets(store.bootstrapSpec) : undefined;
     },
     address,
     version,

@@ -72,7 +72,7 @@ function missingJournal(dataDir: string, name: string): Error {
   return damagedData(`${join(dataDir, name)} is missing, but the node did not stop cleanly`, {
     facts: [
       'the journal had the latest writes and votes of this node',
-      `only if no other node is left: accept that loss by creating ${JOURNAL_FILES.join(' and ')} as empty files`,
+      `only if no other node is left: accept that loss by creating ${name} as an empty file`,
     ],
     hint: `put the file back, or ${rebuildHint()}`,
   });

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
 import { diskError, inconsistent } from '../damage.js';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE, WriteBatch } from '../database/environment.js';
 import { bootRecord } from '../database/meta-records.js';
@@ -63,9 +63,12 @@ async function copyFolder(from: string, to: string, names?: readonly string[]): 
   for (const name of await readdir(from)) {
     if (name.endsWith(PARTIAL) || names?.includes(name) === false) continue;
     const [source, target] = [join(from, name), join(to, name)];
-    const entry = await stat(source);
-    if (entry.isDirectory()) await copyFolder(source, target);
-    if (entry.isFile()) {
+    // A link may lead nowhere.
+    const entry = await stat(source).catch((thrown) =>
+      codeOf(thrown) === 'ENOENT' ? undefined : Promise.reject(thrown),
+    );
+    if (entry?.isDirectory()) await copyFolder(source, target);
+    if (entry?.isFile()) {
       await copyFile(source, target, constants.COPYFILE_FICLONE);
       await syncPath(target);
     }
