@@ -70,7 +70,10 @@ export interface Config {
    * removed leader keeps leading and drops all proposals, until the application stops it.
    */
   readonly stepDownOnRemoval: boolean;
-  /** Sends the commit index on responses and vote messages, so that it travels faster (raft-rs). */
+  /**
+   * Sends the commit index on responses and vote messages (raft-rs). Without it, a voter that has missed the commit of a
+   * change may wait forever for the votes of removed members.
+   */
   readonly piggybackCommit: boolean;
   /**
    * Election timeouts after which a leader checks whether a snapshot has arrived, and sends it again if not. Use
@@ -134,7 +137,7 @@ export function defaultConfig(id: number, random: Random = defaultRandom(id), lo
     disableProposalForwarding: false,
     disableConfChangeValidation: false,
     stepDownOnRemoval: true,
-    piggybackCommit: false,
+    piggybackCommit: true,
     snapshotRetryTimeouts: 3,
     guardEntries: true,
     guardConfChanges: true,

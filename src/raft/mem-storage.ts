@@ -12,15 +12,7 @@ import {
   UnavailableError,
 } from './errors.js';
 import { caughtUp } from './guarded-changes.js';
-import {
-  EMPTY,
-  emptyConfState,
-  isConfChangeEntry,
-  newEntry,
-  pageEnd,
-  snapshotIndex,
-  snapshotTerm,
-} from './messages.js';
+import { EMPTY, emptyConfState, newEntry, pageEnd, snapshotIndex, snapshotTerm } from './messages.js';
 import { canAsync, type GetEntriesContext, type RaftState, type Storage, type StorageWrite } from './storage.js';
 
 /**
@@ -202,8 +194,7 @@ export class MemStorage implements Storage {
     const applied = this.#entries.slice(1, index + 1 - this.#offset);
     const metadata = { confState: caughtUp(confState, applied), index, term: this.term(index) };
     this.#snapshot = { data: copyArgument('the data of a snapshot', data), metadata };
-    const hasLaterChange = this.#entries.slice(applied.length + 1).some(isConfChangeEntry);
-    if (!hasLaterChange) this.#confState = caughtUp(this.#confState, applied);
+    this.#confState = caughtUp(this.#confState, applied);
     return this.#snapshot;
   }
 

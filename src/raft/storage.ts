@@ -48,7 +48,9 @@ export function canAsync(context: GetEntriesContext): boolean {
  * 6. The application's state and its applied index, if the state is durable.
  *
  * A Ready must become durable at once, or in the order 1, 2, 3. Writes 4 and 6 follow in any order. The core recovers
- * from a crash between any two. Compact only entries that a snapshot covers. `raftctl/raft/storage-tests` tests a storage.
+ * from a crash between any two. It derives a missed write 4 from the log, so a custom storage must repeat that write
+ * before it compacts: after a start, store `raft.tracker.toConfState()`. Compact only entries that a snapshot covers.
+ * `raftctl/raft/storage-tests` tests a storage.
  */
 export interface Storage {
   /** Called once, when the node is created. */

@@ -207,6 +207,17 @@ describe('a restart', () => {
     storage.compact(last);
     expect(learners()).toEqual([2, 3]);
   });
+
+  test('finds them also if the log had a later change at the time of the snapshot', () => {
+    const program = new Program().lead();
+    const { node, storage } = program;
+    program.onChange = (change) => void node.applyConfChange(decodeConfChange(change));
+    const applied = program.addLearners(2).storage.lastIndex();
+    program.addLearners(2, 3);
+    storage.createSnapshot(applied, storage.confState, EMPTY);
+    storage.compact(applied);
+    expect(new Program(storage, applied).node.raft.tracker.toConfState().learners).toEqual([2]);
+  });
 });
 
 describe('a change of the members', () => {

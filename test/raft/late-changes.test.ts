@@ -79,6 +79,24 @@ test('by default, a group elects another leader after it has removed its leader'
   expect(network.leader.raft.id).not.toBe(1);
 });
 
+test('by default, a voter that has missed the commit of a removal learns it from a vote request', () => {
+  const { piggybackCommit } = new RawNode({ id: 1 }, new MemStorage()).raft.config;
+  const network = Network.ofVoters(4, { piggybackCommit });
+  network.campaign(1);
+  network.isolate(3);
+  network.node(1).proposeMembershipChange({ voters: [1, 2, 3] });
+  network.settle();
+  // Node 3 has the change and one more entry than node 2, but no news of the commit.
+  network
+    .peer(3)
+    .storage.append([...network.peer(1).storage.entries(2, 3, Infinity, { kind: 'gen-ready' }), entry(3, 1)]);
+  network.powerCycle(3);
+  network.recover();
+  for (const id of [1, 4]) network.isolate(id);
+  for (let i = 0; i < 100; i++) for (const id of [2, 3]) network.tick(id);
+  expect(network.leader.raft.id).toBe(3);
+});
+
 test('a snapshot that is older than the applied state is followed by all later entries', () => {
   const peer = new Peer(
     testConfig(1, { applied: 5, maxApplyUnpersistedLogLimit: 10 }),

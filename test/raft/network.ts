@@ -33,6 +33,7 @@ export function testConfig(id: number, settings: Partial<Config> = {}): Config {
     preVote: false,
     checkQuorum: false,
     stepDownOnRemoval: false,
+    piggybackCommit: false,
     guardEntries: false,
     guardConfChanges: false,
     ...settings,

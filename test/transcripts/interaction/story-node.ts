@@ -93,6 +93,7 @@ export function storyConfig(id: number): Config {
     preVote: false,
     checkQuorum: false,
     stepDownOnRemoval: false,
+    piggybackCommit: false,
     guardEntries: false,
     guardConfChanges: false,
   };
