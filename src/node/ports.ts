@@ -32,7 +32,7 @@ export interface StateRange {
   readonly reverse?: boolean;
 }
 
-/** Read access to a keyspace. Keys are 1 to 1900 bytes. */
+/** Read access to a keyspace. A state machine's keys are 1 to 1,899 bytes. */
 export interface StateView {
   /** Undefined if the key does not exist. */
   get(key: Uint8Array): Uint8Array | undefined;

@@ -13,6 +13,14 @@ const jsonCodec: Codec = {
   decode: (bytes) => (bytes.length === 0 ? undefined : JSON.parse(utf8.decode(bytes))),
 };
 
+/** `JSON.parse` takes any depth, but `JSON.stringify` overflows the stack. In `apply` that would stop every node. */
+const JSON_DEPTH_MAX = 256;
+
+function isDeeper(value: unknown, levels: number): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return levels === 0 || Object.values(value).some((inner) => isDeeper(inner, levels - 1));
+}
+
 const bytesCodec: Codec = { encode: (value) => value as Uint8Array, decode: (bytes) => bytes };
 
 /** The codec of a machine. It copies encoded bytes, because the node keeps them and a program may reuse its buffer. */
@@ -46,6 +54,9 @@ export class CustomMachine implements StateMachine {
     const refusal = `the state machine ${this.name} refuses the command`;
     try {
       const decoded = this.#decodeCommand(kind, bytes);
+      if (this.#codec === jsonCodec && isDeeper(decoded?.payload, JSON_DEPTH_MAX)) {
+        return `${refusal}: it is nested more than ${JSON_DEPTH_MAX} levels deep`;
+      }
       return decoded !== undefined && this.machine.validate?.(decoded.payload) === false ? refusal : undefined;
     } catch (thrown) {
       return `${refusal}: ${messageOf(thrown)}`;

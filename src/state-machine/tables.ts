@@ -5,24 +5,52 @@ import type { Codec, ReadonlyTable, Table, Transaction, View } from './machine-i
 const MARK = Uint8Array.of(0xff);
 const KeyType = { number: 1, string: 2 } as const;
 
-/** Adds tables to a keyspace. */
-export function viewWithTables(view: StateView, codec: Codec): View {
-  return {
-    get: (key) => view.get(key),
-    range: (range) => view.range(range),
-    table: (name) => readonlyTable(view, prefixOf(name), codec),
-  };
+/** The node's own prefix takes one of the 1,900 bytes of a stored key. */
+const KEY_BYTES_MAX = 1899;
+
+/** Adds tables to a keyspace, for a user's code. */
+export function viewWithTables(keyspace: StateView, codec: Codec): View {
+  const view = guardedView(keyspace);
+  return { ...view, table: (name) => readonlyTable(view, prefixOf(name), codec) };
 }
 
 /** Like `viewWithTables`, with write access. */
-export function txnWithTables(txn: StateTxn, codec: Codec): Transaction {
-  return {
-    get: (key) => txn.get(key),
-    range: (range) => txn.range(range),
-    put: (key, value) => txn.put(key, value),
-    delete: (key) => txn.delete(key),
-    table: (name) => table(txn, prefixOf(name), codec),
+export function txnWithTables(keyspace: StateTxn, codec: Codec): Transaction {
+  const txn: StateTxn = {
+    ...guardedView(keyspace),
+    put: (key, value) => keyspace.put(checked('key', key), Buffer.from(checked('value', value))),
+    delete(key) {
+      if (checked('key', key).length <= KEY_BYTES_MAX) keyspace.delete(key);
+    },
   };
+  return { ...txn, table: (name) => table(txn, prefixOf(name), codec) };
+}
+
+/** Copies values, because the node may store them later, and a program may change them in place. */
+function guardedView(view: StateView): StateView {
+  // The database refuses long bounds. One byte more than the longest key selects the same keys.
+  const bound = (bytes: Uint8Array) => checked('bound of a range', bytes).subarray(0, KEY_BYTES_MAX + 1);
+  return {
+    get(key) {
+      const value = view.get(checked('key', key));
+      return value && Buffer.from(value);
+    },
+    *range({ start, end, ...rest }) {
+      for (const { key, value } of view.range({
+        ...rest,
+        start: bound(start),
+        ...(end !== undefined && { end: bound(end) }),
+      })) {
+        yield { key: Buffer.from(key), value: Buffer.from(value) };
+      }
+    },
+  };
+}
+
+/** A string would be stored as zeros. */
+function checked(noun: string, bytes: Uint8Array): Uint8Array {
+  if (bytes instanceof Uint8Array) return bytes;
+  throw new TypeError(`a ${noun} must be a Uint8Array; for other types, use a table`);
 }
 
 function readonlyTable<Value, Key>(view: StateView, prefix: Buffer, codec: Codec): ReadonlyTable<Value, Key> {

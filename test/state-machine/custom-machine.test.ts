@@ -58,3 +58,21 @@ test('a promise is refused as a result', () => {
   const machine = new CustomMachine({ name: 'late', codec: 'json', apply: () => 1, read: () => Promise.resolve(1) });
   expect(() => machine.read(new MemoryKeyspace(), new Uint8Array())).toThrow('must be synchronous');
 });
+
+test('JSON that is too deep to encode again is refused before it enters the log', () => {
+  const nested = (depth: number) => Buffer.from('['.repeat(depth) + ']'.repeat(depth));
+  const { machine } = recorder();
+  expect(machine.problemOf('raw', nested(256))).toBeUndefined();
+  expect(machine.problemOf('raw', nested(10_000))).toContain('more than 256 levels deep');
+});
+
+test('a program can neither store a string as bytes, nor change a stored value in place', () => {
+  const txn = txnWithTables(new MemoryKeyspace(), { encode: serialize, decode: deserialize });
+  const [key, value] = [Buffer.from('count'), Buffer.of(1)];
+  expect(() => txn.put(key, 'one' as never)).toThrow('a value must be a Uint8Array');
+  expect(() => txn.get('count' as never)).toThrow('a key must be a Uint8Array');
+  txn.put(key, value);
+  for (const bytes of [value, txn.get(key), ...Array.from(txn.range({ start: key }), (one) => one.value)])
+    bytes?.fill(9);
+  expect(txn.get(key)).toEqual(Buffer.of(1));
+});
