@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { KvQuery } from '../../src/gen/raftctl/v1/kv.js';
+import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { PendingReads } from '../../src/node/calls/reading.js';
+import { defaultNodeConfig } from '../../src/node/options.js';
+import { afterThisTest } from '../clean-up.js';
+import { tickMs } from './cluster-clock.js';
+import { MemoryCluster } from './memory-cluster.js';
 
 /** A core that records the requested rounds. */
 function recordingCore() {
@@ -28,6 +35,20 @@ describe('linearizable reads', () => {
     expect(core.contexts).toHaveLength(2);
     reads.confirm(core.contexts[0] as Uint8Array, 42);
     expect([first.index, second.index]).toEqual([42, undefined]);
+  });
+
+  it('go to a new leader at once', async () => {
+    const cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    afterThisTest(() => cluster.close());
+    const leader = await cluster.leader();
+    const [reader = 0, successor = 0] = [1, 2, 3].filter((id) => id !== leader.id);
+    await cluster.untilCaughtUp(leader, successor);
+    cluster.network.lose(MessageType.READ_INDEX, leader.id);
+    const startMs = cluster.clock.nowMs;
+    const query = KvQuery.encode({ op: { $case: 'get', value: { key: 'a' } } }).finish();
+    const read = cluster.at(reader).node.query(query, Consistency.LINEARIZABLE);
+    await Promise.all([read, leader.node.transferLeader(successor, undefined)]);
+    expect((cluster.clock.nowMs - startMs) / tickMs).toBeLessThan(defaultNodeConfig.electionTicks - 2);
   });
 
   it('are retried with a new context after an election timeout', () => {

@@ -8,6 +8,8 @@ import { channelTo, type PeerTls } from '../../transport/index.js';
 const channelOptions = {
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_retries': 0,
+  // The leader limits the size of results. A refused message would break the stream for all proposals.
+  'grpc.max_receive_message_length': -1,
   'grpc.keepalive_time_ms': 1000,
   // On a full line, a ping waits for several round trips of proposals.
   'grpc.keepalive_timeout_ms': 4000,

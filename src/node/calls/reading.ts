@@ -35,6 +35,8 @@ export class Reading {
   /** Computed by the first lease read after each round. */
   private leaseLengthMs: number | undefined;
   private noLeaseInTerm = 0;
+  /** The core drops the rounds in flight when the leader changes. */
+  private mustRestartRounds = false;
 
   constructor(private readonly context: NodeContext) {}
 
@@ -81,7 +83,10 @@ export class Reading {
 
   /** Starts one round for all reads that arrived since the last turn. */
   beginRound(): void {
-    this.pending.begin(this.context.core, this.context.options.clock(), this.context.ticks);
+    const { core, options, ticks } = this.context;
+    if (this.mustRestartRounds) this.pending.retry(core, options.clock(), ticks, 0);
+    this.mustRestartRounds = false;
+    this.pending.begin(core, options.clock(), ticks);
   }
 
   onTick(): void {
@@ -106,6 +111,8 @@ export class Reading {
 
   onLeaderChanged(): void {
     this.leaseFromMs = Number.NEGATIVE_INFINITY;
+    this.mustRestartRounds = this.context.core.raft.leaderId !== 0;
+    this.context.wake();
   }
 
   private async waitUntilFresh(consistency: Consistency, call: CallOptions): Promise<void> {
