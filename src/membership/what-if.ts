@@ -17,7 +17,7 @@ export interface Situation {
   readonly leader: number;
   /** A voter whose log is unknown is assumed not to vote. */
   readonly logs: ReadonlyMap<number, LogEnd>;
-  /** Voters that do not campaign: drained, or with their elections paused. */
+  /** Voters whose elections are paused. A drained voter still campaigns if no other does. */
   readonly declining: ReadonlySet<number>;
 }
 
@@ -29,7 +29,7 @@ export interface Outcome {
   readonly keepsLeader: boolean;
   /** Voters that can win an election, ascending. */
   readonly winners: readonly number[];
-  /** See `tolerance`. */
+  /** See `marginOf`. */
   readonly tolerates: number;
   /** Smallest sets of live voters whose loss stops writes. */
   readonly minimalCuts: readonly (readonly number[])[];
@@ -47,9 +47,20 @@ export function judgeSituation(situation: Situation): Outcome {
     writes: keepsLeader || winners.length > 0,
     keepsLeader,
     winners,
-    tolerates,
-    minimalCuts: minimalCuts(sets, live),
+    ...marginOf(situation),
   };
+}
+
+/** Like `tolerance` and `minimalCuts`, but writes also stop with the loss of all voters that lead or may campaign. */
+export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'minimalCuts'> {
+  const { sets, live, leader, declining } = situation;
+  const [tolerates, cuts] = [tolerance(sets, live), minimalCuts(sets, live)];
+  const leaders = liveVoters(situation).filter((id) => id === leader || !declining.has(id));
+  const contains = (set: readonly number[], subset: readonly number[]) => subset.every((id) => set.includes(id));
+  const isMinimal = leaders.length > 0 && cuts.length > 0 && !cuts.some((cut) => contains(leaders, cut));
+  if (!isMinimal || declining.size === 0) return { tolerates, minimalCuts: cuts };
+  const all = [leaders, ...cuts.filter((cut) => !contains(cut, leaders))].sort((a, b) => a.length - b.length);
+  return { tolerates: Math.min(tolerates, leaders.length - 1), minimalCuts: all };
 }
 
 function liveVoters({ sets, live }: Situation): number[] {

@@ -116,11 +116,11 @@ describe('why there is no leader', () => {
     return { ...view, ledBy: undefined, leader: undefined };
   };
 
-  test('all reachable voters are drained', () => {
-    expect(examined(followers({ drained: true })).findings[0]).toMatchObject({
+  test('all reachable voters have paused their elections', () => {
+    expect(examined(followers({ electionsPaused: true })).findings[0]).toMatchObject({
       id: 'no-leader',
       what: expect.stringContaining('no reachable voter with an up-to-date log may campaign'),
-      next: ['raftctl node undrain 1'],
+      next: ['raftctl node election resume 1'],
     });
   });
 

@@ -130,11 +130,14 @@ describe('node ok-to-stop', () => {
     expect(toOkToStopData(leaderless(), [4])).toMatchObject({ ok: false, reasons: ['writes have stopped already'] });
   });
 
-  test('says no if all possible successors are drained', () => {
+  test.each([
+    ['no if all possible successors have paused their elections', { electionsPaused: true }, false],
+    ['yes if they are only drained, because one then campaigns after all', { drained: true }, true],
+  ])('says %s', (_, settings, ok) => {
     const view = steady();
     const nodes = view.nodes.map((node) =>
-      node.status && node.id !== 1 ? { ...node, status: { ...node.status, drained: true } } : node,
+      node.status && node.id !== 1 ? { ...node, status: { ...node.status, ...settings } } : node,
     );
-    expect(toOkToStopData({ ...view, nodes }, [1])).toMatchObject({ ok: false });
+    expect(toOkToStopData({ ...view, nodes }, [1])).toMatchObject({ ok });
   });
 });

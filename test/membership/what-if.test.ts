@@ -41,6 +41,11 @@ describe('the outcome of a situation', () => {
     expect(judgeSituation(without(now, [1]))).toMatchObject({ writes: false, winners: [], tolerates: 0 });
   });
 
+  test('the only voter that may campaign is a single point of failure', () => {
+    const now = situation([[1, 2, 3]], [1, 2, 3], { leader: 1, declining: new Set([2, 3]) });
+    expect(judgeSituation(now)).toMatchObject({ writes: true, tolerates: 0, minimalCuts: [[1], [2, 3]] });
+  });
+
   test('a joint configuration needs both halves, and may be led by a voter of either', () => {
     const now = situation(
       [

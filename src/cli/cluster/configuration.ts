@@ -1,7 +1,7 @@
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { spaceNames } from '../../client/wire-names.js';
-import { minimalCuts, quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
-import { type Situation, without } from '../../membership/what-if.js';
+import { quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
+import { marginOf, type Situation, without } from '../../membership/what-if.js';
 
 /** A configuration in JSON output. */
 export type ConfigData = ReturnType<typeof toConfigData>;
@@ -63,18 +63,18 @@ export function configText(config: ConfigData): string {
 export function toQuorumData(view: ClusterView) {
   const { sets, live } = situationOf(view);
   const names = sets.length === 1 ? ['voters'] : ['incoming', 'outgoing'];
-  const writers = writeSituationOf(view).live;
+  const margin = marginOf(writeSituationOf(view));
   return {
     sets: quorumSets(sets, live).map((set, at) => {
       return { name: names[at] ?? '', size: set.voters.length, needed: set.needed, live: set.live };
     }),
     available: tolerance(sets, live) !== STOPPED,
     /** The number of live voters that may fail, in the worst case, before writes stop. */
-    tolerates: Math.max(0, tolerance(sets, writers)),
+    tolerates: Math.max(0, margin.tolerates),
     /** The same if all voters were up. */
     toleratesNominal: tolerance(sets, new Set(sets.flat())),
     /** The smallest sets of live voters whose loss stops writes. */
-    minimalCuts: minimalCuts(sets, writers),
+    minimalCuts: margin.minimalCuts,
   };
 }
 
@@ -98,7 +98,7 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
     leader: ledBy?.id ?? 0,
     // etcd does not tell where its logs end. Any of its voters may lead, so a majority always finds a winner.
     logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : logs),
-    declining: new Set(nodes.filter(({ status }) => status?.drained || status?.electionsPaused).map(({ id }) => id)),
+    declining: new Set(nodes.filter(({ status }) => status?.electionsPaused).map(({ id }) => id)),
   };
 }
 

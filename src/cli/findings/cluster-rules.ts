@@ -174,12 +174,12 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
 function failedElection({ view, members }: Facts): Cause {
   const voters = members.filter(({ set, reachable }) => set.startsWith('voter') && reachable);
   const nodes = voters.map(({ id }) => id);
-  const declining = voters.filter(({ drained, electionsPaused }) => drained || electionsPaused);
+  const declining = voters.filter(({ electionsPaused }) => electionsPaused);
   if (declining[0] !== undefined && judgeSituation(situationOf(view)).winners.length === 0) {
     return {
       what: 'no reachable voter with an up-to-date log may campaign',
-      evidence: declining.map(({ name, drained }) => `${name} ${drained ? 'is drained' : 'has elections paused'}`),
-      next: [`raftctl node ${declining[0].drained ? 'undrain' : 'election resume'} ${declining[0].id}`],
+      evidence: declining.map(({ name }) => `${name} has elections paused`),
+      next: [`raftctl node election resume ${declining[0].id}`],
       nodes,
     };
   }
