@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { usageError } from '../../src/base/errors.js';
 import { idArg, numberFlag } from '../../src/cli/command/flags.js';
 import { SnapshotsCommand } from '../../src/cli/snapshot/snapshots.js';
 
@@ -19,8 +20,9 @@ export default class SnapshotTrigger extends SnapshotsCommand<typeof SnapshotTri
   static override mutating = true;
 
   async execute() {
-    const client = await this.connect();
     const named = this.args.ids ?? [];
+    if (named.length > 0 && this.flags.all) throw usageError('give either nodes or --all');
+    const client = await this.connect();
     const ids = named.length > 0 || this.flags.all ? named : [(await client.leader()).leader.id];
     return this.onEachNode(ids, async (id) => {
       const { snapshot } = await client.triggerSnapshot(id, this.flags['keep-entries']);

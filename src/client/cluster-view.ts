@@ -104,11 +104,12 @@ export async function* watchCluster(context: ClientContext, signal: AbortSignal)
   stop.addEventListener('abort', () => changed.resolve(), { once: true });
   try {
     watchNewNodes();
-    while (!stop.aborted) {
+    // The first survey may outlast the signal, if a node is silent. Its result still counts.
+    do {
       changed = deferred();
       yield sightOf([...probes.values()], context.settings.discover);
-      await changed.promise;
-    }
+      if (!stop.aborted) await changed.promise;
+    } while (!stop.aborted);
   } finally {
     finished.abort();
   }

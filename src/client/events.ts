@@ -22,6 +22,11 @@ export function listEvents(context: ClientContext, request: ListEventsRequest): 
   return callAny(context, unary(History.listEvents, request));
 }
 
+/** The position from which a watch continues a list. Older nodes do not report their newest event. */
+export function endOfHistory({ newest, events }: ListEventsResponse): number {
+  return newest ?? events.at(-1)?.seq ?? 0;
+}
+
 /**
  * Yields each event once. Sequence numbers are the same on all nodes, so the watch can resume on any node.
  * @throws RaftctlError if no node answers for `timeoutMs`
@@ -32,14 +37,16 @@ export async function* watchEvents(
   signal: AbortSignal,
 ): AsyncGenerator<HistoryEvent> {
   const types = [...(options.types ?? [])];
-  let since = options.since ?? (await listEvents(context, { since: 0, types, limit: 1 })).events.at(-1)?.seq ?? 0;
+  let since = options.since ?? endOfHistory(await listEvents(context, { since: 0, types, limit: 1 }));
   let lost: { address: string; reason: RaftctlError } | undefined;
   for (let attempt = 1; !signal.aborted; attempt++) {
     const address = await anyNode(context, lost?.address);
     if (lost !== undefined && address !== lost.address) options.onMove?.(address, lost.reason);
     try {
       const events = context.connect(address).serverStream(History.watchEvents, { since, types }, Infinity, signal);
-      for await (const { event } of events) {
+      for await (const { event, position = 0 } of events) {
+        // An old position may be refused, because events after it are deleted in time.
+        since = Math.max(since, position);
         if (event === undefined || event.seq <= since) continue;
         since = event.seq;
         attempt = 1;

@@ -175,7 +175,11 @@ export interface NodeApi {
 
   /** Lists the cluster's history. */
   listEvents(request: ListEventsRequest): ListEventsResponse;
-  watchEvents(request: WatchEventsRequest, options?: CallOptions): AsyncIterable<HistoryEvent>;
+  watchEvents(
+    request: WatchEventsRequest,
+    options?: CallOptions,
+    onPassed?: (seq: number) => unknown,
+  ): AsyncIterable<HistoryEvent>;
 
   /** Appends an audit record and resolves when it is applied. Throws as `propose`. */
   recordAudit(event: HistoryEvent, options?: CallOptions): Promise<void>;

@@ -135,7 +135,7 @@ export class RaftNode implements NodeApi {
   setElections: NodeApi['setElections'] = (paused, call) => this.parts.candidacy.setElections(paused, call);
 
   listEvents: NodeApi['listEvents'] = (request) => this.parts.history.list(request);
-  watchEvents: NodeApi['watchEvents'] = (request, call) => this.parts.history.watch(request, call);
+  watchEvents: NodeApi['watchEvents'] = (...args) => this.parts.history.watch(...args);
   recordAudit: NodeApi['recordAudit'] = async (record, call) => {
     const event = HistoryEvent.create({ ...record, type: EventType.AUDIT, term: this.context.core.raft.term });
     await this.parts.proposing.proposeControl({ $case: 'recordEvent', value: { event } }, call);

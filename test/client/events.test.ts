@@ -41,6 +41,16 @@ describe('watching events', () => {
     expect(await take(2, client.watchEvents({}, stop().signal))).toEqual([42, 43]);
   });
 
+  test('starts after the newest event of any type, and resumes after those that it has passed', async () => {
+    for (const node of nodes) {
+      node.on('listEvents', () => ({ events: [event(3).event], oldest: 3, newest: 2000 }));
+      node.onStream('watchEvents', async function* ({ since = 0 }: WatchEventsRequest) {
+        yield since === 2000 ? { position: 4000 } : event(since + 1);
+      });
+    }
+    expect(await take(1, client.watchEvents({}, stop().signal))).toEqual([4001]);
+  });
+
   test('resumes on another node without duplicates or gaps', async () => {
     const moves: string[] = [];
     for (const node of nodes) {

@@ -235,6 +235,15 @@ describe('a watcher of the history', () => {
     expect(new Set(seqs).size).toBe(30);
   });
 
+  it('learns its position after events of other types', async () => {
+    const { leader } = await begun([1]);
+    await record(leader, 3);
+    const [stop, passed] = [new AbortController(), [] as number[]];
+    const onPassed = (seq: number) => stop.abort(passed.push(seq));
+    await take(leader.node.watchEvents({ since: 0, types: [EventType.AUDIT] }, stop, onPassed), 1);
+    expect(passed).toEqual([leader.node.listEvents(everything).newest]);
+  });
+
   it('gets an error instead of a gap if it is too late or too slow', async () => {
     const { leader } = await begun([1]);
     const slow = leader.node.watchEvents({ since: 0, types: [] })[Symbol.asyncIterator]();

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { whyNotReady } from '../../base/readiness.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
 import type { NodeData } from '../cluster/cluster-data.js';
@@ -94,7 +95,7 @@ const grammar: readonly [RegExp, (...parameters: string[]) => Check][] = [
   [/^config=stable$/, () => isStable],
   [/^tolerance=(\d+)$/, (failures) => tolerates(Number(failures))],
   [/^node=([^:]+):reachable$/, (node) => onMember(node, answersLeader)],
-  [/^node=([^:]+):ready$/, (node) => onMember(node, replicates)],
+  [/^node=([^:]+):ready$/, (node) => onMember(node, isReady)],
   [/^node=([^:]+):caught-up$/, caughtUp],
   [/^index>=(\d+)(@all|)$/, (index, all) => applied(Number(index), all !== '')],
   [/^change=(\S+)$/, changeDone],
@@ -150,8 +151,12 @@ function answersLeader({ id }: NodeData, { findings }: Assessment): State {
   return { met: silent === undefined, detail: silent?.what ?? 'answers' };
 }
 
-function replicates({ role, progress }: NodeData, { data }: Assessment): State {
+/** The node replicates, and passes `node ready`. */
+function isReady({ id, role, progress }: NodeData, { data, view }: Assessment): State {
   if (data.leader === null) return noLeader;
+  const status = view.etcd ? undefined : view.nodes.find((node) => node.id === id)?.status;
+  const [obstacle] = status ? whyNotReady(status) : [];
+  if (obstacle !== undefined) return { met: false, detail: obstacle };
   if (role === 'leader') return { met: true, detail: role };
   return { met: progress?.state === 'replicate', detail: progress?.state ?? 'the leader does not answer this client' };
 }

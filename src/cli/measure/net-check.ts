@@ -15,6 +15,8 @@ type Link = ReturnType<typeof toLink>;
 
 const sampleIntervalMs = 50;
 const samplesMin = 3;
+/** A long run samples less often, because each view takes over 10 kB. */
+const samplesMax = 3000;
 
 /** Takes views of the cluster for a while. The first one is dropped, because it includes the time to connect. */
 export async function sampleViews(getView: () => Promise<ClusterView>, durationMs: number): Promise<ClusterView[]> {
@@ -23,7 +25,7 @@ export async function sampleViews(getView: () => Promise<ClusterView>, durationM
   const untilMs = performance.now() + durationMs;
   while (performance.now() < untilMs || views.length < samplesMin) {
     views.push(await getView());
-    await pause(sampleIntervalMs);
+    await pause(Math.max(sampleIntervalMs, durationMs / samplesMax));
   }
   return views;
 }

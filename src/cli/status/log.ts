@@ -1,3 +1,4 @@
+import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { Client, ListEntriesResponse } from '../../client/index.js';
 import { entryTypeNames } from '../../client/wire-names.js';
@@ -18,6 +19,10 @@ type EntryRange = Partial<Record<'from' | 'to' | 'last' | 'node', number | undef
 export async function readEntries(client: Client, { from, to, last, node }: EntryRange) {
   const info = await client.logInfo(node);
   const log = toLogData(info.log);
+  if (to !== undefined && to < log.first) {
+    const message = `node ${info.nodeId} has compacted the entries below ${log.first}`;
+    throw new RaftctlError('E_NOT_FOUND', message, { hint: `raftctl log list --from ${log.first}` });
+  }
   const tailStart = Math.max(log.first, log.last - (last ?? lastDefault) + 1);
   const request = { from: from ?? (to === undefined ? tailStart : log.first), to: to ?? 0, limit: 0 };
   const entries = await client.logEntries(request, info.nodeId);

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { RaftctlError } from '../../base/errors.js';
+import { endOfHistory } from '../../client/events.js';
 import { pause } from '../../load/index.js';
 import type { Adapter } from '../command/adapter.js';
 import { toEventData } from '../status/events.js';
@@ -58,14 +59,11 @@ export async function runTop(client: Adapter, watch: Adapter['watch'], style: St
 /** Recent events, then new ones. While no node serves them, `top` continues without events. */
 async function* eventsOf(client: Adapter, signal: AbortSignal) {
   if (!client.listEvents || !client.watchEvents) return;
-  let since: number | undefined;
-  for (; !signal.aborted; await pause(retryMs, signal)) {
+  for (let since = 0; !signal.aborted; await pause(retryMs, signal)) {
     try {
-      if (since === undefined) {
-        const { events } = await client.listEvents({ since: 0, types: [], limit: eventsMax });
-        since = events.at(-1)?.seq ?? 0;
-        yield* events;
-      }
+      const listed = await client.listEvents({ since, types: [], limit: eventsMax });
+      since = Math.max(since, endOfHistory(listed));
+      yield* listed.events;
       for await (const event of client.watchEvents({ since }, signal)) {
         since = event.seq;
         yield event;

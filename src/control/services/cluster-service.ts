@@ -120,7 +120,8 @@ export function historyService(node: NodeApi): Handlers<HistoryServiceService> {
   return {
     listEvents: read((request) => node.listEvents(request)),
     watchEvents: watch(async (request, call) => {
-      for await (const event of node.watchEvents(request, call)) await call.send({ event });
+      const onPassed = (position: number) => call.send({ event: undefined, position });
+      for await (const event of node.watchEvents(request, call, onPassed)) await call.send({ event });
     }),
     recordAudit: unary('changes', async (request, call) => {
       const event = attributed(requirePresent('event', request.event), call, node);

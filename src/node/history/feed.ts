@@ -35,15 +35,20 @@ export class HistoryFeed {
       if (isVisible(event)) events.push(event);
       if (limit !== 0 && events.length === limit) break;
     }
-    return { events: events.reverse().map(withHindsight(view)), oldest: historyBounds(view).oldest };
+    return { events: events.reverse().map(withHindsight(view)), ...historyBounds(view) };
   }
 
   /**
    * Streams the events after `since` until the call is aborted. Each arrives at the latest when it is flushed here.
+   * @param onPassed gets the position after events that the watcher does not want
    * @throws RaftctlError E_NOT_FOUND if events after `since` (above 0) are already deleted; E_OVERLOADED if events are
    * deleted before the watcher reads them; E_NO_LEADER if this node is removed or cut off; E_STOPPED
    */
-  async *watch({ since, types }: WatchEventsRequest, call: CallOptions = {}): AsyncIterable<HistoryEvent> {
+  async *watch(
+    { since, types }: WatchEventsRequest,
+    call: CallOptions = {},
+    onPassed?: (seq: number) => unknown,
+  ): AsyncIterable<HistoryEvent> {
     const { signal } = call;
     const { options } = this.context;
     this.context.requireRunning();
@@ -70,6 +75,7 @@ export class HistoryFeed {
       }
       if (page.length === 0) await this.untilEventAfter(position, signal);
       position = page.at(-1)?.seq ?? position;
+      if (page.length > 0 && wanted.at(-1)?.seq !== position) await onPassed?.(position);
     }
   }
 
