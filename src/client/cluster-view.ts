@@ -85,7 +85,7 @@ export async function viewCluster(context: ClientContext): Promise<ClusterView> 
 export async function* watchCluster(context: ClientContext, signal: AbortSignal): AsyncGenerator<ClusterSight> {
   const finished = new AbortController();
   const stop = AbortSignal.any([signal, finished.signal]);
-  const probes = new Map((await survey(context, context.deadline())).map((result) => [result.address, result]));
+  const probes = new Map((await freshSurvey(context)).map((result) => [result.address, result]));
   const watched = new Set<string>();
   let changed = deferred<void>();
 
@@ -113,6 +113,13 @@ export async function* watchCluster(context: ClientContext, signal: AbortSignal)
   } finally {
     finished.abort();
   }
+}
+
+/** A survey waits for silent nodes. If there were any, the first answers are old by now, and are asked for again. */
+async function freshSurvey(context: ClientContext): Promise<readonly Probe[]> {
+  const probes = await survey(context, context.deadline());
+  if (!probes.some(({ address }) => errorAt(address, probes)?.code === 'E_CONN_TIMEOUT')) return probes;
+  return Promise.all(probes.map((old) => (isAnswer(old) ? probe(context, old.address, context.dialDeadline()) : old)));
 }
 
 /** Streams the status of a node while it is up, and polls it while it is down. */

@@ -57,8 +57,8 @@ export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'min
   const [tolerates, cuts] = [tolerance(sets, live), minimalCuts(sets, live)];
   const leaders = liveVoters(situation).filter((id) => id === leader || !declining.has(id));
   const contains = (set: readonly number[], subset: readonly number[]) => subset.every((id) => set.includes(id));
-  const isMinimal = leaders.length > 0 && cuts.length > 0 && !cuts.some((cut) => contains(leaders, cut));
-  if (!isMinimal || declining.size === 0) return { tolerates, minimalCuts: cuts };
+  if (leaders.length === 0) return { tolerates: Math.min(tolerates, 0), minimalCuts: [] };
+  if (tolerates === STOPPED || cuts.some((cut) => contains(leaders, cut))) return { tolerates, minimalCuts: cuts };
   const all = [leaders, ...cuts.filter((cut) => !contains(cut, leaders))].sort((a, b) => a.length - b.length);
   return { tolerates: Math.min(tolerates, leaders.length - 1), minimalCuts: all };
 }

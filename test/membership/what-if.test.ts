@@ -44,6 +44,8 @@ describe('the outcome of a situation', () => {
   test('the only voter that may campaign is a single point of failure', () => {
     const now = situation([[1, 2, 3]], [1, 2, 3], { leader: 1, declining: new Set([2, 3]) });
     expect(judgeSituation(now)).toMatchObject({ writes: true, tolerates: 0, minimalCuts: [[1], [2, 3]] });
+    const five = situation([[1, 2, 3, 4, 5]], [2, 3, 4, 5], { declining: new Set([2, 3, 4, 5]) });
+    expect(judgeSituation(five)).toMatchObject({ writes: false, tolerates: 0 });
   });
 
   test('a joint configuration needs both halves, and may be led by a voter of either', () => {

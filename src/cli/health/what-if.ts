@@ -149,7 +149,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
   if (after.tolerates === null) return no(`without ${ids} there is no majority`);
-  if (!after.writes) return no('no remaining node can lead: they are drained, or lack entries that others have');
+  if (!after.writes) return no('no remaining node can lead: their elections are paused, or they lack entries');
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
   if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);
   const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];

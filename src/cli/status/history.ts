@@ -25,16 +25,14 @@ export abstract class HistoryCommand<C extends typeof Command> extends ClusterCo
   /** Fetches all events of these types, and selects among them. */
   protected async select(types: EventType[], flags: Selection) {
     const isWithin = withinPeriod(flags.since, flags.until);
-    const { events, oldest, forgotten = 0 } = await (await this.connect()).listEvents({ since: 0, types, limit: 0 });
+    const listed = await (await this.connect()).listEvents({ since: 0, types, limit: 0 });
+    const { events, oldest, forgotten = 0, completeSinceMs = 0 } = listed;
     const found = events.filter(isWithin).filter((event) => matchesFilter(event, flags));
     const older = found.length - flags.limit;
     const message = `${counted(older, 'older event')} left out: --limit ${found.length} shows all`;
     if (older > 0) this.note({ code: 'W_MORE', message });
-    // The period is complete if it begins after an event that is newer than all deleted ones.
-    const hasGaps =
-      flags.since !== undefined &&
-      forgotten > (flags.since.seq ?? 0) &&
-      events.filter(({ seq }) => seq > forgotten).every(withinPeriod(flags.since));
+    const { seq: afterSeq = Infinity, firstMs = Infinity } = flags.since ?? {};
+    const hasGaps = afterSeq < forgotten || firstMs < completeSinceMs;
     const gaps = `this period may have gaps: the cluster has deleted some events up to number ${forgotten}`;
     if (hasGaps) this.note({ code: 'W_FORGOTTEN', message: gaps });
     if (this.format === 'table' || this.wide) {

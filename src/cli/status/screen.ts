@@ -67,7 +67,8 @@ function quorumText({ sets, available, tolerates, toleratesNominal, minimalCuts 
     .map(({ name, size, needed, live }) => `${isJoint ? `${name} ` : ''}needs ${needed} of ${size}, live ${live}`)
     .join(' and ');
   if (!available) return `${needs} -> no majority: writes have stopped`;
-  const nominal = tolerates === toleratesNominal ? '' : ` (${toleratesNominal} when all are up)`;
+  const condition = sets.every(({ live, size }) => live === size) ? 'at best' : 'when all are up';
+  const nominal = tolerates === toleratesNominal ? '' : ` (${toleratesNominal} ${condition})`;
   const cuts = isJoint ? `   stops if lost: ${describeCuts(minimalCuts)}` : '';
   return `${needs} -> tolerates ${counted(tolerates, 'more failure')}${nominal}${cuts}`;
 }

@@ -55,7 +55,7 @@ export async function* snapshotParts(
 
 /**
  * Chooses the revision at which members are compared: the highest, because the leader itself may have lost writes.
- * It reads no key, because a CORRUPT alarm may stop all reads.
+ * No key is read, because a CORRUPT alarm may stop all reads.
  */
 export async function beginStateHash(connection: EtcdConnection, at: number, bytesPerSecond: number) {
   if (at !== 0 || bytesPerSecond !== 0) {

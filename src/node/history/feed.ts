@@ -35,7 +35,11 @@ export class HistoryFeed {
       if (isVisible(event)) events.push(event);
       if (limit !== 0 && events.length === limit) break;
     }
-    return { events: events.reverse().map(withHindsight(view)), ...historyBounds(view) };
+    const bounds = historyBounds(view);
+    const next =
+      bounds.forgotten === 0 ? [] : [...eventsAfter(view, bounds.forgotten, undefined, { limit: READ_EVENTS_MAX })];
+    const completeSinceMs = next.find(({ atMs }) => atMs > 0)?.atMs;
+    return { events: events.reverse().map(withHindsight(view)), ...bounds, completeSinceMs };
   }
 
   /**
