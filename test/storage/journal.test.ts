@@ -3,6 +3,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { openEnvironment } from '../../src/storage/database/environment.js';
+import { DiskFailure } from '../../src/storage/directory/disk-failure.js';
 import type { LmdbStore } from '../../src/storage/index.js';
 import { JOURNAL_FILES, Journal } from '../../src/storage/journal/journal.js';
 import { JOURNAL_PAGE_BYTES, recordAt } from '../../src/storage/journal/record.js';
@@ -197,4 +198,14 @@ test.skipIf(!canListOpenFiles)('a journal whose second file cannot be opened lea
   } finally {
     await environment.close();
   }
+});
+
+test('too many open files fail one piece of work, but only a fault of the disk stops the store', async () => {
+  const [failure, onFailure] = [new DiskFailure(), vi.fn()];
+  failure.onFailure(onFailure);
+  const failWith = (code: string) => failure.watch(Promise.reject(Object.assign(new Error(code), { code })));
+  await expect(failWith('EMFILE')).rejects.toThrow('EMFILE');
+  expect(onFailure).not.toHaveBeenCalled();
+  await expect(failWith('EIO')).rejects.toThrow('EIO');
+  expect(onFailure).toHaveBeenCalledOnce();
 });
