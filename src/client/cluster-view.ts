@@ -115,7 +115,7 @@ export async function* watchCluster(context: ClientContext, signal: AbortSignal)
   }
 }
 
-/** A survey waits for silent nodes. If there were any, the first answers are old by now, and are asked for again. */
+/** A survey waits for silent nodes. After such a wait, the nodes that answered early are asked again. */
 async function freshSurvey(context: ClientContext): Promise<readonly Probe[]> {
   const probes = await survey(context, context.deadline());
   if (!probes.some(({ address }) => errorAt(address, probes)?.code === 'E_CONN_TIMEOUT')) return probes;

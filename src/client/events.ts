@@ -45,7 +45,7 @@ export async function* watchEvents(
     try {
       const events = context.connect(address).serverStream(History.watchEvents, { since, types }, Infinity, signal);
       for await (const { event, position = 0 } of events) {
-        // An old position may be refused, because events after it are deleted in time.
+        // Keep the position recent: a node refuses one that is older than a deleted event.
         since = Math.max(since, position);
         if (event === undefined || event.seq <= since) continue;
         since = event.seq;

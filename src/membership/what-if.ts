@@ -38,20 +38,21 @@ export interface Outcome {
 /** Computes the tolerance from the majorities, and the possible leaders from the logs. */
 export function judgeSituation(situation: Situation): Outcome {
   const { sets, live, leader, declining } = situation;
-  const tolerates = tolerance(sets, live);
+  const margin = marginOf(situation);
+  const hasMajority = margin.tolerates !== STOPPED;
   const canWin = (id: number) => !declining.has(id) && wins(id, situation);
-  const winners = tolerates === STOPPED ? [] : liveVoters(situation).filter(canWin);
-  const keepsLeader = leader !== 0 && live.has(leader) && tolerates !== STOPPED;
+  const winners = hasMajority ? liveVoters(situation).filter(canWin) : [];
+  const keepsLeader = leader !== 0 && live.has(leader) && hasMajority;
   return {
     quorums: quorumSets(sets, live),
     writes: keepsLeader || winners.length > 0,
     keepsLeader,
     winners,
-    ...marginOf(situation),
+    ...margin,
   };
 }
 
-/** Like `tolerance` and `minimalCuts`, but writes also stop with the loss of all voters that lead or may campaign. */
+/** The tolerance and the minimal cuts. Writes stop without a majority, and also without a voter that may lead. */
 export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'minimalCuts'> {
   const { sets, live, leader, declining } = situation;
   const [tolerates, cuts] = [tolerance(sets, live), minimalCuts(sets, live)];

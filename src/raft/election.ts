@@ -21,7 +21,7 @@ import { traceState } from './trace.js';
 /** `transfer`: the leader asked for the campaign, so it bypasses pre-vote, lease and priority. */
 type CampaignType = 'pre-election' | 'election' | 'transfer';
 
-/** A node gives up its priority after time for this many campaigns of its own. It may not reach a quorum. */
+/** A priority counts for the time of this many campaigns, because its node may be unable to reach a quorum. */
 const OUTRANKING_CAMPAIGNS_MAX = 2;
 
 /** Starts an ordinary campaign, with a pre-vote if that is enabled. */
@@ -110,9 +110,9 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     raft.raftLog.isUpToDate(message.index, message.logTerm) &&
     hasAllCommitted(raft, { index: message.index, term: message.logTerm });
   const isRival = preVote && raft.config.settleRivals && hasJustBegun(raft);
-  const isOutranked = canVote && isUpToDate && outranks(raft, message);
-  if (isOutranked) raft.outrankingTicks ??= 0;
-  if (canVote && isUpToDate && !isOutranked && !(isRival && winsTie(raft, message))) {
+  const withholds = canVote && isUpToDate && outranks(raft, message);
+  if (withholds) raft.outrankingTicks ??= 0;
+  if (canVote && isUpToDate && !withholds && !(isRival && winsTie(raft, message))) {
     // For a pre-vote, this is the future term.
     response.term = message.term;
     send(raft, response);
@@ -160,8 +160,8 @@ export function heardFromLeader({ checkQuorum, earlierLease, leaderId, electionE
 }
 
 /**
- * Whether this node withholds its vote because of its higher priority. That must not leave the group without a leader.
- * So it does so only if it could lead instead, never in a leadership transfer, and only for a limited time.
+ * Whether this node withholds its vote because of its higher priority. The group must not stay without a leader, so a
+ * priority counts only if this node could lead, only for a limited time, and never in a leadership transfer.
  */
 function outranks(raft: Raft, request: Message): boolean {
   if (raft.priority <= priorityOf(request) || isTransferCampaign(request)) return false;

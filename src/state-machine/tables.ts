@@ -36,13 +36,8 @@ function guardedView(view: StateView): StateView {
       return value && Buffer.from(value);
     },
     *range({ start, end, ...rest }) {
-      for (const { key, value } of view.range({
-        ...rest,
-        start: bound(start),
-        ...(end !== undefined && { end: bound(end) }),
-      })) {
-        yield { key: Buffer.from(key), value: Buffer.from(value) };
-      }
+      const range = { ...rest, start: bound(start), ...(end !== undefined && { end: bound(end) }) };
+      for (const { key, value } of view.range(range)) yield { key: Buffer.from(key), value: Buffer.from(value) };
     },
   };
 }

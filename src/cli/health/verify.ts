@@ -82,12 +82,12 @@ export function verifyError({ index, unit, nodes }: VerifyData): RaftctlError | 
   return new RaftctlError('E_PARTIAL', `${skipped.length} of ${nodes.length} nodes were not compared`, { facts });
 }
 
-/** The comparison as a table. It shows only the start of each hash. */
+/** The comparison as a table. It shows only the start of a SHA-256. */
 export async function verifyText({ index, unit, nodes }: VerifyData, options: TableOptions): Promise<string> {
   const rows = nodes.map(({ id, ok, records, bytes, hash, skippedReason }) => {
     const state = ok === null ? 'skipped' : ok ? 'same' : 'DIFFERS';
     const sizes = hasRecords(nodes) ? [orUnknown(records), orUnknown(bytes, formatBytes)] : [];
-    return [String(id), state, ...sizes, hash === null ? skippedReason : hash.replace(/^(\w{16})\w+$/, '$1')];
+    return [String(id), state, ...sizes, hash === null ? skippedReason : hasRecords(nodes) ? hash.slice(0, 16) : hash];
   });
   const title = `${unit} ${index}   ${nodes.filter(({ ok }) => ok).length} of ${nodes.length} nodes have the same state`;
   const heads = hasRecords(nodes) ? ['RECORDS', 'SIZE', 'SHA256'] : ['HASH'];

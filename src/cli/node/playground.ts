@@ -59,25 +59,27 @@ export async function preparePlayground(
   }
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   const ofNodes = names.filter((name) => /^n[1-9][0-9]{0,2}(?:\.log)?$/.test(name)).map((name) => join(dir, name));
-  if (reset) {
-    for (const path of ofNodes) if (statSync(path).isDirectory()) await refuseRunning(path);
-    for (const path of ofNodes) rmSync(path, { recursive: true, force: true });
-  }
-  if (reset || ofNodes.length === 0)
-    return writeFileSync(mark, 'raftctl playground --reset removes the nodes in this folder.\n');
-  const before = layoutIn(dir) ?? layout;
-  const hint = 'use the same flags, or add --reset to delete its data';
-  if (before !== layout)
-    throw new RaftctlError('E_REFUSED', `the playground in ${dir} was made with ${before}`, { hint });
+  if (!reset && ofNodes.length > 0) return requireLayout(dir, layout);
+  for (const path of ofNodes) if (statSync(path).isDirectory()) await refuseRunning(path);
+  for (const path of ofNodes) rmSync(path, { recursive: true, force: true });
+  writeFileSync(mark, 'raftctl playground --reset removes the nodes in this folder.\n');
+}
+
+function requireLayout(dir: string, layout: string): void {
+  const stored = layoutIn(dir);
+  if (stored === undefined || stored === layout) return;
+  throw new RaftctlError('E_REFUSED', `the playground in ${dir} was made with ${stored}`, {
+    hint: 'use the same flags, or add --reset to delete its data',
+  });
 }
 
 /** Records the layout of a playground whose cluster has formed. */
 export function rememberLayout(dir: string, layout: string): void {
-  if (layoutIn(dir) === undefined) appendFileSync(join(dir, markFile), `It was made with ${layout}\n`);
+  if (layoutIn(dir) === undefined) appendFileSync(join(dir, markFile), `Layout: ${layout}\n`);
 }
 
 function layoutIn(dir: string): string | undefined {
-  return /^It was made with (.*)$/m.exec(readFileSync(join(dir, markFile), 'utf8'))?.[1];
+  return /^Layout: (.*)$/m.exec(readFileSync(join(dir, markFile), 'utf8'))?.[1];
 }
 
 /** Ids of the nodes to start: the first `count`, and those that an earlier run added. */

@@ -61,10 +61,8 @@ export async function applyRestore(plan: RestorePlan & RestoreResult, options: R
       if (note === undefined) {
         if (directory.identity !== undefined) {
           onStep?.('copy');
-          backup = await backUpDirectory(
-            path,
-            backupPath(path, options.backupDir, `restore-${shortId(planId)}.backup`),
-          );
+          const wanted = backupPath(path, options.backupDir, `restore-${shortId(planId)}.backup`);
+          backup = await backUpDirectory(path, wanted);
         }
         onStep?.('begin');
         await writeRecoveryNote(path, { kind: 'restore', planId, state: 'begun', backup });

@@ -1,7 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { standInFor } from '../../base/wide-ids.js';
-import { AlarmRequest, AlarmType, KVService, MaintenanceService, RangeRequest } from '../../gen/etcdserverpb/etcd.js';
+import {
+  AlarmRequest,
+  AlarmType,
+  KVService,
+  MaintenanceService,
+  RangeRequest,
+  type StatusResponse,
+} from '../../gen/etcdserverpb/etcd.js';
 import { SnapshotInfo, StateHashPhase } from '../../gen/raftctl/v1/cluster.js';
 import type { SaveSnapshotResponse } from '../../gen/raftctl/v1/snapshot.js';
 import type { EtcdConnection, Receiver } from '../connection.js';
@@ -61,13 +68,18 @@ export async function beginStateHash(connection: EtcdConnection, at: number, byt
   if (at !== 0 || bytesPerSecond !== 0) {
     throw usageError('etcd is compared at its current revision, at full speed', 'leave out --at and --rate');
   }
+  return { index: await highest(connection, ({ header }) => header?.revision), unit: 'revision' };
+}
+
+/** The highest value that any member reports. */
+async function highest(connection: EtcdConnection, of: (status: StatusResponse) => number | undefined) {
   const { members } = await connection.survey();
-  return { index: Math.max(0, ...members.map(({ status }) => status?.header?.revision ?? 0)), unit: 'revision' };
+  return Math.max(0, ...members.map(({ status }) => (status && of(status)) ?? 0));
 }
 
 /** A member's hash of all keys up to a revision. Waits for a lagging member until `performance.now()` is the deadline. */
 export async function awaitStateHash(connection: EtcdConnection, id: number, revision: number, deadlineMs: number) {
-  const commit = Math.max(...(await connection.survey()).members.map(({ status }) => status?.raftIndex ?? 0));
+  let commit: number | undefined;
   const hashAt = (at: number) => {
     const timeoutMs = Math.max(deadlineMs - performance.now(), connection.options.timeoutMs);
     return connection.call(id, MaintenanceService.hashKv, { revision: String(at) }, timeoutMs);
@@ -86,6 +98,7 @@ export async function awaitStateHash(connection: EtcdConnection, id: number, rev
       return { phase: DONE, hash: String(answer.hash), compactedTo: answer.compactRevision };
     }
     if (!answer.message.includes('future revision')) throw answer;
+    commit ??= await highest(connection, ({ raftIndex }) => raftIndex);
     // The member has applied the entries that made the revision, so it lacks writes. The text serves as its hash.
     if (raftAppliedIndex >= commit) return { phase: DONE, hash: 'ends before this revision' };
     if (performance.now() >= deadlineMs) return { phase: WAITING, hash: '', appliedIndex: header?.revision ?? 0 };

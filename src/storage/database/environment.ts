@@ -148,7 +148,7 @@ export class Environment {
 
 /** lmdb reports why a commit failed in a second promise. If its rejection is not handled, the process ends. */
 async function throwCommitError(thrown: unknown): Promise<never> {
-  // lmdb does not promise to settle it.
+  // The second promise may never settle.
   if (thrown instanceof Error && 'commitError' in thrown) await Promise.race([thrown.commitError, pause(1000)]);
   throw thrown;
 }
