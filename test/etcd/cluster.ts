@@ -104,6 +104,20 @@ export class EtcdCluster {
     await this.#start(name, flags);
   }
 
+  /** Replaces the cluster with one whose members start from these snapshot files, one for each member. */
+  async restore(files: readonly string[]): Promise<void> {
+    const members = [...this.#members.values()];
+    const initial = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+    for (const [at, { name, peerUrl }] of members.entries()) {
+      await this.kill(name);
+      const { exitCode, stderr } = await this.shell(`rm -r ${name}
+        "$(command -v etcdutl || echo etcdctl)" snapshot restore ${files[at]} --name ${name} --data-dir ${name} \\
+          --initial-cluster ${initial} --initial-advertise-peer-urls ${peerUrl} --initial-cluster-token restored`);
+      if (exitCode !== 0) throw new Error(`${name} is not restored: ${stderr}`);
+    }
+    await Promise.all(members.map(({ name }) => this.#start(name, [])));
+  }
+
   async kill(name: string): Promise<void> {
     const child = this.#running.get(name);
     child?.kill('SIGKILL');

@@ -73,4 +73,17 @@ describeWithEtcd('operations on etcd', () => {
     const diverged = await cluster.raftctl(['cluster', 'verify']);
     expect(diverged).toMatchObject({ exitCode: 14, stdout: expect.stringMatching(`${id} +DIFFERS`) });
   });
+
+  test('cluster verify names a leader that has lost writes', async () => {
+    const cluster = await startEtcd();
+    for (const name of ['old', 'new']) {
+      await cluster.etcdctl(['put', name, 'written']);
+      await cluster.etcdctl(['snapshot', 'save', `${name}.db`]);
+    }
+    await cluster.restore(['old.db', 'new.db', 'new.db']);
+    expect(await cluster.raftctl(['leader', 'transfer', 'infra1', '--yes'])).toMatchObject(succeeded);
+    const id = (await cluster.memberList()).find(({ name }) => name === 'infra1')?.id;
+    const verified = await cluster.raftctl(['cluster', 'verify']);
+    expect(verified).toMatchObject({ exitCode: 14, stdout: expect.stringMatching(`${id} +DIFFERS`) });
+  });
 });

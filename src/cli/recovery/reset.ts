@@ -46,7 +46,7 @@ export async function checkRemoved(
 /** The result of `node reset`, and the next step. */
 export function resetText({ dataDir, nodeId, clusterId, backup }: ResetNode): string {
   const copy = backup === null ? 'there is no copy' : `copy: ${backup}`;
-  const result = `node ${nodeId}: ${dataDir} is empty; ${copy}`;
+  const result = `node ${nodeId}: its data is removed from ${dataDir}; ${copy}`;
   const next = `raftctl node start --id NEW --data-dir ${shellWord(dataDir)} --listen HOST:PORT, and raftctl member add HOST:PORT`;
   return clusterId === '' ? result : `${result}\nid ${nodeId} cannot be used here again. next: ${next}`;
 }
