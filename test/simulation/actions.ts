@@ -1,6 +1,7 @@
 import { type Random, randomInt } from '../../src/base/random.js';
 import { ConfChangeTransition, ConfChangeType, type ConfChangeV2, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { newConfChangeSingle } from '../../src/raft/conf-change.js';
+import type { Ledger } from './ledger.js';
 import type { Network } from './network.js';
 import type { SimNode } from './sim-node.js';
 
@@ -10,6 +11,7 @@ export interface World {
   /** Node i is at index i - 1. */
   readonly nodes: readonly SimNode[];
   readonly network: Network;
+  readonly ledger: Ledger;
   /** Returns a unique payload. */
   freshData(): Uint8Array;
 }
@@ -25,10 +27,11 @@ export const NORMAL_ACTIONS: readonly (readonly [weight: number, action: Action]
   [150, flush],
   [120, tick],
   [40, propose],
+  [20, apply],
   [6, compact],
   [15, changeMembers],
   [3, transfer],
-  [3, readIndex],
+  [10, readIndex],
   [5, campaign],
   [1, requestSnapshot],
   [1, forgetLeader],
@@ -88,6 +91,18 @@ function flush(world: World): string | undefined {
   return `flush ${node.id} ${count}`;
 }
 
+/** Every third node is so slow that a snapshot can overtake its queue. */
+function apply(world: World): string | undefined {
+  const node = anyOf(
+    world.random,
+    world.nodes.filter(({ id, queuedCount }) => queuedCount > 0 && (id % 3 !== 0 || world.random() < 0.05)),
+  );
+  if (node === undefined) return undefined;
+  const count = randomInt(world.random, 1, node.queuedCount + 1);
+  node.applyQueued(count);
+  return `apply ${node.id} ${count}`;
+}
+
 function tick(world: World): string | undefined {
   return onOne(world, 'tick', (node) => node.input((raw) => raw.tick()));
 }
@@ -115,6 +130,7 @@ function forgetLeader(world: World): string | undefined {
 
 function readIndex(world: World): string | undefined {
   const context = world.freshData();
+  world.ledger.readBegins(context);
   return onOne(world, 'read index', (node) => node.input((raw) => raw.readIndex(context)));
 }
 

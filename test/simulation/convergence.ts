@@ -73,7 +73,7 @@ function settledVoters({ nodes }: Simulation): SimNode[] {
   return !conf.isJoint() && rafts.every(isSettled) ? nodes.filter(({ id }) => conf.voters.contains(id)) : [];
 }
 
-/** Ticks every node once, then delivers messages and flushes writes. */
+/** Ticks every node once, then delivers messages, applies entries and flushes writes. */
 function playRound(simulation: Simulation): void {
   const { nodes } = simulation;
   for (const node of nodes) {
@@ -91,7 +91,10 @@ function playRound(simulation: Simulation): void {
 
 function flushAll({ nodes }: Simulation): void {
   for (const node of nodes) {
-    while (node.disk.pendingCount > 0) node.flush(node.disk.pendingCount);
+    while (node.disk.pendingCount + node.queuedCount > 0) {
+      if (node.queuedCount > 0) node.applyQueued(node.queuedCount);
+      node.flush(node.disk.pendingCount);
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 import { type ConfState, type Entry, EntryType, type Message, MessageType } from '../../src/gen/raft/v1/raft.js';
 import { confStateEqual } from '../../src/raft/conf-change.js';
 import type { RaftLog } from '../../src/raft/raft-log.js';
+import type { ReadState } from '../../src/raft/read-only.js';
 import type { AppliedState } from './disk-image.js';
 
 /** A broken Raft invariant. It ends the run. */
@@ -34,6 +35,8 @@ export class Ledger {
   readonly #committed = new Map<number, Committed>();
   readonly #stateHashes = new Map<number, string>();
   readonly #configurations = new Map<number, ConfState>();
+  /** The commit index at the start of each read, by its context. */
+  readonly #reads = new Map<string, number>();
   committedIndex = 0;
 
   /** I1, election safety: at most one leader per term. */
@@ -124,6 +127,16 @@ export class Ledger {
       'I4 state machine safety',
       () => `node ${id} applies ${entry.term}/${entry.index}, committed is ${committed.term}/${entry.index}`,
     );
+  }
+
+  readBegins(context: Uint8Array): void {
+    this.#reads.set(String(context), this.committedIndex);
+  }
+
+  /** A read sees every entry that was committed before the read began. */
+  mayRead(id: number, { index, requestContext }: ReadState): void {
+    const needed = this.#reads.get(String(requestContext));
+    hold(needed !== undefined && index >= needed, 'no stale read', () => `node ${id} reads ${index}, not ${needed}`);
   }
 
   /** I4 and I8: state and configuration at an applied index are the same on every node. */

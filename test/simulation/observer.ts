@@ -1,6 +1,7 @@
 import type { Entry, Message, Snapshot } from '../../src/gen/raft/v1/raft.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { isConfChangeEntry } from '../../src/raft/messages.js';
+import type { ReadState } from '../../src/raft/read-only.js';
 import type { Configuration } from '../../src/raft/tracker/configuration.js';
 import { type AppliedState, metadataOf } from './disk-image.js';
 import { hold, type Ledger } from './ledger.js';
@@ -98,8 +99,12 @@ export class Watch implements Observer {
     this.ledger.reaches(node.id, state);
   }
 
+  mayRead(node: SimNode, read: ReadState): void {
+    this.ledger.mayRead(node.id, read);
+  }
+
   /** I6: term, vote, commit and applied never go back. After a crash, this holds for their durable values. */
-  #checkMonotonic({ id, disk }: SimNode, now: Progress): void {
+  #checkMonotonic({ id, disk, settings }: SimNode, now: Progress): void {
     const last = this.#last.get(id);
     const { hardState, applied } = disk.durable;
     const facts = () =>
@@ -109,6 +114,8 @@ export class Watch implements Observer {
     hold(now.term > before.term || before.vote === 0 || now.vote === before.vote, 'I6 a vote is not changed', facts);
     hold(now.commit >= before.commit, 'I6 commit never falls', facts);
     hold(now.applied >= before.applied, 'I6 applied never falls', facts);
+    // A node that may apply unpersisted entries keeps its stored commit index at a restart, even if that is lower.
+    if (settings.config.maxApplyUnpersistedLogLimit !== 0) return;
     hold(now.applied <= now.commit, 'I6 applied <= commit', facts);
   }
 

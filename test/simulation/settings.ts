@@ -11,6 +11,8 @@ export interface Settings {
   readonly nodesMax: number;
   /** Whether nodes continue during a write (`advanceAppendAsync`), or wait for it (`advance`). */
   readonly asynchronous: boolean;
+  /** Whether committed entries wait in a queue, as they do if another thread applies them. */
+  readonly queuesEntries: boolean;
   /** Steps before all faults are healed. */
   readonly steps: number;
   /** Faults per thousand steps. */
@@ -33,6 +35,7 @@ export function drawSettings(random: Random, steps: number): Settings {
     voters: oneOf(1, 2, 3, 3, 3, 4, 5, 5),
     nodesMax: 7,
     asynchronous: chance(0.7),
+    queuesEntries: chance(0.4),
     steps,
     faultsPerMille: oneOf(0, 5, 20, 60),
     lose: oneOf(0, 0.01, 0.1, 0.3),
@@ -49,6 +52,7 @@ export function drawSettings(random: Random, steps: number): Settings {
       skipBcastCommit: chance(0.2),
       batchAppend: chance(0.3),
       maxCommittedSizePerReady: oneOf(1, 40, NO_LIMIT, NO_LIMIT),
+      maxApplyUnpersistedLogLimit: oneOf(0, 0, 5),
       maxUncommittedSize: oneOf(200, NO_LIMIT, NO_LIMIT),
       disableProposalForwarding: chance(0.3),
       stepDownOnRemoval: chance(0.5),

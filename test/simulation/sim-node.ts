@@ -2,7 +2,9 @@ import type { Random } from '../../src/base/random.js';
 import { type ConfState, type Entry, EntryType, type Message, type Snapshot } from '../../src/gen/raft/v1/raft.js';
 import { decodeConfChange } from '../../src/raft/conf-change.js';
 import { RaftError, type RaftErrorKind } from '../../src/raft/errors.js';
+import { isConfChangeEntry } from '../../src/raft/messages.js';
 import { RawNode } from '../../src/raft/raw-node.js';
+import type { ReadState } from '../../src/raft/read-only.js';
 import type { Ready } from '../../src/raft/ready.js';
 import { Disk } from './disk.js';
 import { type AppliedState, appliedStateOf, metadataOf } from './disk-image.js';
@@ -33,6 +35,7 @@ export interface Observer {
   moved(node: SimNode): void;
   applies(node: SimNode, entry: Entry): void;
   reaches(node: SimNode, state: AppliedState): void;
+  mayRead(node: SimNode, read: ReadState): void;
 }
 
 /** A minimal node around the core, with a simulated disk and state machine. `alive` is undefined while it is down. */
@@ -41,6 +44,8 @@ export class SimNode {
   alive: RawNode | undefined;
   /** Oldest first, one for each pending batch of the disk. */
   #unflushed: Unflushed[] = [];
+  /** Committed entries that wait for `applyQueued`, oldest first. */
+  #queued: Entry[] = [];
 
   constructor(
     readonly id: number,
@@ -50,6 +55,10 @@ export class SimNode {
     start: Snapshot,
   ) {
     this.disk = new Disk(start);
+  }
+
+  get queuedCount(): number {
+    return this.#queued.length;
   }
 
   /** Starts from what is on the disk. */
@@ -63,6 +72,7 @@ export class SimNode {
   crash(survivors: number): void {
     this.alive = undefined;
     this.#unflushed = [];
+    this.#queued = [];
     this.disk.crash(survivors);
   }
 
@@ -88,6 +98,14 @@ export class SimNode {
     this.work();
   }
 
+  /** The state machine applies the oldest queued entries. */
+  applyQueued(count: number): void {
+    this.input((node) => {
+      this.#applyAndWrite(node, this.#queued.splice(0, count));
+      node.advanceApplyTo(this.disk.visible.applied.index);
+    });
+  }
+
   /** Takes a snapshot of the applied state and compacts the log. */
   compact(): void {
     this.disk.snapshotWanted = false;
@@ -106,6 +124,7 @@ export class SimNode {
       const node = this.alive;
       const ready = node.ready();
       this.observer.moved(this);
+      for (const read of ready.readStates) this.observer.mayRead(this, read);
       if (this.settings.asynchronous) this.#carryAsynchronously(node, ready);
       else this.#carryAndWait(node, ready);
     }
@@ -119,7 +138,7 @@ export class SimNode {
     this.#write(node, ready);
     this.#unflushed.push({ number: ready.number, messages: ready.persistedMessages });
     node.advanceAppendAsync(ready);
-    node.advanceApply();
+    node.advanceApplyTo(this.disk.visible.applied.index);
   }
 
   /** Nothing else happens before the write is durable. */
@@ -129,20 +148,42 @@ export class SimNode {
     this.disk.flush(this.disk.pendingCount);
     this.#unflushed = [];
     this.#send(ready.persistedMessages);
-    const light = node.advance(ready);
+    const light = this.settings.queuesEntries ? node.advanceAppend(ready) : node.advance(ready);
     this.observer.moved(this);
     this.#send(light.messages);
-    if (light.committedEntries.length === 0) return;
-    this.disk.write({ applied: this.#apply(node, this.disk.visible.applied, light.committedEntries) });
-    this.#unflushed.push({ number: undefined, messages: [] });
+    const entries = this.#queue(light.committedEntries);
+    if (entries.length === 0) return;
+    this.#applyAndWrite(node, entries);
     node.advanceApply();
+  }
+
+  /** Queues the entries if the state machine is slow. Returns those that must be applied now. */
+  #queue(entries: readonly Entry[]): readonly Entry[] {
+    if (!this.settings.queuesEntries) return entries;
+    this.#queued.push(...entries);
+    return [];
+  }
+
+  /** Empties the queue before a snapshot. With guarded changes, the application may still report the older changes. */
+  #supersedeQueue(node: RawNode): void {
+    const changes = this.#queued.splice(0).filter(isConfChangeEntry);
+    if (!this.settings.config.guardConfChanges || this.random() < 0.5) return;
+    for (const entry of changes) node.applyConfChange(decodeConfChange(entry));
+  }
+
+  #applyAndWrite(node: RawNode, entries: readonly Entry[]): void {
+    this.disk.write({ applied: this.#apply(node, this.disk.visible.applied, entries) });
+    this.#unflushed.push({ number: undefined, messages: [] });
   }
 
   /** Writes the Ready and the state machine's changes in one batch. */
   #write(node: RawNode, { hs, snapshot, entries, committedEntries }: Ready): void {
     const start = snapshot === undefined ? this.disk.visible.applied : appliedStateOf(snapshot);
-    if (snapshot !== undefined) this.observer.reaches(this, start);
-    const applied = this.#apply(node, start, committedEntries);
+    if (snapshot !== undefined) {
+      this.#supersedeQueue(node);
+      this.observer.reaches(this, { ...start, confState: node.raft.tracker.conf.toConfState() });
+    }
+    const applied = this.#apply(node, start, this.#queue(committedEntries));
     this.observer.stores(this, entries, snapshot);
     this.disk.write({ hardState: hs, snapshot, entries, applied });
   }
