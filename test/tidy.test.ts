@@ -67,6 +67,14 @@ describe('the checkout', () => {
 
   test('measures time with a clock that cannot be set back', () => expect(wallClockReads(tree)).toEqual([]));
 
+  test('has no field `x_bytes` beside a string `x`, because their Java getters would collide', () => {
+    const protos = filesBelow(join(checkout, 'proto/raftctl')).map((file) => readFileSync(file, 'utf8'));
+    const messages = protos.flatMap((text) => text.split(/^message /m));
+    const collides = (message: string) =>
+      [...message.matchAll(/string (\w+) =/g)].some(([, name]) => message.includes(` ${name}_bytes =`));
+    expect(messages.filter(collides)).toEqual([]);
+  });
+
   test('never bypasses the type system', () => expect(typeEscapes(tree)).toEqual([]));
 
   test('has no marks of unfinished work', () => expect(unfinishedWork(tree)).toEqual([]));

@@ -31,7 +31,7 @@ export default class KvGet extends ClusterCommand<typeof KvGet> {
     if (pair === undefined) this.fail(noSuchKey(key, rev));
     const data = toKvValueData(key, pair);
     if (pair === undefined) return { data, text: '' };
-    const value = pair.valueBytes ?? pair.value;
+    const value = pair.rawValue ?? pair.value;
     return { data, text: '', content: this.flags.raw ? value : printable(value), names: [`key/${key}`] };
   }
 }

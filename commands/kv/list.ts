@@ -23,7 +23,7 @@ export default class KvList extends ClusterCommand<typeof KvList> {
   static override kind = 'KvList';
 
   async execute() {
-    const { prefix, limit, 'after-hex': afterBytes, after = afterBytes ?? '', consistency } = this.flags;
+    const { prefix, limit, 'after-hex': rawAfter, after = rawAfter ?? '', consistency } = this.flags;
     const { kv } = await this.connect();
     if (this.format === 'quiet' || this.format === 'name') {
       return { data: null, text: '', names: await keyNames(kv, { prefix, after, consistency }, limit) };

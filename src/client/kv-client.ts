@@ -60,14 +60,14 @@ export class KvClient {
 
   /** Returns one page, in key order. */
   list({ prefix = '', limit = 0, after = '', consistency = 'quorum' }: KvListOptions = {}): Promise<kv.ListResponse> {
-    const cursor: Pick<kv.ListRequest, 'after' | 'afterBytes'> =
-      typeof after === 'string' ? { after } : { after: '', afterBytes: after };
+    const cursor: Pick<kv.ListRequest, 'after' | 'rawAfter'> =
+      typeof after === 'string' ? { after } : { after: '', rawAfter: after };
     return read(this.context, Kv.list, { prefix, limit, ...cursor }, consistency);
   }
 }
 
 function valueFields(value: string | Uint8Array) {
-  return typeof value === 'string' ? { value } : { value: '', valueBytes: value };
+  return typeof value === 'string' ? { value } : { value: '', rawValue: value };
 }
 
 /** The replicated register: a single byte string. */

@@ -49,7 +49,7 @@ export const kvMessages: Messages = {
   decodeAnswer(bytes) {
     const { pairs, more } = wire.KvAnswer.decode(bytes);
     return {
-      pairs: pairs.map(({ key, value, valueBytes, version }): KvPair => ({ key, value: valueBytes ?? value, version })),
+      pairs: pairs.map(({ key, value, rawValue, version }): KvPair => ({ key, value: rawValue ?? value, version })),
       more,
     };
   },
@@ -79,8 +79,8 @@ function operationOf(command: KvCommand): wire.KvCommand['op'] {
   return { $case: 'compareAndSet', value: { key, ...value, expect } };
 }
 
-function valueFields(value: unknown): Pick<wire.KvPut, 'value' | 'valueBytes'> {
-  if (value instanceof Uint8Array) return { value: '', valueBytes: value };
+function valueFields(value: unknown): Pick<wire.KvPut, 'value' | 'rawValue'> {
+  if (value instanceof Uint8Array) return { value: '', rawValue: value };
   if (typeof value === 'string' && value.isWellFormed()) return { value };
   throw new TypeError('value must be well-formed text or a Uint8Array; use JSON.stringify for other values');
 }

@@ -42,7 +42,7 @@ describe('raftctl/client', () => {
       if (events.push(event) === 3) break;
     }
     expect(events).toEqual([
-      { type: 'put', key: 'a/\ufffd', keyBytes: bytes, value: '', valueBytes: bytes, version: 3 },
+      { type: 'put', key: 'a/\ufffd', rawKey: bytes, value: '', rawValue: bytes, version: 3 },
       { type: 'put', key: 'a/brief', value: 'x', version: 4 },
       { type: 'delete', key: 'a/brief', value: '', version: 5 },
     ]);

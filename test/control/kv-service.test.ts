@@ -62,7 +62,7 @@ describe('commands', () => {
 
   test('put passes on bytes, and that the previous value is not needed', async () => {
     const { proposals } = answerCommand({ applied: true, version: 4 });
-    const request = { key: 'a', value: '', valueBytes: Buffer.of(0xff), omitPrev: true };
+    const request = { key: 'a', value: '', rawValue: Buffer.of(0xff), omitPrev: true };
     await unary(client, KvServiceService.put, { ...request, session });
     expect(KvCommand.decode(Buffer.from(proposals[0]?.payload ?? [])).op?.value).toEqual(request);
   });
@@ -125,8 +125,8 @@ describe('refusals come before anything is proposed', () => {
     ['a key over the limit', () => put('é'.repeat(513), '1'), /^key: the key has 1026 bytes/],
     [
       'both text and bytes',
-      () => unary(client, KvServiceService.put, { key: 'a', value: '1', valueBytes: Buffer.of(1) }),
-      /^value_bytes: must not/,
+      () => unary(client, KvServiceService.put, { key: 'a', value: '1', rawValue: Buffer.of(1) }),
+      /^raw_value: must not/,
     ],
     [
       'a compare-and-set that expects nothing',

@@ -154,12 +154,7 @@ describe('a lease', () => {
 it('shows bytes that are not UTF-8 in fields of their own', () => {
   kv.txn(put('\xff', '\xfe'));
   const [pair] = kv.list('').pairs;
-  expect([pair?.key, pair?.value, text(pair!.keyBytes!), text(pair!.valueBytes!)]).toEqual([
-    '\ufffd',
-    '',
-    '\xff',
-    '\xfe',
-  ]);
+  expect([pair?.key, pair?.value, text(pair!.rawKey!), text(pair!.rawValue!)]).toEqual(['\ufffd', '', '\xff', '\xfe']);
 });
 
 it('a read of the past counts the values on its way back, and pauses', () => {

@@ -32,7 +32,7 @@ export const hexFlag = flagType('HEX', (text) => {
 /** The flag of `kv list` that continues after a pair, in a form that can be typed. */
 export function afterFlagFor(pair: PlainPair): string {
   if (keyText(pair) === pair.key && !/^-|\ufffd/.test(pair.key)) return `--after ${shellWord(pair.key)}`;
-  return `--after-hex ${Buffer.from(pair.keyBytes ?? pair.key).toString('hex')}`;
+  return `--after-hex ${Buffer.from(pair.rawKey ?? pair.key).toString('hex')}`;
 }
 
 /** Reads text, `@FILE` or `-`. Returns bytes if they are not UTF-8. @throws RaftctlError E_USAGE, E_TOO_LARGE */
@@ -47,15 +47,13 @@ export async function readValue(argument: string): Promise<string | Uint8Array> 
 }
 
 /** The key of a pair in a document. */
-export function keyData({ key, keyBytes }: PlainPair) {
-  return keyBytes
-    ? { key: Buffer.from(keyBytes).toString('base64'), keyEncoding: 'base64' }
-    : { key, keyEncoding: 'utf8' };
+export function keyData({ key, rawKey }: PlainPair) {
+  return rawKey ? { key: Buffer.from(rawKey).toString('base64'), keyEncoding: 'base64' } : { key, keyEncoding: 'utf8' };
 }
 
 /** The value of a pair in a document. JSON is embedded, with every digit. */
-export function valueData({ value, valueBytes }: PlainPair) {
-  if (valueBytes) return { value: Buffer.from(valueBytes).toString('base64'), valueEncoding: 'base64' };
+export function valueData({ value, rawValue }: PlainPair) {
+  if (rawValue) return { value: Buffer.from(rawValue).toString('base64'), valueEncoding: 'base64' };
   if (isJson(value) && isShallow(JSON.parse(value))) return { value: new RawJson(value), valueEncoding: 'json' };
   return { value, valueEncoding: 'utf8' };
 }
@@ -67,8 +65,8 @@ function isShallow(json: unknown, depthMax = 100): boolean {
 }
 
 /** The key of a pair, on one line that is safe to show. */
-export function keyText({ key, keyBytes }: PlainPair): string {
-  return keyBytes ? escapeBytes(keyBytes) : escapeControl(key);
+export function keyText({ key, rawKey }: PlainPair): string {
+  return rawKey ? escapeBytes(rawKey) : escapeControl(key);
 }
 
 type Kv = Client['kv'];
@@ -81,13 +79,13 @@ export async function keyNames(kv: Kv, query: Parameters<Kv['list']>[0], limit =
     names.push(...pairs.map((pair) => `key/${keyText(pair)}`));
     const last = pairs.at(-1);
     if (!more || last === undefined || names.length >= limit) return names;
-    page = { ...query, after: last.keyBytes ?? last.key };
+    page = { ...query, after: last.rawKey ?? last.key };
   }
 }
 
 /** The value of a pair, on one line that is safe to show. */
-export function valueText({ value, valueBytes }: PlainPair): string {
-  return valueBytes ? escapeBytes(valueBytes) : escapeControl(value);
+export function valueText({ value, rawValue }: PlainPair): string {
+  return rawValue ? escapeBytes(rawValue) : escapeControl(value);
 }
 
 /** Beside long keys, a value still gets this many columns. */

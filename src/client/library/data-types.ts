@@ -51,7 +51,7 @@ export interface KvWatchOptions extends CallOptions {
 /** One page of keys, in order. */
 export interface KvPage {
   readonly pairs: KvPair[];
-  /** If true, pass the last pair's `keyBytes ?? key` as `after` for the next page. */
+  /** If true, pass the last pair's `rawKey ?? key` as `after` for the next page. */
   readonly more: boolean;
   /** The store's revision at the time of the read. A watch from the next one misses no change. */
   readonly revision: number;

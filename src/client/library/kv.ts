@@ -179,8 +179,8 @@ function checkWrite(key: string, value: string | Uint8Array, { lease, ttlSeconds
     throw usageError('options must not have both lease and ttlSeconds');
 }
 
-function toPair({ key, value, version, keyBytes, valueBytes }: kv.KvPair): KvPair {
-  return { key, value, version, ...(keyBytes && { keyBytes }), ...(valueBytes && { valueBytes }) };
+function toPair({ key, value, version, rawKey, rawValue }: kv.KvPair): KvPair {
+  return { key, value, version, ...(rawKey && { rawKey }), ...(rawValue && { rawValue }) };
 }
 
 function toExpected(condition: { version?: number; value?: string; absent?: true }) {

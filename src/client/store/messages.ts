@@ -29,8 +29,8 @@ export function toRange(keys: KvKeys): { key: Uint8Array; rangeEnd: Uint8Array }
 export function toPair({ key, value, modRevision }: KeyValue): KvPair {
   return {
     key: Buffer.from(key).toString(),
-    ...(isUtf8(key) ? {} : { keyBytes: key }),
-    ...(isUtf8(value) ? { value: Buffer.from(value).toString() } : { value: '', valueBytes: value }),
+    ...(isUtf8(key) ? {} : { rawKey: key }),
+    ...(isUtf8(value) ? { value: Buffer.from(value).toString() } : { value: '', rawValue: value }),
     version: modRevision,
   };
 }

@@ -8,9 +8,9 @@ export interface KvPair {
    */
   readonly version: number;
   /** Set only if the key is not UTF-8. `key` then has replacement characters. */
-  readonly keyBytes?: Uint8Array | undefined;
+  readonly rawKey?: Uint8Array | undefined;
   /** Set only if the value is not UTF-8. `value` is then empty. */
-  readonly valueBytes?: Uint8Array | undefined;
+  readonly rawValue?: Uint8Array | undefined;
 }
 
 /** One key, the keys from `key` up to but without `end`, or the keys with a prefix. */

@@ -64,10 +64,10 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
       const { index, answer } = await query({ $case: 'get', value: { key } }, consistency, call);
       return { pair: answer.pairs[0], index };
     }),
-    put: unary('changes', async ({ key, value, valueBytes, session, omitPrev, ttlSeconds }) => {
+    put: unary('changes', async ({ key, value, rawValue, session, omitPrev, ttlSeconds }) => {
       check('key', keyProblem(key));
-      checkValue(value, valueBytes);
-      const put = { key, value, valueBytes, omitPrev, ttlSeconds };
+      checkValue(value, rawValue);
+      const put = { key, value, rawValue, omitPrev, ttlSeconds };
       const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
       return { index, term, version: result.version, prev: result.prev, duplicate };
     }),
@@ -76,19 +76,19 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
       const { index, term, duplicate, result } = await command({ $case: 'delete', value: { key } }, session);
       return { index, term, deleted: result.prev !== undefined, prev: result.prev, duplicate };
     }),
-    compareAndSet: unary('changes', async ({ key, expect, value, valueBytes, session, ttlSeconds }) => {
+    compareAndSet: unary('changes', async ({ key, expect, value, rawValue, session, ttlSeconds }) => {
       check('key', keyProblem(key));
-      checkValue(value, valueBytes);
+      checkValue(value, rawValue);
       checkExpectation(expect);
-      const op = { $case: 'compareAndSet' as const, value: { key, expect, value, valueBytes, ttlSeconds } };
+      const op = { $case: 'compareAndSet' as const, value: { key, expect, value, rawValue, ttlSeconds } };
       const { index, term, duplicate, result } = await command(op, session);
       return { index, term, swapped: result.applied, version: result.version, prev: result.prev, duplicate };
     }),
-    list: unary('reads', async ({ prefix, limit, after, afterBytes, consistency }, call) => {
+    list: unary('reads', async ({ prefix, limit, after, rawAfter, consistency }, call) => {
       check('prefix', keyPartProblem(prefix));
       check('after', keyPartProblem(after));
       const { index, answer } = await query(
-        { $case: 'list', value: { prefix, limit, after, afterBytes } },
+        { $case: 'list', value: { prefix, limit, after, rawAfter } },
         consistency,
         call,
       );
@@ -123,8 +123,8 @@ function check(field: string, problem: string | undefined): void {
   if (problem !== undefined) throw badField(field, problem);
 }
 
-function checkValue(value: string, valueBytes: Uint8Array | undefined): void {
-  if (value !== '' && valueBytes !== undefined) throw badField('value_bytes', 'must not be given together with value');
+function checkValue(value: string, rawValue: Uint8Array | undefined): void {
+  if (value !== '' && rawValue !== undefined) throw badField('raw_value', 'must not be given together with value');
 }
 
 function checkExpectation(expect: KvExpectation | undefined): void {

@@ -119,8 +119,8 @@ function runOnKey(writer: Writer, op: KeyOperation, resultBytesMax: number): KvR
   if (op.$case === 'compareAndSet' && !matches(writer.txn, op.value.expect, at)) {
     return { applied: false, prev, version: at?.revision ?? 0 };
   }
-  const { value, valueBytes, ttlSeconds } = op.value;
-  writer.put(key, valueBytes ?? Buffer.from(value), ttlSeconds ? writer.grantUnused(ttlSeconds) : NO_LEASE, at);
+  const { value, rawValue, ttlSeconds } = op.value;
+  writer.put(key, rawValue ?? Buffer.from(value), ttlSeconds ? writer.grantUnused(ttlSeconds) : NO_LEASE, at);
   return { applied: true, prev, version: writer.revision };
 }
 
@@ -166,8 +166,8 @@ function describeCommand(op: Operation): string | undefined {
   }
 }
 
-function describeValue({ value, valueBytes }: { value: string; valueBytes?: Uint8Array | undefined }): string {
-  return valueBytes === undefined ? oneLine(value) : describeBytes(valueBytes);
+function describeValue({ value, rawValue }: { value: string; rawValue?: Uint8Array | undefined }): string {
+  return rawValue === undefined ? oneLine(value) : describeBytes(rawValue);
 }
 
 function describeTxn({ compare, success, failure }: TxnRequest): string {

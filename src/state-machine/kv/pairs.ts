@@ -18,15 +18,15 @@ export function readPair(view: StateView, found: Found, bytesMax = Infinity): Kv
 /** Bytes that are not UTF-8 go into fields of their own. */
 function pairOf({ key, at }: Found, value: Uint8Array): KvPair {
   const pair: KvPair = { key: text.decode(key), value: '', version: at.revision, modifiedIndex: at.index };
-  if (!isUtf8(key)) pair.keyBytes = key;
+  if (!isUtf8(key)) pair.rawKey = key;
   if (isUtf8(value)) pair.value = text.decode(value);
-  else pair.valueBytes = value;
+  else pair.rawValue = value;
   return pair;
 }
 
 /** Marks a pair's value as omitted. */
 export function withoutValue(pair: KvPair): KvPair {
-  return { ...pair, value: '', valueBytes: undefined, valueOmitted: true };
+  return { ...pair, value: '', rawValue: undefined, valueOmitted: true };
 }
 
 /** Answers an encoded `KvQuery`. @throws RaftctlError E_USAGE for an invalid query, key or prefix */
@@ -51,13 +51,13 @@ export function answerQuery(view: StateView, bytes: Uint8Array): KvAnswer {
 }
 
 /** One page of the keys with a prefix, limited in pairs and in bytes. */
-function list(view: StateView, { prefix, after, afterBytes, limit }: KvListQuery): KvAnswer {
+function list(view: StateView, { prefix, after, rawAfter, limit }: KvListQuery): KvAnswer {
   checkKeyPart(prefix);
   checkKeyPart(after);
   const pairsMax = limit === 0 ? KV_LIST_LIMIT_MAX : Math.min(limit, KV_LIST_LIMIT_MAX);
   const pairs: KvPair[] = [];
   let bytes = 0;
-  for (const found of liveKeys(view, listRange(Buffer.from(prefix), afterBytes ?? Buffer.from(after)))) {
+  for (const found of liveKeys(view, listRange(Buffer.from(prefix), rawAfter ?? Buffer.from(after)))) {
     if (pairs.length === pairsMax || bytes >= KV_LIST_BYTES_MAX) return { pairs, more: true };
     pairs.push(readPair(view, found));
     bytes += found.key.length + found.at.valueBytes;
