@@ -92,9 +92,14 @@ export async function* watchCluster(context: ClientContext, signal: AbortSignal)
   const watch = async (address: string) => {
     watched.add(address);
     for await (const result of watchNode(context, address, probes.get(address), stop)) {
+      changed.resolve();
+      if (!context.directory.addresses().includes(address)) {
+        probes.delete(address);
+        watched.delete(address);
+        return;
+      }
       probes.set(address, result);
       watchNewNodes();
-      changed.resolve();
     }
   };
   const watchNewNodes = () => {

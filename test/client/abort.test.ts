@@ -74,7 +74,7 @@ describe('aborting a change', () => {
   });
 });
 
-test('a stream that is left early closes what it has opened', async () => {
+test.each(['left', 'aborted'])('a stream that is %s between two items closes what it has opened', async (how) => {
   const closed = deferred<void>();
   const context: ClientContext = { limitedBy: () => context } as Partial<ClientContext> as ClientContext;
   async function* open() {
@@ -84,6 +84,10 @@ test('a stream that is left early closes what it has opened', async () => {
       closed.resolve();
     }
   }
-  for await (const _ of new Runner(context).stream({}, {}, open)) break;
+  const caller = new AbortController();
+  const stream = new Runner(context).stream({ signal: caller.signal }, {}, open);
+  await stream.next();
+  if (how === 'left') await stream.return(undefined);
+  else caller.abort();
   await closed.promise;
 });

@@ -16,3 +16,16 @@ test('the address of a member follows a move, but not a node that lags or a list
   directory.learn('three:3', status(3, 6, 'old:2'));
   expect(directory.addressOf(2)).toBe('new:2');
 });
+
+test('a removed member is forgotten, unless it is at an endpoint', () => {
+  const directory = new Directory({ endpoints: ['n1:1', 'n2:1'], discover: true } as Partial<Settings> as Settings);
+  const learn = (applied: number, ids: number[]) => {
+    const members = ids.map((id) => ({ id, address: `n${id}:1` }));
+    directory.learn('n1:1', NodeStatus.fromPartial({ id: 1, clusterId: 'c', log: { applied }, members }));
+  };
+  learn(5, [1, 2, 3]);
+  learn(9, [1, 4]);
+  expect(directory.addresses()).toEqual(['n1:1', 'n2:1', 'n4:1']);
+  learn(3, [1]);
+  expect(directory.addressOf(4)).toBe('n4:1');
+});

@@ -146,6 +146,12 @@ describe.concurrent('distant nodes', () => {
     expect(await reader()).toMatch(/n[13]/);
   });
 
+  test('local reads skip a node without a leader, which may have been removed while it was down', async (story) => {
+    const { nodes, reader, expect } = await start(story);
+    withoutLeader([nodes[1]]);
+    expect(await reader()).toMatch(/n[13]/);
+  });
+
   test.for([
     ['silent', never],
     ['overloaded', () => new RaftctlError('E_OVERLOADED', 'too many calls', { retryable: true })],

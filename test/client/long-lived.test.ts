@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { createClient as createWireClient } from '../../src/client/index.js';
 import { type Client, createClient } from '../../src/client/library/index.js';
 import { afterThisTest } from '../clean-up.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
@@ -71,4 +72,32 @@ test('a watch of events leaves a node that is removed', async () => {
   await admin.changeMembers({ voters: [1, 2] });
   await admin.updateMember(1, { name: 'db1' });
   expect(await renamed).toBe(true);
+});
+
+test('renewals of a lease reset no stream, because a node closes a connection after 1000 resets', async () => {
+  const { address } = await daemons().start(1, { bootstrap: true });
+  const retries: string[] = [];
+  const wire = createWireClient({ endpoints: [address], timeoutMs: 60_000, onRetry: ({ code }) => retries.push(code) });
+  afterThisTest(() => wire.close());
+  const { leases } = await wire.store();
+  const { id } = await leases.grant(600);
+  retries.length = 0;
+  for (let round = 0; round < 40; round++) await Promise.all(Array.from({ length: 50 }, () => leases.renew(id)));
+  expect(retries).toEqual([]);
+});
+
+test('a client that only writes learns of a new member, and uses it after its endpoint is gone', async () => {
+  const running = daemons();
+  const first = await running.start(1, { bootstrap: true });
+  const second = await running.start(2);
+  const [{ kv }, admin] = [open(first.address), open(first.address)];
+  await kv.put('a', '1');
+  await admin.changeMembers({ voters: [1, 2], peers: [{ id: 2, address: second.address }] });
+  const realNow = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + 6000);
+  afterThisTest(() => clock.mockRestore());
+  await kv.put('a', '2');
+  await admin.changeMembers({ voters: [2] });
+  await first.stop();
+  expect(await kv.get('a')).toMatchObject({ value: '2' });
 });

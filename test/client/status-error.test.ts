@@ -26,3 +26,8 @@ test('an oversized request changes nothing, and an oversized response leaves the
   const unsaid = failure(status.RESOURCE_EXHAUSTED, 'Sent message larger than max (5000000 vs. 4194304)');
   expect(fromStatus(unsaid, call)).toMatchObject({ code: 'E_TOO_LARGE', changed: 'unknown' });
 });
+
+test('a connection that the server ends with an HTTP/2 error is lost, so its calls are retried', () => {
+  const reset = failure(status.INTERNAL, 'Received RST_STREAM with code 2 (Internal server error)');
+  expect(fromStatus(reset, call)).toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown', retryable: true });
+});

@@ -41,8 +41,14 @@ export class Runner {
     const expire = () =>
       stop.abort(new RaftctlError('E_PENDING', `stopped waiting after ${timeoutMs} ms`, { changed: 'unknown' }));
     const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
-    stop.signal.addEventListener('abort', () => clearTimeout(timer));
     let items: AsyncGenerator<Item> | undefined;
+    // Not in `finally`: that does not run if the caller aborts between two items and reads no more.
+    stop.signal.addEventListener('abort', () => {
+      clearTimeout(timer);
+      // This closes what the generator has opened. It is not awaited, because it waits for a `next` that is running.
+      items?.return(undefined).catch(() => {});
+      release();
+    });
     try {
       items = open(new WireClient(this.context.limitedBy(stop.signal)), stop.signal);
       const read = items.next.bind(items);
@@ -53,9 +59,6 @@ export class Runner {
       }
     } finally {
       stop.abort();
-      // This closes what the generator has opened. It is not awaited, because it waits for a `next` that is running.
-      items?.return(undefined).catch(() => {});
-      release();
     }
   }
 

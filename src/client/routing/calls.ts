@@ -6,7 +6,16 @@ import type { KnownLeader } from './directory.js';
 import { awaitLeader } from './lookout.js';
 import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
-import { isAnswer, lookForLeader, namedLeader, newestFirst, type Probe, requireOneCluster, survey } from './survey.js';
+import {
+  isAnswer,
+  lookForLeader,
+  namedLeader,
+  newestFirst,
+  type Probe,
+  refreshMembers,
+  requireOneCluster,
+  survey,
+} from './survey.js';
 
 /** One attempt of a call, on one node. */
 export type Attempt<Result> = (node: Connection, deadlineMs: number, signal?: AbortSignal) => Promise<Result>;
@@ -99,6 +108,7 @@ class Call<Result> implements UnansweredChange {
       try {
         const result = await awaitLeader(this.context, leader, this.#send(leader.address));
         directory.leader = leader;
+        refreshMembers(this.context, leader.address);
         return result;
       } catch (thrown) {
         this.context.signal?.throwIfAborted();
@@ -110,6 +120,7 @@ class Call<Result> implements UnansweredChange {
         if (!cached && hop === 0 && isUnconnected(thrown)) throw unreachableLeader(`node ${leader.id}`, thrown);
         const hint = thrown.leaderHint;
         if (!hint?.address || hint.address === leader.address || hop === hopsMax) throw thrown;
+        directory.learnHint(hint);
         leader = hint;
       }
     }

@@ -26,6 +26,8 @@ const addressesMax = 1024;
 export class Directory {
   leader: KnownLeader | undefined;
   nearest: NearestNode | undefined;
+  /** When a node was last asked for the members, on the clock of `performance.now()`. */
+  askedMs = 0;
   readonly #endpoints: readonly string[];
   readonly #addressOf = new Map<number, string>();
   /** The addresses in the newest member list, and the applied index of the node that reported it. */
@@ -69,10 +71,17 @@ export class Directory {
     return this.#addressOf.get(id);
   }
 
+  /** Records the leader that a node has named. It may be newer than the member list. */
+  learnHint({ id, address }: KnownLeader): void {
+    if (!this.#addressOf.has(id) && this.settings.discover) this.#add(id, address);
+  }
+
   /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
   objectionTo(address: string, { clusterId, nodeId }: { clusterId: string; nodeId: number }): string | undefined {
     this.#certifiedId ??= clusterId;
     if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it belongs to another cluster, ${clusterId}`;
+    // Another node may have replaced the known one, and the client may have no other address to learn that from.
+    if (this.#endpoints.includes(address)) return undefined;
     const expected = [...this.#addressOf].filter(([, known]) => known === address).map(([id]) => id);
     if (expected.length === 0 || expected.includes(nodeId)) return undefined;
     return `it is node ${nodeId}, and node ${expected.join(' or ')} is expected there`;
@@ -98,6 +107,7 @@ export class Directory {
       // A restore sets the indexes back.
       this.#listed.index = -1;
     }
+    this.askedMs = performance.now();
     if (this.settings.discover) this.#learnMembers(status);
     this.#addressOf.set(status.id, address);
     return true;
@@ -110,9 +120,21 @@ export class Directory {
     const isNewer = index > this.#listed.index;
     for (const { id, address } of listed) {
       const hasMoved = isNewer && (this.#listed.addressOf.get(id) ?? address) !== address;
-      const isWanted = this.#addressOf.has(id) ? hasMoved : this.#addressOf.size < addressesMax;
-      if (isWanted) this.#addressOf.set(id, address);
+      if (!this.#addressOf.has(id)) this.#add(id, address);
+      else if (hasMoved) this.#addressOf.set(id, address);
     }
     if (isNewer) this.#listed = { index, addressOf: new Map(listed.map(({ id, address }) => [id, address])) };
+    if (index === this.#listed.index && listed.length > 0) this.#forgetRemoved();
+  }
+
+  #add(id: number, address: string): void {
+    if (this.#addressOf.size < addressesMax) this.#addressOf.set(id, address);
+  }
+
+  /** A removed machine may be silent, and would then delay every survey. Endpoints are asked in any case. */
+  #forgetRemoved(): void {
+    for (const [id, address] of this.#addressOf) {
+      if (!this.#listed.addressOf.has(id) && !this.#endpoints.includes(address)) this.#addressOf.delete(id);
+    }
   }
 }

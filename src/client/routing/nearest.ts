@@ -79,10 +79,12 @@ function remembered({ directory, root }: ClientContext): NearestNode | undefined
 
 async function find(context: ClientContext, read: LocalRead<unknown>, avoided?: string): Promise<NearestNode> {
   const isOther = ({ address }: Answer) => address !== avoided;
-  const firstIn = (probes: readonly Probe[]) => answersOf(probes).filter(isOther).find(isInService);
-  const isEnough = (probes: readonly Probe[]) => firstIn(probes) !== undefined;
+  const usableIn = (probes: readonly Probe[]) => answersOf(probes).filter(isOther).filter(isInService);
+  const impatientMs = performance.now() + silenceMs;
+  const isEnough = (probes: readonly Probe[]) =>
+    usableIn(probes).some((answer) => hasLeader(answer) || performance.now() > impatientMs);
   const probes = await sharedSurvey(context, read.deadlineMs, `nearest except ${avoided}`, isEnough);
-  const found = firstIn(probes) ?? newestFirst(probes).find(isOther);
+  const found = usableIn(probes).find(hasLeader) ?? usableIn(probes)[0] ?? newestFirst(probes).find(isOther);
   if (found === undefined) throw read.explain(probes);
   return chosen(found);
 }
@@ -91,7 +93,7 @@ async function find(context: ClientContext, read: LocalRead<unknown>, avoided?: 
 async function review(context: ClientContext, node: NearestNode): Promise<void> {
   node.reviewedMs = performance.now();
   const members = answersOf(await survey(context, context.dialDeadline())).filter(isInService);
-  const led = members.filter(({ status }) => status.leader !== 0);
+  const led = members.filter(hasLeader);
   const candidates = (led.length > 0 ? led : members).sort((a, b) => a.rttMs - b.rttMs);
   const [best] = candidates;
   if (best === undefined || context.directory.nearest !== node) return;
@@ -102,6 +104,11 @@ async function review(context: ClientContext, node: NearestNode): Promise<void> 
 /** A joining node has no data yet. A removed or fenced one gets no more, and a drained one is about to stop. */
 function isInService({ status }: Answer): boolean {
   return status.clusterId !== '' && status.role !== Role.NONE && status.lost === undefined && !status.drained;
+}
+
+/** A node without a leader may be cut off, or may have been removed while it was down. */
+function hasLeader({ status }: Answer): boolean {
+  return status.leader !== 0;
 }
 
 function chosen({ address }: Answer): NearestNode {

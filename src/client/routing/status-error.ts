@@ -89,7 +89,8 @@ function fromBareStatus(code: status, details: string, { address, path, secured 
   if (code === status.UNAVAILABLE && /No connection established|Name resolution failed/.test(details)) {
     return connectError(details, address, secured);
   }
-  if (code === status.UNAVAILABLE || code === status.CANCELLED) {
+  // grpc-js reports INTERNAL if the server closes the connection with an HTTP/2 error.
+  if (code === status.UNAVAILABLE || code === status.CANCELLED || details.startsWith('Received RST_STREAM')) {
     return disconnectError(`the connection to ${address} was lost`);
   }
   return new RaftctlError('E_INTERNAL', `${address} failed to answer: ${details}`, { changed: 'unknown' });

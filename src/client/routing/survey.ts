@@ -23,6 +23,9 @@ export interface Answer {
 /** The pause between two questions to a node while the client waits for an election. */
 export const electionPollMs = 100;
 
+/** While a client is in use, it asks for the members at this interval. */
+const refreshMs = 5000;
+
 type IsEnough = (probes: readonly Probe[]) => boolean;
 
 /**
@@ -106,6 +109,14 @@ export async function probe(
     if (!(thrown instanceof RaftctlError)) throw thrown;
     return { address, error: thrown };
   }
+}
+
+/** Asks a node that has just answered for the members, in the background. A client must know them before it fails. */
+export function refreshMembers({ directory, settings, root }: ClientContext, address: string): void {
+  const nowMs = performance.now();
+  if (!settings.discover || nowMs - directory.askedMs < refreshMs) return;
+  directory.askedMs = nowMs;
+  void probe(root, address, root.dialDeadline());
 }
 
 export async function getStatus(node: Connection, deadlineMs: number, signal?: AbortSignal): Promise<NodeStatus> {

@@ -79,11 +79,14 @@ export class LeaseClient {
   }
 }
 
+/** Reads the stream to its end. Leaving it early would reset it, and a node closes a connection with many resets. */
 async function renewAt(node: Connection, id: string, deadlineMs: number, signal?: AbortSignal): Promise<Confirmed> {
   const sentMs = performance.now();
+  let ttlSeconds: number | undefined;
   for await (const { TTL } of node.serverStream(LeaseService.leaseKeepAlive, { ID: id }, deadlineMs, signal)) {
-    if (TTL <= 0) throw new RaftctlError('E_NOT_FOUND', `lease ${id} has expired or was revoked`);
-    return { id, ttlSeconds: TTL, sentMs };
+    ttlSeconds = TTL;
   }
-  throw disconnectError(`${node.address} did not answer the renewal`);
+  if (ttlSeconds === undefined) throw disconnectError(`${node.address} did not answer the renewal`);
+  if (ttlSeconds <= 0) throw new RaftctlError('E_NOT_FOUND', `lease ${id} has expired or was revoked`);
+  return { id, ttlSeconds, sentMs };
 }

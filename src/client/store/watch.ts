@@ -2,6 +2,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { Event_EventType as EventType, WatchCreateRequest, type WatchResponse } from '../../gen/etcdserverpb/etcd.js';
 import { backOff, isTransient } from '../routing/calls.js';
 import type { ClientContext } from '../routing/context.js';
+import { refreshMembers } from '../routing/survey.js';
 import { toPair, toRange } from './messages.js';
 import type { KvEvent, KvKeys } from './types.js';
 import { sharedStream } from './watch-stream.js';
@@ -45,6 +46,7 @@ export async function* watchKeys(
         if (state !== 'running') onStart?.(stream.node.address, next);
         state = 'running';
         attempt = 1;
+        refreshMembers(context, stream.node.address);
         yield* events;
       }
     } catch (thrown) {
