@@ -51,16 +51,28 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   const isSelfTrusted = certificatesIn({ name: files.cert, bytes: cert }).some((link) =>
     isCertifiedBy(authorities, link),
   );
-  return { ca, cert, key, authorities, isSelfTrusted, dialContext, identity, shown: nodeCertificate({ cert }) };
+  return {
+    ca,
+    cert,
+    key,
+    authorities,
+    isSelfTrusted,
+    dialContext,
+    identity,
+    shown: nodeCertificate({ cert, authorities }),
+  };
 }
 
-/** The names and expiry of a certificate, and the host name check that TLS would make. */
-export function nodeCertificate({ cert }: Pick<TlsMaterial, 'cert'>): NodeCertificate {
-  const { subjectAltName = '', validTo } = new X509Certificate(cert);
+/** The names and expiry of a certificate, and the host name check that TLS would make. It expires with its issuer. */
+export function nodeCertificate({ cert, authorities }: Pick<TlsMaterial, 'cert' | 'authorities'>): NodeCertificate {
+  const certificate = new X509Certificate(cert);
+  const { subjectAltName = '' } = certificate;
+  const endOf = ({ validTo }: X509Certificate) => Date.parse(validTo);
+  const issuers = authorities.filter((authority) => isCertifiedBy([authority], certificate));
   const names = subjectAltName === '' ? [] : subjectAltName.split(', ');
   return {
     names: names.slice(0, certificateNamesMax),
-    endsMs: Date.parse(validTo),
+    endsMs: Math.min(endOf(certificate), issuers.length === 0 ? Infinity : Math.max(...issuers.map(endOf))),
     mismatch: (address, shown) => {
       const subjectaltname = shown.join(', ');
       // The check reads only these fields.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import CertsCreate from '../../commands/certs/create.js';
 import { identityIn } from '../../src/base/certificate-identity.js';
-import type { CertsData } from '../../src/cli/access/certificates.js';
+import { type CertsData, createCerts } from '../../src/cli/access/certificates.js';
 import { documentOf, runCommand } from './run-command.js';
 
 let dir: string;
@@ -47,6 +47,16 @@ test('one command creates all files for a cluster, with private keys', async () 
 test('prints the next step', async () => {
   const { stdout } = await create('--node', '1=localhost', '--cluster-id', 'ab'.repeat(16));
   expect(stdout).toContain(`cluster id  ${'ab'.repeat(16)}`);
+});
+
+test('refuses a certificate that would outlast its authority', async () => {
+  createCerts(
+    { dir, clusterId: undefined, nodes: [{ id: 1, hosts: ['h'] }], clients: [], days: 1 },
+    new Date(Date.now() - 3640.5 * 86_400_000),
+  );
+  const refused = await create('--client', 'admin:ops');
+  expect(refused).toMatchObject({ exitCode: 9, stderr: expect.stringContaining('or give --days 9') });
+  expect((await create('--client', 'admin:ops', '--days', '9')).exitCode).toBe(0);
 });
 
 test('a second run reuses the CA and the cluster id', async () => {

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,6 +35,12 @@ afterEach(async () => {
 });
 
 describe('the certificate of a node', () => {
+  test('expires with its authority, if that expires first', async () => {
+    const lasting = authority.issue(join(folder, 'tls'), { kind: 'node', clusterId: testClusterId, nodeId: 1 }, 365);
+    const { endsMs } = nodeCertificate(await readTlsFiles(lasting, 1));
+    expect(endsMs).toBe(Date.parse(new X509Certificate(authority.cert).validTo));
+  });
+
   test('matches its hosts on any port, as in TLS', async () => {
     const { names, endsMs, mismatch } = nodeCertificate(await readTlsFiles(files, 1));
     expect(names).toEqual([`URI:spiffe://raftctl/${testClusterId}/node/1`, 'DNS:localhost', 'IP Address:127.0.0.1']);

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -67,6 +68,7 @@ export function createCerts(plan: CertsPlan, now: Date) {
   const { authority, clusterId } = openAuthority(plan, now);
   const notBefore = new Date(now.getTime() - clockSkewMs);
   const notAfter = new Date(now.getTime() + days * dayMs);
+  requireLasting(authority, join(dir, 'ca.pem'), now, days);
   const files = wanted.map(({ file, hosts, who }) => {
     const identity = { ...who, clusterId };
     const made = authority.issue({ name: file, identity, hosts, notBefore, notAfter });
@@ -76,6 +78,21 @@ export function createCerts(plan: CertsPlan, now: Date) {
     return { identity: formatIdentity(identity), cert, key, expires: notAfter.toISOString() };
   });
   return { clusterId, dir, ca: join(dir, 'ca.pem'), files };
+}
+
+/** A certificate stops working when its authority expires, whatever its own date says. */
+function requireLasting({ cert }: CertificateAuthority, file: string, now: Date, days: number): void {
+  const ends = new Date(new X509Certificate(cert).validTo);
+  const daysLeft = Math.ceil((ends.getTime() - now.getTime()) / dayMs);
+  if (days <= daysLeft) return;
+  const shorter = daysLeft > 1 ? `, or give --days ${daysLeft - 1}` : '';
+  throw new RaftctlError(
+    'E_REFUSED',
+    `${file} is valid until ${ends.toISOString().slice(0, 10)}, not for ${days} days`,
+    {
+      hint: `replace the authority as in docs/security.md${shorter}`,
+    },
+  );
 }
 
 /** Checks all file names before the first file is written. */
