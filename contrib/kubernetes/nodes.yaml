@@ -29,8 +29,9 @@ spec:
   serviceName: raftctl
   replicas: 3
   ordinals: { start: 1 }
-  # No pod is ready without a quorum, so all must start together. Updates still
-  # restart one pod at a time.
+  # No pod is ready without a quorum, so all must start together. An update
+  # restarts one pod at a time, but may begin while another pod is down. So
+  # change the template only after `raftctl wait healthy`.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector:

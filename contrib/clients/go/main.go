@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
@@ -73,8 +74,11 @@ func connect() *grpc.ClientConn {
 	if *cacert != "" {
 		security = must(credentials.NewClientTLSFromFile(*cacert, ""))
 	}
+	reconnect := backoff.DefaultConfig
+	reconnect.MaxDelay = time.Second
 	return must(grpc.NewClient("nodes:///"+*serverName,
 		grpc.WithResolvers(nodes),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 5 * time.Second}),
 		grpc.WithTransportCredentials(security),
 		grpc.WithDefaultServiceConfig(string(must(os.ReadFile(*config)))),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),

@@ -19,6 +19,7 @@ def connect(args):
     options = [
         ("grpc.service_config", args.config.read_text()),
         ("grpc.default_authority", args.server_name),
+        ("grpc.max_reconnect_backoff_ms", 1000),
         ("grpc.keepalive_time_ms", 10_000),
         ("grpc.keepalive_timeout_ms", 5000),
         ("grpc.http2.ping_timeout_ms", 5000),
