@@ -80,7 +80,11 @@ export function usageError(message: string, hint?: string): RaftctlError {
   return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
 }
 
+/** EDQUOT on Linux and on macOS. Node has no name for it. */
+const quotaErrnos: readonly unknown[] = [-122, -69];
+
 /** The code of a thrown error, such as `ENOENT`; undefined for an error without a code. */
 export function codeOf(thrown: unknown): string | undefined {
-  return thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
+  if (!(thrown instanceof Error && 'code' in thrown)) return undefined;
+  return 'errno' in thrown && quotaErrnos.includes(thrown.errno) ? 'EDQUOT' : String(thrown.code);
 }

@@ -71,6 +71,11 @@ export class RaftNode implements NodeApi {
     return member && { id, address: member.address, term };
   }
 
+  /** Whether this node knows the members, and is not among them. It then gets no more entries. */
+  isRemoved(): boolean {
+    return this.context.members.length > 0 && this.context.memberById(this.options.id) === undefined;
+  }
+
   /** @throws RaftctlError E_NOT_BOOTSTRAPPED if this node has no state of a cluster yet */
   requireBootstrapped(): void {
     if (!this.context.isBootstrapped) throw this.context.notLeaderError();
@@ -145,10 +150,8 @@ export class RaftNode implements NodeApi {
     this.context.requireRunning();
     return this.parts.snapshots.take(keepEntries);
   };
-  saveSnapshot: NodeApi['saveSnapshot'] = async (stale, reason, call) => {
-    if (!stale) await this.parts.reading.untilFlushed(call);
-    return this.parts.snapshots.save(reason);
-  };
+  saveSnapshot: NodeApi['saveSnapshot'] = async (stale, reason, call) =>
+    this.parts.snapshots.save(reason, stale ? Promise.resolve() : this.parts.reading.untilFlushed(call));
   listSnapshots: NodeApi['listSnapshots'] = () => this.options.store.snapshots.list();
 
   logInfo: NodeApi['logInfo'] = () => ({ log: logStatus(this.context), terms: termRuns(this.options.store) });

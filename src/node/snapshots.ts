@@ -128,14 +128,32 @@ export class Snapshots {
     return Math.min(config.keepEntries, Math.floor((config.snapshotLogBytes * keptShare) / entryBytes));
   }
 
-  /** Takes a snapshot of the flushed state for download, without compacting the log. */
-  async save(reason: string): Promise<SnapshotSource> {
+  /**
+   * Takes a snapshot of the flushed state for download, without compacting the log.
+   * @param flushed resolves when the flushed state is new enough
+   */
+  async save(reason: string, flushed: Promise<unknown>): Promise<SnapshotSource> {
     const { store, logger } = this.context.options;
-    const { index } = await this.create();
+    const { index } = await this.unlessDiskHangs(flushed.then(() => this.create()));
     const source = store.snapshots.open(index);
     logger.info('a snapshot is read', { index, reason });
     if (source !== undefined) return source;
     throw new RaftctlError('E_OVERLOADED', 'the snapshot was replaced by another one at once', { retryable: true });
+  }
+
+  /** A download has no deadline, so its caller would otherwise wait for as long as the disk does. */
+  private unlessDiskHangs<T>(work: Promise<T>): Promise<T> {
+    const { conditions, options } = this.context;
+    let isDone = false;
+    const hangs = conditions
+      .until(() => isDone || this.context.diskStalledMs !== undefined)
+      .then(() => {
+        const message = `the disk of node ${options.id} completes no flush`;
+        throw new RaftctlError('E_DISK', message, { hint: 'save from another node: --from ID' });
+      });
+    return Promise.race([work, hangs]).finally(() => {
+      isDone = true;
+    });
   }
 
   /** Streams a snapshot to a peer, one at a time per peer, and reports the outcome to the core. */

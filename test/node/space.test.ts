@@ -126,6 +126,7 @@ describe('a cluster', () => {
     const stuck = Promise.allSettled([put(leader, 'a', '"second"')]);
     await cluster.until(() => (leader.node.status().diskStalledMs ?? 0) > 5000 || undefined);
     expect(leader.node.status().leader).toBe(leader.id);
+    await expect(leader.node.saveSnapshot(false, '')).rejects.toMatchObject({ code: 'E_DISK' });
     await cluster.start(others[0]);
     await cluster.until(() => ![0, leader.id].includes(leader.node.status().leader) || undefined);
     expect(whyNotReady(leader.node.status())).toEqual(['its disk completes no flush']);

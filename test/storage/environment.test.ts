@@ -1,4 +1,4 @@
-import { existsSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
+import { existsSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE } from '../../src/storage/database/environment.js';
@@ -93,4 +93,11 @@ test('removing a missing key is not damage', async () => {
   const { environment } = openedEnvironment();
   await environment.write([{ table: environment.log, key: Buffer.of(1), value: undefined }]);
   await environment.write([]);
+});
+
+test('a file that the system refuses to open is not damage', () => {
+  const { folder } = openedEnvironment();
+  const other = join(folder, 'other');
+  mkdirSync(join(other, READERS_FILE), { recursive: true });
+  expect(() => openEnvironment(other)).toThrow(expect.objectContaining({ code: 'E_DISK' }));
 });

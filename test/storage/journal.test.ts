@@ -1,5 +1,6 @@
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { openEnvironment } from '../../src/storage/database/environment.js';
@@ -200,11 +201,13 @@ test.skipIf(!canListOpenFiles)('a journal whose second file cannot be opened lea
   }
 });
 
-test('too many open files fail one piece of work, but only a fault of the disk stops the store', async () => {
+test('too many open files or an exceeded quota fail one piece of work, but only a fault of the disk stops the store', async () => {
   const [failure, onFailure] = [new DiskFailure(), vi.fn()];
   failure.onFailure(onFailure);
   const failWith = (code: string) => failure.watch(Promise.reject(Object.assign(new Error(code), { code })));
   await expect(failWith('EMFILE')).rejects.toThrow('EMFILE');
+  const overQuota = Object.assign(new Error('write'), { code: 'UNKNOWN', errno: -constants.errno.EDQUOT });
+  await expect(failure.watch(Promise.reject(overQuota))).rejects.toBe(overQuota);
   expect(onFailure).not.toHaveBeenCalled();
   await expect(failWith('EIO')).rejects.toThrow('EIO');
   expect(onFailure).toHaveBeenCalledOnce();

@@ -86,8 +86,8 @@ const diskReasons: Readonly<Record<string, string>> = {
 };
 
 function diskError(thrown: unknown): RaftctlError | undefined {
-  const { code = '', path } = (thrown instanceof Error ? thrown : {}) as NodeJS.ErrnoException;
-  const reason = diskReasons[code];
+  const { path } = (thrown instanceof Error ? thrown : {}) as NodeJS.ErrnoException;
+  const reason = diskReasons[codeOf(thrown) ?? ''];
   if (reason === undefined) return undefined;
   const message = path === undefined ? reason : `${path}: ${reason}`;
   return withOwnerHint(new RaftctlError('E_DISK', message, { changed: 'unknown', cause: thrown }));

@@ -108,6 +108,7 @@ const reasons: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EPERM: 'permission denied',
   EISDIR: 'it is a directory',
+  EDQUOT: 'the disk quota is exceeded',
   EPIPE: 'the pipe is closed',
   ENOTDIR: 'a part of the path is not a directory',
 };

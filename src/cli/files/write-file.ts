@@ -42,7 +42,7 @@ async function refuseSpecialFile(path: string): Promise<void> {
 /**
  * Replaces a file atomically: `fill` writes a temporary file, which is flushed and renamed. An error or a signal
  * removes the temporary file.
- * @throws RaftctlError E_USAGE if the file cannot be created or replaced
+ * @throws RaftctlError E_USAGE if the file cannot be created or replaced; E_DISK
  */
 export async function writeWholeFile<Result>(
   path: string,
@@ -61,17 +61,31 @@ export async function writeWholeFile<Result>(
   });
   try {
     const result = await fill(file, partial);
-    await file.sync();
-    await rename(partial, path).catch((cause: unknown) => {
-      throw new RaftctlError('E_USAGE', `${path} cannot be replaced: ${reasonOf(cause)}`, { cause });
-    });
-    const folder = await open(dirname(path), 'r');
-    await folder.sync().finally(() => folder.close());
+    await file
+      .sync()
+      .then(() => rename(partial, path))
+      .catch((cause: unknown) => {
+        const code = ['EIO', 'ENOSPC', 'EDQUOT'].includes(codeOf(cause) ?? '') ? 'E_DISK' : 'E_USAGE';
+        throw new RaftctlError(code, `${path} cannot be replaced: ${reasonOf(cause)}`, { cause });
+      });
+    await syncFolderOf(path);
     return result;
   } finally {
     removeHandler();
     await file.close();
     await rm(partial, { force: true });
+  }
+}
+
+/** Some network and FUSE file systems cannot flush a folder. */
+async function syncFolderOf(path: string): Promise<void> {
+  const folder = await open(dirname(path), 'r');
+  try {
+    await folder.sync();
+  } catch (thrown) {
+    if (codeOf(thrown) !== 'EINVAL' && codeOf(thrown) !== 'ENOTSUP') throw thrown;
+  } finally {
+    await folder.close();
   }
 }
 

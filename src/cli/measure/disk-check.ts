@@ -32,7 +32,7 @@ export function toCheckDiskData({ dir, electionTimeoutMs, writeBytes, fileSystem
       judge('fsync-p50', flushes.p50, 'ms'),
       judge('fsync-p99', flushes.p99, 'ms', { most: electionTimeoutMs / 10, advice }),
       judge('fsync-p999', flushes.p999, 'ms', { most: electionTimeoutMs / 2, advice }),
-      judge('fsync-max', flushes.max, 'ms'),
+      judge('fsync-max', flushes.max, 'ms', { most: electionTimeoutMs, advice }),
     );
   }
   const writesPerSecond = flushes === undefined ? null : Math.round(1000 / flushes.mean);

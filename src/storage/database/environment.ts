@@ -1,9 +1,10 @@
+import { existsSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
-import { messageOf } from '../../base/errors.js';
+import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
-import { damagedData } from '../damage.js';
+import { damagedData, diskError } from '../damage.js';
 import { HOLD_MS_MAX } from '../limits.js';
 import { binary, HeldTransaction, statsOf, Table, type Write } from './table.js';
 
@@ -12,6 +13,7 @@ export const DATA_FILE = 'data.mdb';
 
 /** Name of the file in which LMDB lists its read transactions. LMDB recreates it if it is missing. */
 export const READERS_FILE = 'lock.mdb';
+const READERS_BYTES_MAX = 64 * 1024;
 
 /** All tables of a database. LMDB silently creates a table that it does not find. */
 export const TABLE_NAMES: readonly string[] = ['log', 'meta', 'state-a', 'state-b'];
@@ -30,12 +32,13 @@ export type DatabaseStats = Pick<StorageStatus, 'dbBytes' | 'dbUsedBytes' | 'map
 
 /**
  * Opens the environment in a folder. For writing, missing files and tables are created.
- * @throws RaftctlError E_CORRUPT
+ * @throws RaftctlError E_CORRUPT, E_DISK
  */
 export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = 'writing'): Environment {
   // Files that LMDB creates get their mode from the umask alone.
   const umask = process.umask(0o077);
   try {
+    requireSpaceForReaders(dataDir);
     const database = open<Uint8Array, Uint8Array>({
       path: dataDir,
       // Otherwise lmdb takes a folder with a dot in its name for a file.
@@ -52,10 +55,23 @@ export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = '
     });
     return new Environment(database);
   } catch (cause) {
-    throw damagedData(`${join(dataDir, DATA_FILE)} cannot be opened: ${messageOf(cause)}`, { cause });
+    const what = `${join(dataDir, DATA_FILE)} cannot be opened`;
+    // lmdb passes on the errno of the system, which says nothing about the data. LMDB's own codes are negative.
+    if (cause instanceof RaftctlError || Number(codeOf(cause)) > 0) throw diskError(what, cause);
+    throw damagedData(`${what}: ${messageOf(cause)}`, { cause });
   } finally {
     process.umask(umask);
   }
+}
+
+/** LMDB maps a new readers file without allocating it. On a full disk, the process would die of SIGBUS. */
+function requireSpaceForReaders(dataDir: string): void {
+  if (!existsSync(dataDir) || existsSync(join(dataDir, READERS_FILE))) return;
+  const { bfree, bsize } = statfsSync(dataDir);
+  if (bfree * bsize >= READERS_BYTES_MAX) return;
+  throw new RaftctlError('E_DISK', `the database in ${dataDir} cannot be opened: no space is left on the disk`, {
+    hint: 'free some space',
+  });
 }
 
 /** The LMDB environment of a node. */

@@ -5,6 +5,8 @@ import { connect, createServer, type Server } from 'node:net';
 import { join, relative, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
+import { diskError } from '../damage.js';
+import { isDiskFull } from './disk-failure.js';
 import { type FileSystemType, giveToOwner, refuseNetworkFolder } from './folder.js';
 import { withFile } from './small-files.js';
 
@@ -250,7 +252,8 @@ function inUse(dataDir: string, holder: string): RaftctlError {
   });
 }
 
-function cannotLock(dataDir: string, cause: unknown): RaftctlError {
+function cannotLock(dataDir: string, cause: unknown): Error {
+  if (isDiskFull(cause)) return diskError(`${dataDir} cannot be locked`, cause);
   const reason = codeOf(cause) ?? messageOf(cause);
   return new RaftctlError('E_USAGE', `${dataDir} cannot be locked: no Unix socket can be made in it (${reason})`, {
     hint: 'move or copy it to a folder that this user may write to, on a file system with Unix sockets such as ext4 or xfs',

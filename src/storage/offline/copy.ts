@@ -86,6 +86,7 @@ export async function compactDatabase(path: string, backupPath?: string) {
   const partial = join(path, COMPACT_FOLDER);
   const [oldFile, newFile] = [join(path, DATA_FILE), join(partial, DATA_FILE)];
   const digestOf = (reading: OfflineReading) => `${reading.logDigest()} ${reading.stateDigest()}`;
+  let changed: 'no' | 'unknown' = 'no';
   try {
     await removeAll(partial);
     const digest = await readOffline(path, async (reading) => {
@@ -98,11 +99,12 @@ export async function compactDatabase(path: string, backupPath?: string) {
     const sizes = { bytesBefore: (await stat(oldFile)).size, bytesAfter: (await stat(newFile)).size };
     const backup = backupPath === undefined ? '' : await backUpDirectory(path, backupPath);
     await rename(newFile, oldFile);
+    changed = 'unknown';
     await syncPath(path);
     await rm(join(path, READERS_FILE), { force: true });
     return { ...sizes, backup };
   } catch (thrown) {
-    throw diskError(`${path} cannot be compacted`, thrown);
+    throw diskError(`${path} cannot be compacted`, thrown, { changed });
   } finally {
     await removeAll(partial);
   }
