@@ -60,8 +60,17 @@ export function etcdError(code: ErrorCode, text: EtcdText): RaftctlError {
   return new RaftctlError(code, text, { retryable: statusOfText[text] === status.UNAVAILABLE });
 }
 
+const removedMessage = 'this node is not a member of its cluster';
+
+/** Refuses a call on a removed node. etcd has no such error, because its removed members exit. */
+export function removedError(): RaftctlError {
+  return new RaftctlError('E_NO_LEADER', removedMessage, { retryable: true, hint: 'raftctl member list' });
+}
+
 /** The status that etcd would send. An error that etcd does not have keeps its own message, followed by its hint. */
 export function toEtcdStatus(error: RaftctlError, caller: Caller): Status {
+  // Only after this text does etcd's Go client send a write to another endpoint. Source: etcd, `client/v3/retry.go`.
+  if (error.message === removedMessage) return toStatus(error, status.UNAVAILABLE, 'there is no connection available');
   const text = etcdText(error, caller);
   if (text !== undefined) return toStatus(error, statusOfText[text], `etcdserver: ${text}`);
   return toStatus(

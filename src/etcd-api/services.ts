@@ -8,7 +8,7 @@ import { AuthService, ClusterService, LeaseService, MaintenanceService } from '.
 import { LeaseClockServiceService } from '../gen/raftctl/v1/lease.js';
 import { authService, clusterService, maintenanceService } from './admin-services.js';
 import type { EtcdContext } from './context.js';
-import { etcdError, toEtcdStatus } from './errors.js';
+import { etcdError, removedError, toEtcdStatus } from './errors.js';
 import { kvDefinition, kvService } from './kv-service.js';
 import { LeaseClock } from './lease/lease-clock.js';
 import { LeaseRouter } from './lease/lease-router.js';
@@ -18,6 +18,8 @@ import { watchDefinition, watchService } from './watch/watch-service.js';
 
 /** Election timeouts without a leader, after which calls that require one fail. etcd ends its streams then too. */
 const leaderlessElections = 3;
+
+const servedWhenRemoved: readonly ServiceDefinition[] = [AuthService, MaintenanceService];
 
 type AnyHandler = Handler<unknown, never>;
 
@@ -31,20 +33,21 @@ export interface EtcdServices {
 /** Registers etcd's services. With another state machine than `kv`, they answer UNIMPLEMENTED. */
 export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): EtcdServices {
   const { stateMachine } = context.node;
-  const requirement = new LeaderRequirement(context);
-  const guarded = (handler: AnyHandler): AnyHandler => ({
+  const availability = new Availability(context);
+  const guarded = (handler: AnyHandler, needsMember: boolean): AnyHandler => ({
     ...handler,
     run(request, call) {
       if (stateMachine !== 'kv') {
         const message = `etcd's API needs the state machine kv, and this cluster runs ${stateMachine}`;
         throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
       }
-      requirement.check(call, handler.effect);
+      availability.check(call, handler.effect, needsMember);
       return handler.run(request, call);
     },
   });
   const add = <Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>) => {
-    const entries = Object.entries(handlers).map(([name, handler]) => [name, guarded(handler)]);
+    const needsMember = !servedWhenRemoved.includes(service);
+    const entries = Object.entries(handlers).map(([name, handler]) => [name, guarded(handler, needsMember)]);
     dispatcher.add(service, Object.fromEntries(entries), toEtcdStatus);
   };
 
@@ -86,32 +89,37 @@ function catchUpEarly({ node, store }: Pick<EtcdContext, 'node' | 'store'>): voi
 }
 
 /**
- * Ends the calls with the metadata `hasleader: true` if this node is cut off, so that their clients try another node.
- * An ordinary election is only a pause for them too.
+ * Ends calls so that their clients try another node: all of them if this node is removed, and those with the metadata
+ * `hasleader: true` if it is cut off. An ordinary election is only a pause for them too.
  */
-class LeaderRequirement {
-  readonly #calls = new Set<Call>();
-  readonly #error = etcdError('E_NO_LEADER', 'no leader');
+class Availability {
+  /** The open calls, and whether each requires a leader. */
+  readonly #calls = new Map<Call, boolean>();
+  #isRemoved = false;
   #isCutOff = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(private readonly context: EtcdContext) {
-    context.node.onStatusChange(() => this.#followLeader());
-    this.#followLeader();
+    context.node.onStatusChange(() => this.#followNode());
+    this.#followNode();
   }
 
   /** @throws RaftctlError E_NO_LEADER */
-  check(call: Call, effect: Effect): void {
-    if (call.stream.metadata.get('hasleader')[0] !== 'true') return;
-    if (this.#isCutOff) throw this.#error;
-    // A client may repeat a write after this error, so a write that has begun must not get it.
-    if (effect === 'changes' && call.hasOneResponse) return;
-    this.#calls.add(call);
+  check(call: Call, effect: Effect, needsMember: boolean): void {
+    if (this.#isRemoved && needsMember) throw removedError();
+    const needsLeader = call.stream.metadata.get('hasleader')[0] === 'true';
+    if (needsLeader && this.#isCutOff) throw noLeader();
+    // A client may repeat a write after these errors, so a write that has begun must not get them.
+    if (call.hasOneResponse && (effect === 'changes' || !needsLeader)) return;
+    this.#calls.set(call, needsLeader);
     call.stream.on('cancelled', () => this.#calls.delete(call));
   }
 
-  #followLeader(): void {
+  #followNode(): void {
     const { node, config } = this.context;
+    const wasRemoved = this.#isRemoved;
+    this.#isRemoved = node.isRemoved();
+    if (this.#isRemoved && !wasRemoved) for (const call of this.#calls.keys()) end(call, removedError());
     if (node.leader() === undefined) {
       const patienceMs = leaderlessElections * config.electionTicks * config.tickMs;
       this.#timer ??= setTimeout(() => this.#cutOff(), patienceMs).unref();
@@ -124,9 +132,15 @@ class LeaderRequirement {
 
   #cutOff(): void {
     this.#isCutOff = true;
-    for (const call of this.#calls) {
-      call.fail(this.#error);
-      call.abort(this.#error);
-    }
+    for (const [call, needsLeader] of this.#calls) if (needsLeader) end(call, noLeader());
   }
+}
+
+function noLeader(): RaftctlError {
+  return etcdError('E_NO_LEADER', 'no leader');
+}
+
+function end(call: Call, error: RaftctlError): void {
+  call.fail(error);
+  call.abort(error);
 }

@@ -1,6 +1,7 @@
 import { on } from 'node:events';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
+import { createClient } from '../../src/client/library/index.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import {
   KVClient,
@@ -87,6 +88,19 @@ test('one connection carries 300 watch streams and a write, and a stop tells eac
   for (const next of watches) expect((await next()).events).toHaveLength(1);
   await leader.stop();
   for (const next of watches) await expect(next()).rejects.toThrow('UNAVAILABLE: etcdserver: server stopped');
+});
+
+test('a removed node ends its watches, and refuses calls in a way that sends them to another endpoint', async () => {
+  const { daemons, leader, follower } = await start([1, 2, 3]);
+  const next = await watch(daemons.clientOf(WatchClient, follower), 'a');
+  const admin = createClient({ endpoints: [leader.address] });
+  afterThisTest(() => admin.close());
+  const ended = expect(next()).rejects.toThrow('UNAVAILABLE: there is no connection available');
+  const staying = (await admin.status()).nodes.filter(({ address }) => address !== follower.address);
+  await admin.changeMembers({ voters: staying.map(({ id }) => id) });
+  await ended;
+  const written = unary(daemons.clientOf(KVClient, follower), KVService.put, PutRequest.create({ key: bytes('a') }));
+  await expect(written).rejects.toThrow('UNAVAILABLE: there is no connection available');
 });
 
 test('10,000 keys come at one revision while others write, whole or in pages with exact counts', async () => {

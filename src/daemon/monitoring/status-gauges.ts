@@ -8,7 +8,8 @@ const nodeGauges: readonly [string, string, (status: NodeStatus) => number | boo
   ['leader', 'Id of the known leader; 0 if there is none.', ({ leader }) => leader],
   ['is_leader', 'Whether this node is the leader.', ({ role }) => role === Role.LEADER],
   ['ready', 'Whether this node is ready to serve.', (status) => whyNotReady(status).length === 0],
-  ['change_running', 'Whether a membership change is running.', ({ change }) => change !== undefined],
+  // A removed node never learns that its removal has ended.
+  ['change_running', 'Whether a membership change is running.', ({ change, role }) => change && role !== Role.NONE],
   ['config_index', 'Index of the last applied change of the members.', ({ configIndex }) => configIndex],
   ['voters', 'Voters of the applied configuration.', ({ confState }) => confState?.voters.length],
   ['learners', 'Learners of the applied configuration.', ({ confState }) => confState?.learners.length],
