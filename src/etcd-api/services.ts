@@ -89,8 +89,8 @@ function catchUpEarly({ node, store }: Pick<EtcdContext, 'node' | 'store'>): voi
 }
 
 /**
- * Ends calls so that their clients try another node: all of them if this node is removed, and those with the metadata
- * `hasleader: true` if it is cut off. An ordinary election is only a pause for them too.
+ * Sends clients to another node. A removed node refuses calls and ends its streams. A node that is cut off does that
+ * to calls with the metadata `hasleader: true`. An ordinary election is only a pause for them too.
  */
 class Availability {
   /** The open calls, and whether each requires a leader. */
@@ -106,9 +106,12 @@ class Availability {
 
   /** @throws RaftctlError E_NO_LEADER */
   check(call: Call, effect: Effect, needsMember: boolean): void {
-    if (this.#isRemoved && needsMember) throw removedError();
     const needsLeader = call.stream.metadata.get('hasleader')[0] === 'true';
+    const isRefused = needsMember && this.context.node.isRemoved();
+    // A client opens a refused stream again at once, but gives up after "no leader".
+    if (isRefused && call.hasOneResponse) throw removedError();
     if (needsLeader && this.#isCutOff) throw noLeader();
+    if (isRefused) throw removedError();
     // A client may repeat a write after these errors, so a write that has begun must not get them.
     if (call.hasOneResponse && (effect === 'changes' || !needsLeader)) return;
     this.#calls.set(call, needsLeader);

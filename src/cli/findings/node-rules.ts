@@ -175,7 +175,10 @@ export const nodeRules = {
         code: 'W_CERTIFICATE',
         severity: leftMs > 0 ? 'warning' : 'acts-now',
         what: `the certificate of ${name} ${leftMs > 0 ? `expires in ${time}` : `expired ${time} ago`}`,
-        next: ['replace the certificate files: the node reloads them automatically'],
+        next: [
+          'replace the certificate files: the node reloads them automatically',
+          'if it is the authority that expires, replace that: see docs/security.md',
+        ],
         nodes: [id],
       };
     }

@@ -4,7 +4,7 @@ import type { ClientContext } from './context.js';
 import type { NearestNode } from './directory.js';
 import { silenceMs } from './lookout.js';
 import { isUnavailable } from './no-leader.js';
-import { type Answer, answersOf, newestFirst, type Probe, sharedSurvey, survey } from './survey.js';
+import { type Answer, answersOf, electionPollMs, newestFirst, type Probe, sharedSurvey, survey } from './survey.js';
 
 /** While reads go on, the choice of the node is reviewed in the background at this interval. */
 const reviewMs = 5000;
@@ -80,7 +80,9 @@ function remembered({ directory, root }: ClientContext): NearestNode | undefined
 async function find(context: ClientContext, read: LocalRead<unknown>, avoided?: string): Promise<NearestNode> {
   const isOther = ({ address }: Answer) => address !== avoided;
   const usableIn = (probes: readonly Probe[]) => answersOf(probes).filter(isOther).filter(isInService);
-  const impatientMs = performance.now() + silenceMs;
+  // A local read must also work without any leader, so most of its time is kept for the read itself.
+  const nowMs = performance.now();
+  const impatientMs = nowMs + Math.min(silenceMs, (read.deadlineMs - nowMs) / 2 - 2 * electionPollMs);
   const isEnough = (probes: readonly Probe[]) =>
     usableIn(probes).some((answer) => hasLeader(answer) || performance.now() > impatientMs);
   const probes = await sharedSurvey(context, read.deadlineMs, `nearest except ${avoided}`, isEnough);

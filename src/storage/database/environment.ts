@@ -67,8 +67,8 @@ export function openEnvironment(dataDir: string, mode: 'reading' | 'writing' = '
 /** LMDB maps a new readers file without allocating it. On a full disk, the process would die of SIGBUS. */
 function requireSpaceForReaders(dataDir: string): void {
   if (!existsSync(dataDir) || existsSync(join(dataDir, READERS_FILE))) return;
-  const { bfree, bsize } = statfsSync(dataDir);
-  if (bfree * bsize >= READERS_BYTES_MAX) return;
+  const { bfree, bavail, bsize } = statfsSync(dataDir);
+  if ((process.geteuid?.() === 0 ? bfree : bavail) * bsize >= READERS_BYTES_MAX) return;
   throw new RaftctlError('E_DISK', `the database in ${dataDir} cannot be opened: no space is left on the disk`, {
     hint: 'free some space',
   });
