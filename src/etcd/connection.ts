@@ -31,7 +31,7 @@ export class EtcdConnection {
     this.#last = await survey(
       (url, method, request) => this.callAt(url, method, request, dialTimeoutMs),
       { ...this.options, clusterId },
-      this.#last?.members.flatMap(({ url }) => url ?? []) ?? [],
+      this.#last,
     );
     return this.#last;
   }

@@ -29,6 +29,8 @@ export interface Survey {
   readonly leader: SurveyedMember | undefined;
   /** Endpoints that belong to another cluster, or to a copy with the same id. */
   readonly strangers: readonly Stranger[];
+  /** Whether the advertised URLs lead to another cluster with the same ids. Only the endpoints are used then. */
+  readonly hasTwin: boolean;
 }
 
 /** The result for each URL that was asked. */
@@ -48,10 +50,10 @@ type Ask = <Request, Response>(url: string, method: Method<Request, Response>, r
 /**
  * Asks the endpoints and the advertised URLs in parallel. Members are recognized by the id in their answers, so an
  * endpoint may be a tunnel.
- * @param known more URLs, from an earlier survey
+ * @param last an earlier survey. Its URLs are asked too.
  * @throws RaftctlError if no voter of the cluster answers
  */
-export async function survey(ask: Ask, options: EtcdOptions, known: readonly string[]): Promise<Survey> {
+export async function survey(ask: Ask, options: EtcdOptions, last?: Survey): Promise<Survey> {
   // If all endpoints use TLS, no member can lead this client and its token to plain text.
   const allowed = options.endpoints.every((url) => url.startsWith('https:')) ? /^https:/ : /^https?:/;
   const asked = new Map<string, Promise<Answer | RaftctlError>>();
@@ -61,6 +63,7 @@ export async function survey(ask: Ask, options: EtcdOptions, known: readonly str
     for (const url of answer.members.flatMap(({ clientURLs }) => clientURLs)) if (allowed.test(url)) visit(url);
     return answer;
   };
+  const known = last?.members.flatMap(({ url }) => url ?? []) ?? [];
   for (const url of [...options.endpoints, ...known]) visit(url);
   const probes = new Map<string, Answer | RaftctlError>();
   // The loop also sees the URLs that are added while it waits.
@@ -68,6 +71,11 @@ export async function survey(ask: Ask, options: EtcdOptions, known: readonly str
     // Advertised URLs may be out of reach. Do not wait for them if every member has answered.
     if (!options.endpoints.includes(url) && isComplete(answersIn(probes))) break;
     probes.set(url, await result);
+  }
+
+  const hasTwin = last?.hasTwin || (await findsTwin(ask, answersIn(probes), options.endpoints));
+  if (hasTwin) {
+    for (const url of probes.keys()) if (!options.endpoints.includes(url)) probes.set(url, twinError(url));
   }
 
   const all = answersIn(probes);
@@ -84,7 +92,7 @@ export async function survey(ask: Ask, options: EtcdOptions, known: readonly str
   const strangers = all
     .filter((answer) => !answers.includes(answer) && options.endpoints.includes(answer.url))
     .map((answer) => ({ address: answer.url, id: answer.id, clusterId: answer.clusterId, incarnation: 0 }));
-  return { clusterId, members, leader: leaderAmong(members), strangers };
+  return { clusterId, members, leader: leaderAmong(members), strangers, hasTwin };
 }
 
 /** @throws RaftctlError E_WRONG_CLUSTER if an endpoint belongs to another cluster */
@@ -96,6 +104,33 @@ export function refuseStrangers({ clusterId: own, strangers }: Survey): void {
     ),
     hint: 'give endpoints of only one cluster',
   });
+}
+
+/**
+ * Whether the advertised URLs lead to another cluster than the endpoints. etcd derives its ids from the peer URLs, so
+ * a local cluster can have the same ids as one behind a tunnel. One process never goes back in its log.
+ */
+async function findsTwin(ask: Ask, answers: readonly Answer[], endpoints: readonly string[]): Promise<boolean> {
+  const order = ({ status: a }: Answer, { status: b }: Answer) =>
+    a.raftTerm - b.raftTerm ||
+    a.raftAppliedIndex - b.raftAppliedIndex ||
+    (a.header?.revision ?? 0) - (b.header?.revision ?? 0);
+  const named = answers.filter(({ url }) => endpoints.includes(url));
+  const checks = answers.map(async (found) => {
+    const same = named.find(({ id, clusterId }) => id === found.id && clusterId === found.clusterId);
+    if (same === undefined || named.includes(found) || order(same, found) === 0) return false;
+    const [earlier, later] = order(same, found) < 0 ? [same, found] : [found, same];
+    const again = await orError(probe(ask, earlier.url));
+    return !(again instanceof RaftctlError) && again.id === later.id && order(again, later) < 0;
+  });
+  return (await Promise.all(checks)).includes(true);
+}
+
+function twinError(url: string): RaftctlError {
+  return new RaftctlError(
+    'E_WRONG_CLUSTER',
+    `${url} is not used: the advertised URLs lead to a cluster with the same ids`,
+  );
 }
 
 /** Whether two voters follow different leaders, and one does not list the other's. `--force-new-cluster` causes this. */

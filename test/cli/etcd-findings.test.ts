@@ -37,7 +37,7 @@ function findingsWith(fault: Fault): string[] {
     ...(n === 3 && fault.member),
   }));
   const metrics = [fault.leaderMetrics, undefined, { ...parseMetrics(''), ...fault.metrics }];
-  const view = toView({ clusterId: 'c', members, leader: members[0], strangers: [] }, metrics, {
+  const view = toView({ clusterId: 'c', members, leader: members[0], strangers: [], hasTwin: false }, metrics, {
     endpoints: fault.endpoints ?? [],
   });
   return assess(view).causes.flatMap(({ severity, what, next }) =>
