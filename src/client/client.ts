@@ -96,8 +96,8 @@ export class Client {
   nodeStatus(id: number): Promise<cluster.NodeStatus> {
     return callNode(this.#context, id, async (node, deadlineMs) => {
       const status = await getStatus(node, deadlineMs);
-      if (status.id === id) return status;
-      throw new RaftctlError('E_WRONG_NODE', `node ${status.id} answers at ${node.address}, not node ${id}`);
+      requireNode(id, status.id, node.address);
+      return status;
     });
   }
 
@@ -205,7 +205,11 @@ export class Client {
   /** Polls a node until its hash is done or missed, or until `performance.now()` reaches the deadline. */
   async awaitStateHash(id: number, index: number, deadlineMs: number): Promise<cluster.GetStateHashResponse> {
     for (let attempt = 1; ; attempt++) {
-      const response = await callNode(this.#context, id, unary(cluster.ClusterServiceService.getStateHash, { index }));
+      const response = await callNode(this.#context, id, async (node, callDeadlineMs, signal) => {
+        const hash = await node.unary(cluster.ClusterServiceService.getStateHash, { index }, callDeadlineMs, signal);
+        requireNode(id, hash.nodeId, node.address);
+        return hash;
+      });
       const { DONE, MISSED } = cluster.StateHashPhase;
       if (response.phase === DONE || response.phase === MISSED || performance.now() >= deadlineMs) return response;
       await backOff(this.#context, attempt, deadlineMs);
@@ -284,4 +288,10 @@ export async function collectEntries(
     entries.push(entry);
   }
   return entries;
+}
+
+/** The address may be that of a load balancer, or of a node that has replaced the wanted one. */
+function requireNode(wanted: number, found: number, address: string): void {
+  if (found !== wanted)
+    throw new RaftctlError('E_WRONG_NODE', `node ${found} answers at ${address}, not node ${wanted}`);
 }

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { Directory } from '../../src/client/routing/directory.js';
 import type { Settings } from '../../src/client/routing/options.js';
+import { timeoutError } from '../../src/client/routing/status-error.js';
+import { locatesLeader } from '../../src/client/routing/survey.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 
 const status = (id: number, applied: number, address: string) =>
@@ -28,4 +30,31 @@ test('a removed member is forgotten, unless it is at an endpoint', () => {
   expect(directory.addresses()).toEqual(['n1:1', 'n2:1', 'n4:1']);
   learn(3, [1]);
   expect(directory.addressOf(4)).toBe('n4:1');
+});
+
+test('a leader hint leads to the tunnel of its node, and without discovery to nothing else', () => {
+  const directory = new Directory({ endpoints: ['tunnel:2'], discover: false } as Partial<Settings> as Settings);
+  directory.learn('tunnel:2', status(2, 5, 'far:2'));
+  expect(directory.learnHint({ id: 2, address: 'far:2', term: 1 })?.address).toBe('tunnel:2');
+  expect(directory.learnHint({ id: 3, address: 'far:3', term: 1 })).toBeUndefined();
+});
+
+test('a restored copy at an advertised address does not replace the cluster at the endpoint', () => {
+  const directory = new Directory({ endpoints: ['tunnel:1'], discover: true } as Partial<Settings> as Settings);
+  const led = (id: number, incarnation: number) => ({ ...status(id, 5, 'local:2'), leader: id, incarnation });
+  directory.learn('tunnel:1', led(1, 1));
+  expect(directory.learn('local:2', led(2, 2))).toBe(false);
+  expect(directory.learn('tunnel:1', led(1, 1))).toBe(true);
+});
+
+test('a survey waits for an endpoint that may be the only way to the leader', () => {
+  const directory = new Directory({
+    endpoints: ['tunnel:1', 'tunnel:2'],
+    discover: true,
+  } as Partial<Settings> as Settings);
+  const follower = { ...status(1, 5, 'far:2'), leader: 2 };
+  directory.learn('tunnel:1', follower);
+  const answer = { address: 'tunnel:1', status: follower, rttMs: 1, clockAheadMs: 0, isForeign: false };
+  expect(locatesLeader([answer], directory)).toBe(false);
+  expect(locatesLeader([answer, { address: 'tunnel:2', error: timeoutError('tunnel:2', 'no') }], directory)).toBe(true);
 });

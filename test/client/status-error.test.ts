@@ -31,3 +31,8 @@ test('a connection that the server ends with an HTTP/2 error is lost, so its cal
   const reset = failure(status.INTERNAL, 'Received RST_STREAM with code 2 (Internal server error)');
   expect(fromStatus(reset, call)).toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown', retryable: true });
 });
+
+test('a 502 of a proxy leaves the outcome unknown', () => {
+  const bad = failure(status.UNAVAILABLE, 'Received HTTP status code 502');
+  expect(fromStatus(bad, call)).toMatchObject({ code: 'E_CONN_REFUSED', changed: 'unknown', retryable: true });
+});

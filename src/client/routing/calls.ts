@@ -8,6 +8,8 @@ import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
 import {
   isAnswer,
+  locates,
+  locatesLeader,
   lookForLeader,
   namedLeader,
   newestFirst,
@@ -119,9 +121,9 @@ class Call<Result> implements UnansweredChange {
         // Other nodes have just named this leader, so the fault lies between it and this client.
         if (!cached && hop === 0 && isUnconnected(thrown)) throw unreachableLeader(`node ${leader.id}`, thrown);
         const hint = thrown.leaderHint;
-        if (!hint?.address || hint.address === leader.address || hop === hopsMax) throw thrown;
-        directory.learnHint(hint);
-        leader = hint;
+        const next = hint?.address ? directory.learnHint(hint) : undefined;
+        if (next === undefined || next.address === leader.address || hop === hopsMax) throw thrown;
+        leader = next;
       }
     }
   }
@@ -135,7 +137,7 @@ class Call<Result> implements UnansweredChange {
 
   async tryAny(): Promise<Result> {
     const { directory } = this.context;
-    const probes = await survey(this.context, this.#deadlineMs, (seen) => namedLeader(seen, directory) !== undefined);
+    const probes = await survey(this.context, this.#deadlineMs, (seen) => locatesLeader(seen, directory));
     const leader = namedLeader(probes, directory);
     const nodes = [leader, ...newestFirst(probes)];
     let failure: RaftctlError | undefined;
@@ -240,7 +242,7 @@ class Call<Result> implements UnansweredChange {
 
   async #findNode(id: number): Promise<string> {
     const { directory } = this.context;
-    const probes = await survey(this.context, this.#deadlineMs, () => directory.addressOf(id) !== undefined);
+    const probes = await survey(this.context, this.#deadlineMs, (seen) => locates(id, seen, directory));
     const address = directory.addressOf(id);
     if (address !== undefined) return address;
     if (!probes.some(isAnswer)) throw this.#explain(probes);

@@ -21,6 +21,8 @@ export interface NearestNode {
 
 /** The client dials every known address, so a hostile server must not be able to add any number. */
 const addressesMax = 1024;
+/** For this long after an endpoint has reported a leader, only endpoints can report a later incarnation. */
+const endpointTrustMs = 10_000;
 
 /** A cache of the cluster's identity, leader and node addresses. Every status response updates it. */
 export class Directory {
@@ -38,6 +40,8 @@ export class Directory {
   #certifiedId: string | undefined;
   /** The latest incarnation that is known to have a leader. */
   #incarnation = 0;
+  /** When an endpoint last reported a leader. */
+  #endpointLedMs = -Infinity;
 
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
@@ -71,9 +75,16 @@ export class Directory {
     return this.#addressOf.get(id);
   }
 
-  /** Records the leader that a node has named. It may be newer than the member list. */
-  learnHint({ id, address }: KnownLeader): void {
-    if (!this.#addressOf.has(id) && this.settings.discover) this.#add(id, address);
+  /**
+   * Records the leader that a node has named, which may be newer than the member list.
+   * @returns the leader with the address to call; undefined if that is unknown and discovery is off
+   */
+  learnHint(hint: KnownLeader): KnownLeader | undefined {
+    const known = this.#addressOf.get(hint.id);
+    if (known !== undefined && this.#endpoints.includes(known)) return { ...hint, address: known };
+    if (!this.settings.discover) return this.#endpoints.includes(hint.address) ? hint : undefined;
+    if (known === undefined) this.#add(hint.id, hint.address);
+    return hint;
   }
 
   /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
@@ -102,12 +113,19 @@ export class Directory {
     if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
     if (status.clusterId !== '' && status.clusterId !== this.#clusterId) return false;
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
+    const nowMs = performance.now();
+    if (!this.#endpoints.includes(address)) {
+      // A restored copy may listen at the advertised addresses of a cluster that is behind a tunnel.
+      if (status.incarnation > this.#incarnation && nowMs - this.#endpointLedMs < endpointTrustMs) return false;
+    } else if (status.leader !== 0) {
+      this.#endpointLedMs = nowMs;
+    }
     if (status.leader !== 0 && status.incarnation > this.#incarnation) {
       this.#incarnation = status.incarnation;
       // A restore sets the indexes back.
       this.#listed.index = -1;
     }
-    this.askedMs = performance.now();
+    this.askedMs = nowMs;
     if (this.settings.discover) this.#learnMembers(status);
     this.#addressOf.set(status.id, address);
     return true;

@@ -71,7 +71,10 @@ const refusalCodes: Partial<Record<status, ErrorCode>> = {
 
 /** A status without an `ErrorDetail` comes from grpc-js, a proxy or another kind of server. */
 function fromBareStatus(code: status, details: string, { address, path, secured }: FailedCall): RaftctlError {
-  if (code === status.UNIMPLEMENTED || details.includes('HTTP status code')) {
+  const isFromHttp = details.includes('HTTP status code');
+  // A proxy answers 502 or 504 also after the node has received the request.
+  if (isFromHttp && code === status.UNAVAILABLE) return disconnectError(`${address} reaches no node: ${details}`);
+  if (isFromHttp || code === status.UNIMPLEMENTED) {
     return new RaftctlError('E_NOT_RAFTNODE', `${address} is not a raftctl node, or runs another version: no ${path}`);
   }
   if (code === status.DEADLINE_EXCEEDED) {

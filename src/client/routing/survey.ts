@@ -87,7 +87,7 @@ export function sharedSurvey(
 
 /** Surveys until a node names the leader. */
 export function lookForLeader(context: ClientContext, deadlineMs: number): Promise<readonly Probe[]> {
-  return sharedSurvey(context, deadlineMs, 'leader', (seen) => namedLeader(seen, context.directory) !== undefined);
+  return sharedSurvey(context, deadlineMs, 'leader', (seen) => locatesLeader(seen, context.directory));
 }
 
 /** Asks one address for its status, and updates the directory. */
@@ -195,6 +195,19 @@ export function namedLeader(probes: readonly Probe[], directory: Directory): Kno
   const leader = leaderIn(probes);
   const address = leader && directory.addressOf(leader.id);
   return leader && address !== undefined ? { ...leader, address } : undefined;
+}
+
+/** Whether a survey has found the leader's address. */
+export function locatesLeader(probes: readonly Probe[], directory: Directory): boolean {
+  const leader = leaderIn(probes);
+  return leader !== undefined && locates(leader.id, probes, directory);
+}
+
+/** Whether a survey has found a node's address. An endpoint that has not answered yet may be the only way to it. */
+export function locates(id: number, probes: readonly Probe[], directory: Directory): boolean {
+  if (directory.addressOf(id) === undefined) return false;
+  const isAsked = (endpoint: string) => probes.some(({ address }) => address === endpoint);
+  return answersOf(probes).some(({ status }) => status.id === id) || directory.unknownEndpoints().every(isAsked);
 }
 
 /** Errors that prove that the node is running. */
