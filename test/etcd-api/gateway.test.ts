@@ -1,3 +1,4 @@
+import { connect } from 'node:net';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KVClient, KVService, RangeRequest } from '../../src/gen/etcdserverpb/etcd.js';
@@ -45,6 +46,21 @@ test('a watch goes on after its request has ended, and large responses arrive wh
   expect((await next()).result.events[0].kv.value).toBe(value);
   expect((await client.call('/v3/kv/deleterange', { key, prev_kv: true })).body.prev_kvs[0].value).toBe(value);
   expect((await next()).result.events).toEqual([{ type: 'DELETE', kv: { key, mod_revision: digits } }]);
+});
+
+test('a large response of a watch is one HTTP chunk, as etcd3gw expects', async () => {
+  const key = base64('chunked');
+  const { body } = await client.call('/v3/kv/put', { key, value: base64('x'.repeat(600_000)) });
+  const watch = JSON.stringify({ create_request: { key, start_revision: body.header.revision } });
+  const socket = connect(Number(address.split(':')[1]), '127.0.0.1');
+  socket.write(`POST /v3/watch HTTP/1.1\r\nHost: ${address}\r\nContent-Length: ${watch.length}\r\n\r\n${watch}`);
+  let received = '';
+  for await (const bytes of socket) {
+    received += bytes;
+    if (received.includes('"events"')) break;
+  }
+  const [, size = ''] = /\r\n(\w+)\r\n[^\n]*"events"/.exec(received) ?? [];
+  expect(Number.parseInt(size, 16)).toBeGreaterThan(800_000);
 });
 
 test('a list may be larger than any request, in JSON and in gRPC', async () => {

@@ -90,6 +90,14 @@ test('one connection carries 300 watch streams and a write, and a stop tells eac
   for (const next of watches) await expect(next()).rejects.toThrow('UNAVAILABLE: etcdserver: server stopped');
 });
 
+test('a stream ends if its client has cancelled all watches and closed its half', async () => {
+  const { daemons, leader } = await start([1]);
+  const stream = daemons.clientOf(WatchClient, leader).watch();
+  stream.write({ requestUnion: { $case: 'createRequest', value: WatchCreateRequest.create({ key: bytes('a') }) } });
+  stream.end({ requestUnion: { $case: 'cancelRequest', value: { watchId: '0' } } });
+  expect(await stream.toArray()).toMatchObject([{ created: true }, { canceled: true }]);
+});
+
 test('a removed node ends its watches, and refuses calls in a way that sends them to another endpoint', async () => {
   const { daemons, leader, follower } = await start([1, 2, 3]);
   const next = await watch(daemons.clientOf(WatchClient, follower), 'a');

@@ -102,20 +102,25 @@ export class HttpCall extends Duplex {
     this.#send(message).then(done, (thrown) => this.response.destroy(callerError(thrown, this.logger)));
   }
 
-  /** Sends a response in slices, between which the node's loop runs. Buffers count as memory for messages. */
+  /**
+   * Converts a response in slices, between which the node's loop runs. Buffers count as memory for messages. A message
+   * of a stream is one HTTP chunk, because etcd3gw parses each chunk on its own.
+   */
   async #send(message: unknown): Promise<void> {
     const { path, responseSerialize, responseStream } = this.method;
-    const write = (slice: string) => new Promise((resolve) => this.response.write(Buffer.from(slice), resolve));
+    const write = (bytes: Buffer) => new Promise((resolve) => this.response.write(bytes, resolve));
+    const slices: Buffer[] = [];
     let text = responseStream ? '{"result":' : '';
     for (const piece of responseToJson(path, responseSerialize(message))) {
       text += piece;
       if (text.length < sliceBytes) continue;
-      await write(text);
+      if (responseStream) slices.push(Buffer.from(text));
+      else await write(Buffer.from(text));
       await nextTurn();
       if (this.cancelled) return;
       text = '';
     }
-    if (responseStream) await write(`${text}}\n`);
+    if (responseStream) await write(Buffer.concat([...slices.splice(0), Buffer.from(`${text}}\n`)]));
     else this.response.end(Buffer.from(text));
   }
 

@@ -79,8 +79,8 @@ class WatchStream implements Subscriber {
       await this.context.store.catchUp(call);
       call.stream.resume();
       await serveRequests(call, WatchRequest.decode, (request) => this.#answer(request));
-      // The watches continue after the client has closed its half.
-      if (!call.signal.aborted) await once(call.signal, 'abort');
+      // The watches continue after the client has closed its half. jetcd leaves each stream so, without a watch.
+      if (this.#watches.size > 0 && !call.signal.aborted) await once(call.signal, 'abort');
     } finally {
       clearInterval(timer);
       for (const one of this.#watches.values()) hub.remove(one);
