@@ -9,7 +9,7 @@ import { openDocument } from '../../src/recovery/index.js';
 export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
   static override summary = 'step 3: apply a recovery plan on one stopped node';
   static override description =
-    'Stop all nodes of the plan, and run this on each, the base first. It backs up the data directory first. On the base it also writes a snapshot: copy that file to the other nodes, and pass it with --snapshot. It lifts a drain and an election pause. If it is interrupted, run it again; the node does not start until then. Running it again after success changes nothing.';
+    'Stop all nodes of the plan, and run this on each, the base first. It backs up the data directory first. On the base it also writes a snapshot: copy that file to the other nodes, and pass it with --snapshot. It lifts a drain and an election pause. If it is interrupted, run it again before you start the node, which may still have its old data. Running it again after success changes nothing.';
   static override examples = [
     'raftctl recover apply rec.json --data-dir data/1 --confirm prod',
     'raftctl recover apply rec.json --data-dir data/2 --snapshot base.snap --confirm prod',

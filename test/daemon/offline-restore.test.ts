@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { applyRestore, offlineHash, type RestoreStep } from '../../src/daemon/offline/index.js';
 import { readRestorable, restoredSha256 } from '../../src/daemon/offline/snapshot-files.js';
@@ -13,7 +13,9 @@ import { readMembers, readTombstones } from '../../src/node/state/member-records
 import { readRevision } from '../../src/node/state/revision.js';
 import { planRestore, type RestorePlan, type RestoreResult } from '../../src/recovery/index.js';
 import { KvMachine, readRevisions } from '../../src/state-machine/index.js';
+import { Environment } from '../../src/storage/database/environment.js';
 import { openStore } from '../../src/storage/index.js';
+import { LmdbStore } from '../../src/storage/lmdb-store.js';
 import { crashed, stoppedNode, temporaryFolder } from './offline-fixture.js';
 
 const planId = 'c0ffee'.padEnd(64, '0');
@@ -73,6 +75,17 @@ const restore = ({ plan, file }: Prepared, dataDir: string, nodeId?: number, onS
   applyRestore(plan, { dataDir, file, planId, nodeId, backupDir: undefined, ...(onStep && { onStep }) });
 
 describe('a restore', () => {
+  test('installs a whole database, even if the last transactions of the new one fail', async () => {
+    const [given, dataDir] = [await prepared(), join(await temporaryFolder(), 'data')];
+    const { close } = LmdbStore.prototype;
+    const failing = vi.spyOn(LmdbStore.prototype, 'close').mockImplementationOnce(function (this: LmdbStore) {
+      const write = vi.spyOn(Environment.prototype, 'write').mockRejectedValue(new Error('EIO'));
+      return close.call(this).finally(() => write.mockRestore());
+    });
+    await restore(given, dataDir, 1).finally(() => failing.mockRestore());
+    expect((await inside(dataDir, 1)).applied.index).toBe(given.plan.start.index);
+  });
+
   test('gives all nodes the same state, in empty and in used directories', async () => {
     const given = await prepared();
     const { plan } = given;

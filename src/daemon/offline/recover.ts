@@ -93,24 +93,35 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
       await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'begun', backup });
     }
 
-    const bounds = await directory.read(({ stored }) => stored.bounds);
-    if (bounds.truncatedIndex !== index || bounds.truncatedTerm !== term) {
-      if (isBase) await writeBaseSnapshot(plan, directory, snapshot, options);
-      else await checkSnapshot(plan, id, snapshot);
-      onStep?.('install');
-      await withStore(dataDir, { ...directory.identity, upgrade }, (store) => installSnapshotFile(store, snapshot));
-    }
-
-    onStep?.('identity');
-    const lifted = await liftSettings(dataDir).catch(rethrowAfterChanges);
-    // A survivor that was started too early may have been fenced off by this very plan. And lost entries of the old
-    // incarnation do not matter in the new one.
-    const changes = { incarnation: plan.incarnation.after, supersededBy: undefined, lost: undefined };
-    await directory.updateIdentity(changes).catch(rethrowAfterChanges);
-    onStep?.('end');
-    await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup }).catch(rethrowAfterChanges);
+    const lifted = await finish(plan, directory, { isBase, id, snapshot, backup }, options).catch(rethrowAfterChanges);
     return { ...result, backup, lifted };
   });
+}
+
+/** The steps after the note. Each can be repeated. Returns the settings that were lifted. */
+async function finish(
+  plan: RecoveryPlan,
+  directory: OfflineDirectory,
+  { id, isBase, snapshot, backup }: Pick<RecoveredNode, 'id' | 'isBase' | 'snapshot' | 'backup'>,
+  options: RecoveryOptions,
+): Promise<RecoveredNode['lifted']> {
+  const { dataDir, planId, onStep } = options;
+  const bounds = await directory.read(({ stored }) => stored.bounds);
+  if (bounds.truncatedIndex !== plan.start.index || bounds.truncatedTerm !== plan.start.term) {
+    if (isBase) await writeBaseSnapshot(plan, directory, snapshot, options);
+    else await checkSnapshot(plan, id, snapshot);
+    onStep?.('install');
+    await withStore(dataDir, { ...directory.identity, upgrade }, (store) => installSnapshotFile(store, snapshot));
+  }
+
+  onStep?.('identity');
+  const lifted = await liftSettings(dataDir);
+  // A survivor that was started too early may have been fenced off by this very plan. And lost entries of the old
+  // incarnation do not matter in the new one.
+  await directory.updateIdentity({ incarnation: plan.incarnation.after, supersededBy: undefined, lost: undefined });
+  onStep?.('end');
+  await writeRecoveryNote(dataDir, { kind: 'recovery', planId, state: 'done', backup });
+  return lifted;
 }
 
 /** The note of an earlier run of this plan, if any. @throws RaftctlError E_REFUSED if another plan is unfinished */

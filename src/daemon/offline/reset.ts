@@ -39,11 +39,17 @@ export function resetNode({ dataDir, backupDir, now, permit }: ResetOptions): Pr
   return OfflineDirectory.use(dataDir, async (directory) => {
     const facts = await factsOf(directory);
     await permit(facts);
-    const wanted = backupDir === null ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
+    const wanted =
+      backupDir === null || isHalfEmpty(facts) ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
     const backup = wanted && (await backUpDirectory(resolve(dataDir), wanted));
     await directory.empty();
     return { ...facts, dataDir, backup };
   });
+}
+
+/** Whether an interrupted reset has destroyed the database. That run was confirmed, and has made the backup. */
+export function isHalfEmpty({ isBegun, membership }: ResetFacts): boolean {
+  return isBegun && membership === 'unknown';
 }
 
 async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {

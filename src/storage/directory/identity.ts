@@ -150,6 +150,11 @@ export async function refuseByNotes(dataDir: string, nodeId: number): Promise<vo
     });
   }
   await refuseRetiredId(dataDir, nodeId);
+  const owner = await readIdentity(dataDir);
+  if (owner === undefined || !(await readRetiredIds(dataDir)).includes(owner.nodeId)) return;
+  throw new RaftctlError('E_REFUSED', `${dataDir} is in the middle of a reset`, {
+    hint: 'finish it: run the same raftctl node reset again',
+  });
 }
 
 /** @throws RaftctlError E_IDENTITY for a retired id */

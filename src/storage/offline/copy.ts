@@ -1,6 +1,6 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join, relative, sep } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
 import { diskError, inconsistent } from '../damage.js';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE, WriteBatch } from '../database/environment.js';
@@ -29,7 +29,7 @@ export async function backUpDirectory(from: string, wanted: string): Promise<str
 /** The copy gets its name only after it is flushed and `finish` has run on it. */
 async function copyAtomically(from: string, to: string, hint: string, finish?: (copy: string) => Promise<void>) {
   // Only an interrupted copy of the same directory has this name, so it is safe to remove.
-  const partial = `${to}.${(await readIdentity(from))?.instance.slice(0, 8)}${PARTIAL}`;
+  const partial = join(dirname(to), `${basename(from)}.${(await readIdentity(from))?.instance.slice(0, 8)}${PARTIAL}`);
   try {
     await removeAll(partial);
     await copyFolder(from, partial, [...DATA_NAMES, IDENTITY_FILE, RETIRED_FILE]);

@@ -15,6 +15,7 @@ import {
 import { addressOfHolder, DirectoryLock } from '../directory/lock.js';
 import { PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
 import { JOURNAL_FILES } from '../journal/journal.js';
+import { settleJournal } from '../journal/replay.js';
 import type { LmdbStore } from '../lmdb-store.js';
 import { openUnderLock, type StoreOptions } from '../open-store.js';
 import { SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
@@ -115,7 +116,10 @@ export async function withStore<T>(
   use: (store: LmdbStore) => Promise<T>,
 ): Promise<T> {
   const store = await openUnderLock({ dataDir, nodeId, stateMachine, upgrade, logger: silentLogger });
-  return use(store).finally(() => store.close());
+  const result = await use(store).finally(() => store.close());
+  // If its last transaction fails, a store closes without an error and leaves its journal.
+  await settleJournal(dataDir);
+  return result;
 }
 
 /** @throws RaftctlError E_DATA_DIR_LOCKED if a node runs on the directory */
