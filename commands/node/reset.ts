@@ -27,14 +27,14 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   async execute() {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
     const isAsked = isClusterNamed(this.flags);
-    const { isHalfEmpty, resetNode } = await import('../../src/daemon/offline/index.js');
+    const { resetNode } = await import('../../src/daemon/offline/index.js');
     const data = await resetNode({
       dataDir,
       backupDir: backup ? folder : null,
       now: new Date(),
       permit: async (facts) => {
         await checkRemoved(facts, isAsked ? () => this.view() : undefined, accepted);
-        if (isHalfEmpty(facts)) return;
+        if (facts.isHalfEmpty) return;
         const name = facts.clusterName || facts.clusterId || `n${facts.nodeId}`;
         await confirmName(name, `empty ${dataDir} of node ${facts.nodeId}`, confirm);
       },

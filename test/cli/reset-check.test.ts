@@ -6,7 +6,7 @@ import type { ResetFacts } from '../../src/daemon/offline/reset.js';
 
 const facts: ResetFacts = {
   ...{ nodeId: 3, clusterId: 'c1', clusterName: 'prod', incarnation: 1, membership: 'voter' },
-  ...{ isBegun: false, isFenced: false },
+  ...{ isBegun: false, isHalfEmpty: false, isFenced: false },
 };
 
 /** A view of the running cluster. */

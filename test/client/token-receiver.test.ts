@@ -69,6 +69,6 @@ test('at the address of a member, only that member gets the token', () => {
   expect(at('10.0.0.9:7400', 9)).toBeUndefined();
   // Node 9 has replaced a node at its address.
   expect(at('10.0.0.1:7400', 9)).toBeUndefined();
-  directory.learnHint({ id: 9, address: '10.0.0.2:7400', term: 1 });
+  directory.learnHint({ id: 9, address: '10.0.0.2:7400', term: 1 }, '10.0.0.1:7400');
   expect(at('10.0.0.2:7400', 9)).toBeUndefined();
 });

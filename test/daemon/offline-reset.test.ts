@@ -18,7 +18,7 @@ test('a reset directory accepts any node id but its old one', async () => {
   const asked: ResetFacts[] = [];
   const { backup } = await resetNode({ dataDir, now, permit: async (facts) => void asked.push(facts) });
   expect(asked).toMatchObject([
-    { nodeId: 3, clusterName: 'prod', membership: 'voter', isBegun: false, isFenced: false },
+    { nodeId: 3, clusterName: 'prod', membership: 'voter', isBegun: false, isHalfEmpty: false, isFenced: false },
   ]);
   expect(await contentOf(dataDir)).toEqual(['retired-ids.json']);
   expect(await readdir(backup ?? '')).toEqual(expect.arrayContaining(['data.mdb', 'identity.json']));

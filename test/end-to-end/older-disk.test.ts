@@ -19,7 +19,8 @@ describe('a incoming voter back with an older copy of its disk', () => {
     for (const key of keys) await cluster.succeed(['kv', 'put', key, '"kept"']);
   };
   const caughtUp = (id: number) => cluster.succeed(['wait', `node=${id}:caught-up`, '--timeout', '30s']);
-  const lossOf3 = /^n3 has lost entries \d+ to \d+/;
+  // A peer may have heard of only the first of the lost entries.
+  const lossOf3 = /^n3 has lost entr(y|ies) \d+/;
 
   async function start(): Promise<void> {
     cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });

@@ -44,8 +44,8 @@ export async function checkRemoved(
 }
 
 /** The result of `node reset`, and the next step. */
-export function resetText({ dataDir, nodeId, clusterId, backup, isBegun }: ResetNode): string {
-  const noCopy = isBegun ? 'this run made no copy; the interrupted one may have' : 'there is no copy';
+export function resetText({ dataDir, nodeId, clusterId, backup, isHalfEmpty }: ResetNode): string {
+  const noCopy = isHalfEmpty ? 'this run made no copy; the interrupted one may have' : 'there is no copy';
   const copy = backup === null ? noCopy : `copy: ${backup}`;
   const result = `node ${nodeId}: its data is removed from ${dataDir}; ${copy}`;
   const next = `raftctl node start --id NEW --data-dir ${shellWord(dataDir)} --listen HOST:PORT, and raftctl member add HOST:PORT`;

@@ -15,6 +15,7 @@ import {
   newestFirst,
   type Probe,
   refreshMembers,
+  refuseRivalIncarnation,
   requireOneCluster,
   survey,
 } from './survey.js';
@@ -121,7 +122,7 @@ class Call<Result> implements UnansweredChange {
         // Other nodes have just named this leader, so the fault lies between it and this client.
         if (!cached && hop === 0 && isUnconnected(thrown)) throw unreachableLeader(`node ${leader.id}`, thrown);
         const hint = thrown.leaderHint;
-        const next = hint?.address ? directory.learnHint(hint) : undefined;
+        const next = hint?.address ? directory.learnHint(hint, leader.address) : undefined;
         if (next === undefined || next.address === leader.address || hop === hopsMax) throw thrown;
         leader = next;
       }
@@ -235,6 +236,7 @@ class Call<Result> implements UnansweredChange {
 
   async #findLeader(): Promise<KnownLeader> {
     const probes = await lookForLeader(this.context, this.#deadlineMs);
+    refuseRivalIncarnation(probes, this.context.directory);
     const leader = namedLeader(probes, this.context.directory);
     if (leader === undefined) throw this.#explain(probes);
     return leader;

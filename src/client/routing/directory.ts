@@ -21,8 +21,6 @@ export interface NearestNode {
 
 /** The client dials every known address, so a hostile server must not be able to add any number. */
 const addressesMax = 1024;
-/** For this long after an endpoint has reported a leader, only endpoints can report a later incarnation. */
-const endpointTrustMs = 10_000;
 
 /** A cache of the cluster's identity, leader and node addresses. Every status response updates it. */
 export class Directory {
@@ -40,8 +38,6 @@ export class Directory {
   #certifiedId: string | undefined;
   /** The latest incarnation that is known to have a leader. */
   #incarnation = 0;
-  /** When an endpoint last reported a leader. */
-  #endpointLedMs = -Infinity;
 
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
@@ -64,6 +60,10 @@ export class Directory {
     return [...new Set([...this.#endpoints, ...members])];
   }
 
+  isEndpoint(address: string): boolean {
+    return this.#endpoints.includes(address);
+  }
+
   /** Endpoints at which no node of the cluster is known. */
   unknownEndpoints(): string[] {
     const known = new Set(this.#addressOf.values());
@@ -77,12 +77,14 @@ export class Directory {
 
   /**
    * Records the leader that a node has named, which may be newer than the member list.
+   * @param namedAt the address of that node. If the leader was there before, it is that of a load balancer.
    * @returns the leader with the address to call; undefined if that is unknown and discovery is off
    */
-  learnHint(hint: KnownLeader): KnownLeader | undefined {
+  learnHint(hint: KnownLeader, namedAt: string): KnownLeader | undefined {
+    if (this.#addressOf.get(hint.id) === namedAt) this.#addressOf.delete(hint.id);
     const known = this.#addressOf.get(hint.id);
-    if (known !== undefined && this.#endpoints.includes(known)) return { ...hint, address: known };
-    if (!this.settings.discover) return this.#endpoints.includes(hint.address) ? hint : undefined;
+    if (known !== undefined && this.isEndpoint(known)) return { ...hint, address: known };
+    if (!this.settings.discover) return this.isEndpoint(hint.address) ? hint : undefined;
     if (known === undefined) this.#add(hint.id, hint.address);
     return hint;
   }
@@ -92,7 +94,7 @@ export class Directory {
     this.#certifiedId ??= clusterId;
     if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it belongs to another cluster, ${clusterId}`;
     // Another node may have replaced the known one, and the client may have no other address to learn that from.
-    if (this.#endpoints.includes(address)) return undefined;
+    if (this.isEndpoint(address)) return undefined;
     const expected = [...this.#addressOf].filter(([, known]) => known === address).map(([id]) => id);
     if (expected.length === 0 || expected.includes(nodeId)) return undefined;
     return `it is node ${nodeId}, and node ${expected.join(' or ')} is expected there`;
@@ -110,22 +112,16 @@ export class Directory {
         facts: [`wanted ${clusterId}`, `found  ${status.clusterId}`],
       });
     }
-    if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
+    if (status.clusterId !== '' && this.isEndpoint(address)) this.#clusterId ??= status.clusterId;
     if (status.clusterId !== '' && status.clusterId !== this.#clusterId) return false;
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
-    const nowMs = performance.now();
-    if (!this.#endpoints.includes(address)) {
-      // A restored copy may listen at the advertised addresses of a cluster that is behind a tunnel.
-      if (status.incarnation > this.#incarnation && nowMs - this.#endpointLedMs < endpointTrustMs) return false;
-    } else if (status.leader !== 0) {
-      this.#endpointLedMs = nowMs;
-    }
     if (status.leader !== 0 && status.incarnation > this.#incarnation) {
       this.#incarnation = status.incarnation;
+      this.leader = undefined;
       // A restore sets the indexes back.
       this.#listed.index = -1;
     }
-    this.askedMs = nowMs;
+    this.askedMs = performance.now();
     if (this.settings.discover) this.#learnMembers(status);
     this.#addressOf.set(status.id, address);
     return true;
@@ -152,7 +148,7 @@ export class Directory {
   /** A removed machine may be silent, and would then delay every survey. Endpoints are asked in any case. */
   #forgetRemoved(): void {
     for (const [id, address] of this.#addressOf) {
-      if (!this.#listed.addressOf.has(id) && !this.#endpoints.includes(address)) this.#addressOf.delete(id);
+      if (!this.#listed.addressOf.has(id) && !this.isEndpoint(address)) this.#addressOf.delete(id);
     }
   }
 }

@@ -15,6 +15,8 @@ export interface ResetFacts {
   readonly membership: 'voter' | 'learner' | 'none' | 'unknown';
   /** A reset of this directory was interrupted. */
   readonly isBegun: boolean;
+  /** That reset has removed the database. It was confirmed, and has made the backup. */
+  readonly isHalfEmpty: boolean;
   /** The node has learned that its cluster was recovered without it. */
   readonly isFenced: boolean;
 }
@@ -40,22 +42,18 @@ export function resetNode({ dataDir, backupDir, now, permit }: ResetOptions): Pr
     const facts = await factsOf(directory);
     await permit(facts);
     const wanted =
-      backupDir === null || isHalfEmpty(facts) ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
+      backupDir === null || facts.isHalfEmpty ? null : backupPath(dataDir, backupDir, `reset-${timestamp(now)}`);
     const backup = wanted && (await backUpDirectory(resolve(dataDir), wanted));
     await directory.empty();
     return { ...facts, dataDir, backup };
   });
 }
 
-/** Whether an interrupted reset has destroyed the database. That run was confirmed, and has made the backup. */
-export function isHalfEmpty({ isBegun, membership }: ResetFacts): boolean {
-  return isBegun && membership === 'unknown';
-}
-
 async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {
   const { nodeId, clusterId, incarnation, supersededBy } = directory.identity;
   const isBegun = (await readRetiredIds(directory.path)).includes(nodeId);
-  const identity = { nodeId, clusterId, incarnation, isBegun, isFenced: supersededBy !== undefined };
+  const isHalfEmpty = isBegun && !(await directory.hasDatabase());
+  const identity = { nodeId, clusterId, incarnation, isBegun, isHalfEmpty, isFenced: supersededBy !== undefined };
   if (clusterId === '') return { ...identity, clusterName: '', membership: 'none' };
   try {
     return await directory.read(({ stored }) => {

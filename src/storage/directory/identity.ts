@@ -153,7 +153,7 @@ export async function refuseByNotes(dataDir: string, nodeId: number): Promise<vo
   const owner = await readIdentity(dataDir);
   if (owner === undefined || !(await readRetiredIds(dataDir)).includes(owner.nodeId)) return;
   throw new RaftctlError('E_REFUSED', `${dataDir} is in the middle of a reset`, {
-    hint: 'finish it: run the same raftctl node reset again',
+    hint: 'finish it: raftctl node reset --data-dir DIR',
   });
 }
 

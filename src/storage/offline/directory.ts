@@ -96,12 +96,17 @@ export class OfflineDirectory {
     const { path, identity } = this;
     // A node without a cluster has never voted, so its id stays usable.
     if (identity.clusterId !== '') await retireId(path, identity.nodeId);
+    await removeAll(join(path, DATA_FILE));
     for (const name of await readdir(path)) {
       if (DATA_NAMES.includes(name) || LEFTOVER_NAMES.includes(name)) await removeAll(join(path, name));
     }
     await syncPath(path);
     await rm(join(path, IDENTITY_FILE), { force: true });
     await syncPath(path);
+  }
+
+  async hasDatabase(): Promise<boolean> {
+    return (await readdir(this.path)).includes(DATA_FILE);
   }
 
   close(): Promise<void> {
