@@ -1,3 +1,4 @@
+import { RaftctlError } from '../../src/base/errors.js';
 import {
   durationFlag,
   fileFlag,
@@ -44,6 +45,10 @@ export default class BenchRun extends LoadCommand<typeof BenchRun> {
     this.progress(`loading the cluster for ${formatDuration(duration)}; Ctrl-C stops it`);
     const startedAt = new Date();
     const { report } = await this.runLoad(settings, duration);
+    if (report.answered === 0) {
+      const facts = Object.entries(report.errors).map(([code, count]) => `${count} failed with ${code}`);
+      throw new RaftctlError('E_UNHEALTHY', 'no request was answered', { facts, hint: 'raftctl doctor' });
+    }
     const data = toBenchData(report, settings, startedAt);
     if (data.generatorCpuShare >= 0.9) {
       this.caution({ code: 'W_GENERATOR', message: 'this command was the bottleneck: run several of them at once' });

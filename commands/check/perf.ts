@@ -5,10 +5,12 @@ import { LoadCommand } from '../../src/cli/measure/load.js';
 import { judgeLoad, perfLoads, whileHealthy } from '../../src/cli/measure/perf-check.js';
 import { formatDuration } from '../../src/cli/terminal/units.js';
 
+const valueBytes = 1024;
+
 export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
   static override summary = 'check whether the cluster can sustain a fixed rate of writes';
   static override description =
-    'Writes its own keys and removes them afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Refuses to start on an unhealthy cluster (exit 9), and stops if the cluster becomes unhealthy or changes its leader. Exits with 5 if it reaches less than 90% of the rate, or if writes fail or take too long.';
+    'Writes its own keys and removes them afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Refuses to start on a cluster that is unhealthy or lacks the disk space (exit 9), and stops if the cluster becomes unhealthy or changes its leader. Exits with 5 if it reaches less than 90% of the rate, or if writes fail or take too long.';
   static override examples = [
     'raftctl check perf',
     'raftctl check perf --load m --duration 2m',
@@ -30,9 +32,13 @@ export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
     const { rate, clients } = perfLoads[load];
     const run = (stop: AbortSignal) => {
       this.progress(`writing ${rate} values of 1 KiB per second for ${formatDuration(duration)}; Ctrl-C stops it`);
-      return this.runLoad({ rate, clients, valueBytes: 1024, readRatio: 0 }, duration, { stop, keep });
+      return this.runLoad({ rate, clients, valueBytes, readRatio: 0 }, duration, { stop, keep });
     };
-    const { report, leftBehind, stopped } = await whileHealthy(() => this.view(), run);
+    const { report, leftBehind, stopped } = await whileHealthy(
+      () => this.view(),
+      (rate * valueBytes * duration) / 1000,
+      run,
+    );
     const results = judgeLoad(report, rate, stopped);
     const failure = stopped ? `the load was stopped: ${stopped}` : `the cluster cannot sustain ${rate} writes/s`;
     const error = checkError(failure, results);

@@ -1,7 +1,14 @@
 import { Flags } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { fileFlag } from '../../src/cli/command/flags.js';
-import { differenceError, diffMembers, memberDiffText, readSpec } from '../../src/cli/member/member-file.js';
+import { typedConnection } from '../../src/cli/command/hints.js';
+import {
+  differenceError,
+  diffMembers,
+  type MemberDiffData,
+  memberDiffText,
+  readSpec,
+} from '../../src/cli/member/member-file.js';
 import { toMemberListData } from '../../src/cli/member/members.js';
 
 export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
@@ -23,8 +30,13 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     const spec = await readSpec(this.flags.file);
     const client = await this.adapter();
     const members = await client.listMembers();
-    const data = diffMembers(toMemberListData(members, await client.view()), spec, members.clusterId);
+    const diff = diffMembers(toMemberListData(members, await client.view()), spec, members.clusterId);
+    // Scripts run these commands, so they must name the same cluster.
+    const data: MemberDiffData = {
+      ...diff,
+      commands: diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd()),
+    };
     if (!data.same && this.flags['detailed-exitcode']) this.answer(differenceError(data, this.flags.file));
-    return { data, text: memberDiffText(data, this.style), names: data.differences.map(({ id }) => `member/${id}`) };
+    return { data, text: memberDiffText(diff, this.style), names: data.differences.map(({ id }) => `member/${id}`) };
   }
 }

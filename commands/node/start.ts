@@ -17,7 +17,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
   override async init(): Promise<void> {
     const file = unparsedSetting('config', this.argv);
     if (file !== undefined) {
-      this.argv.unshift(...(await settingsArguments(file, this.argv, Object.keys(nodeFlags))));
+      this.argv.unshift(...(await settingsArguments(file, this.argv)));
     }
     checkNodeVariables(process.env);
     await super.init();

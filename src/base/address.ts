@@ -1,5 +1,5 @@
 /** The address parser. An address is `HOST:PORT` or `[IPV6]:PORT`. A client's endpoint may also be `unix:PATH`. */
-import { RaftctlError } from './errors.js';
+import { usageError } from './errors.js';
 
 /** A TCP address. */
 export interface Address {
@@ -32,7 +32,8 @@ export function formatAddress({ host, port }: Address): string {
  * @throws RaftctlError E_USAGE
  */
 export function normalizeAddress(text: string): string {
-  const malformed = (reason: string) => new RaftctlError('E_USAGE', `"${text}" is not an address: ${reason}`);
+  const withoutPassword = text.replace(/[^/]*@/s, '…@');
+  const malformed = (reason: string) => usageError(`"${withoutPassword}" is not an address: ${reason}`);
   if (text === unixPrefix) throw malformed('the path of the Unix socket is missing');
   if (text.startsWith(unixPrefix)) return text;
   const address = parseAddress(text.replace(/^https?:\/\/(.*?)\/?$/, '$1'));

@@ -80,6 +80,11 @@ export function usageError(message: string, hint?: string): RaftctlError {
   return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
 }
 
+/** @throws RaftctlError E_USAGE, without quoting it, if a path is really the content of a key or certificate */
+export function refusePemAsPath(path: string): void {
+  if (path.includes('-----BEGIN')) throw usageError('a key or certificate is given instead of the name of its file');
+}
+
 /** EDQUOT on Linux and on macOS. Node has no name for it. */
 const quotaErrnos: readonly unknown[] = [-122, -69];
 

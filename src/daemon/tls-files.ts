@@ -3,7 +3,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { checkServerIdentity, createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { parseAddress } from '../base/address.js';
 import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
-import { messageOf, RaftctlError } from '../base/errors.js';
+import { messageOf, RaftctlError, refusePemAsPath } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
 import { certificatesIn, checkCertifiedKey, isCertifiedBy } from '../credentials/index.js';
 import type { NodeCertificate } from '../node/options.js';
@@ -32,6 +32,7 @@ export interface TlsMaterial extends SecureContextOptions {
  * @throws RaftctlError E_TLS if a file is missing or invalid, or other users can read the key
  */
 export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<TlsMaterial> {
+  for (const path of [files.ca, files.cert, files.key]) refusePemAsPath(path);
   // If the key file is missing, reading it reports that.
   const keyStats = await stat(files.key).catch(() => undefined);
   if (keyStats !== undefined) refuseOpenFile(files.key, keyStats, process, { code: 'E_TLS', isSecret: true });

@@ -5,7 +5,6 @@ import { Parser } from '@oclif/core';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { checkNodeVariables, nodeFlags, settingsArguments, unparsedSetting } from '../../src/cli/node/start-flags.js';
 
-const known = Object.keys(nodeFlags);
 let folder: string;
 let file: string;
 beforeAll(() => {
@@ -16,7 +15,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 function settings(text: string, argv: string[] = []): Promise<string[]> {
   writeFileSync(file, text);
-  return settingsArguments(file, argv, known);
+  return settingsArguments(file, argv);
 }
 
 const whole = `
@@ -52,6 +51,10 @@ describe('a settings file', () => {
     ]);
   });
 
+  test('keeps the text of each value, so that the parser can refuse it', async () => {
+    expect(await settings('data-dir: 001\nhistory: false')).toEqual(['--data-dir=001', '--history=false']);
+  });
+
   test('may be empty', async () => {
     expect(await settings('# nothing\n')).toEqual([]);
   });
@@ -61,6 +64,8 @@ describe('a settings file', () => {
     ['another settings file', 'config: other.yaml', /there is no setting "config"/],
     ['a nested value', 'tick: {ms: 1}', /"tick" must be a string/],
     ['no value', 'tick:', /"tick" must be a string/],
+    ['a home folder', 'data-dir: ~/raft', /begins with ~/],
+    ['a word for a switch', 'insecure: no', /must be true or false/],
     ['an empty list', 'join: []', /"join" must be a string/],
     ['a list of settings', '- id', /"name: value" lines/],
     ['one name twice', 'id: 1\nid: 2', /unique/],
@@ -71,7 +76,7 @@ describe('a settings file', () => {
 
   test('is named in the error if it is missing', async () => {
     const missing = join(folder, 'none.yaml');
-    await expect(settingsArguments(missing, [], known)).rejects.toMatchObject({
+    await expect(settingsArguments(missing, [])).rejects.toMatchObject({
       code: 'E_USAGE',
       message: expect.stringContaining(missing),
     });

@@ -64,8 +64,10 @@ describe('commands for single members', () => {
     writeFileSync(file, readFileSync(file, 'utf8').replace('name: five', 'name: fifth'));
     const differs = await diff();
     expect(differs.exitCode).toBe(13);
-    expect(differs.json.data?.commands).toEqual(['raftctl member update 5 --name fifth']);
-    await cluster.succeed(differs.json.data?.commands[0]?.split(' ').slice(1) ?? [], via);
+    expect(differs.json.data?.commands).toEqual([
+      expect.stringMatching(/^raftctl member update 5 --name fifth -e 127/),
+    ]);
+    await cluster.succeed(differs.json.data?.commands[0]?.split(' ').slice(1, -2) ?? [], via);
     expect((await diff()).exitCode).toBe(0);
   });
 

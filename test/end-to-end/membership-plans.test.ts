@@ -31,6 +31,13 @@ describe('a plan file', () => {
     expect(again).toMatchObject({ id: first.id, unchanged: true });
   });
 
+  test('is refused with exit 10 after it was applied and reverted', async () => {
+    await cluster.succeed(['member', 'plan', '--demote', '4', '--out', file, '--overwrite']);
+    await cluster.succeed(['member', 'apply', '--yes', file]);
+    await cluster.succeed(['member', 'change', 'revert', '--yes']);
+    expect((await cluster.run(['member', 'apply', '--yes', file])).exitCode).toBe(10);
+  });
+
   test('is refused with exit 10 if the configuration has changed', async () => {
     await cluster.succeed(['member', 'plan', '--demote', '4', '--out', file, '--overwrite']);
     await cluster.succeed(['member', 'remove', '--yes', '4']);

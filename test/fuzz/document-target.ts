@@ -8,7 +8,7 @@ import { readJsonLines } from '../../src/cli/kv/payload.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';
 import { parseSpec, specText } from '../../src/cli/member/member-file.js';
 import { parsePlanFile, toPlanFile } from '../../src/cli/member/plan.js';
-import { nodeFlags, settingsArguments } from '../../src/cli/node/start-flags.js';
+import { settingsArguments } from '../../src/cli/node/start-flags.js';
 import { TokenTable } from '../../src/control/index.js';
 import { CertificateAuthority, checkCertifiedKey, newToken, tokenLine } from '../../src/credentials/index.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
@@ -73,7 +73,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
     recovery: of(asJson(sealed), (bytes) => asJson(openDocument('RecoveryPlan', text(bytes), 'plan')), asJson(sealed)),
     members: of(spec, (bytes) => parseSpec('members', text(bytes))),
     contexts: of(contexts, (_, path) => findContext('lab', { own: [path] })),
-    settings: of(settings, (_, path) => settingsArguments(path, [], Object.keys(nodeFlags))),
+    settings: of(settings, (_, path) => settingsArguments(path, [])),
     batch: of('{"a":1}\r\n\n[1,2]\n"x"', async (_, path) => {
       for await (const line of readJsonLines(path)) JSON.parse(line);
     }),

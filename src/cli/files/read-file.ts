@@ -1,6 +1,6 @@
 import { closeSync, constants, createReadStream, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { Socket } from 'node:net';
-import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, messageOf, RaftctlError, refusePemAsPath } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 
 /** Size limit of a plan or a similar document. */
@@ -21,6 +21,7 @@ export interface InputFileRules {
  * @throws RaftctlError E_USAGE or E_TOO_LARGE, naming the file
  */
 export async function readInputFile(path: string, { bytesMax, check }: InputFileRules): Promise<Buffer> {
+  refusePemAsPath(path);
   try {
     return await readWhole(openInput(path, check), path, bytesMax);
   } catch (thrown) {

@@ -22,7 +22,7 @@ export async function readYaml(path: string, hint?: string, check?: InputFileRul
 }
 
 /** The parser needs about a second for this size. */
-const yamlBytesMax = 1024 * 1024;
+export const yamlBytesMax = 1024 * 1024;
 
 const bracketsMax = 100;
 const tooManyColumns = /^(?: |[-?:] ){200}/m;
@@ -40,8 +40,8 @@ function isTooDeep(text: string): boolean {
   return tooManyColumns.test(text);
 }
 
-/** Like `readYaml`, for text that is already read. */
-export async function parseYaml(path: string, text: string, hint?: string): Promise<YamlFile> {
+/** Like `readYaml`, for text that is already read. @param schema `failsafe` keeps every scalar as its text */
+export async function parseYaml(path: string, text: string, hint?: string, schema = 'core'): Promise<YamlFile> {
   const { isNode, LineCounter, parseDocument } = await import('yaml');
   const refusal = (line: number, why: string, cause?: unknown) =>
     new RaftctlError('E_USAGE', `${path}, line ${line}: ${why}`, { ...(hint === undefined ? {} : { hint }), cause });
@@ -49,7 +49,7 @@ export async function parseYaml(path: string, text: string, hint?: string): Prom
   const lines = new LineCounter();
   const lineAt = (offset: number) => lines.linePos(offset).line;
   try {
-    const document = parseDocument(text, { lineCounter: lines });
+    const document = parseDocument(text, { lineCounter: lines, schema });
     const [problem] = document.errors;
     if (problem !== undefined) {
       throw refusal(lineAt(problem.pos[0]), problem.message.replace(/ at line \d[\s\S]*$/, ''), problem);

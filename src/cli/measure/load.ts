@@ -36,6 +36,8 @@ export abstract class LoadCommand<C extends typeof Command> extends ClusterComma
       this.caution({ code: 'W_LEFT_BEHIND', message });
     };
     const work = async (interrupted: AbortSignal) => {
+      const announce = () => this.progress(`removing the keys under ${load.prefix}; a second Ctrl-C leaves them`);
+      if (!options?.keep) interrupted.addEventListener('abort', announce);
       try {
         return await load.run(durationMs, options ? AbortSignal.any([interrupted, options.stop]) : interrupted);
       } finally {

@@ -1,4 +1,5 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
+import { formatBytes } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { type LoadReport, pause } from '../../load/index.js';
 import { assess, degrades } from '../findings/assess.js';
@@ -15,6 +16,8 @@ const throughputShareMin = 0.9;
 const p99MsMax = 100;
 const slowestMsMax = 500;
 const healthIntervalMs = 500;
+/** A value is in the log and in the history, and pages are not full. */
+const diskBytesPerByte = 3;
 
 /** Judges a run at a fixed rate. @param stopped why it ended early, if it did */
 export function judgeLoad(
@@ -38,10 +41,12 @@ export function judgeLoad(
 
 /**
  * Runs a load, and stops it as soon as the cluster is unhealthy or has a new leader. `stopped` then gives the reason.
- * @throws RaftctlError E_REFUSED if the cluster is unhealthy at the start
+ * @param valueBytes the size of all values that the load will write
+ * @throws RaftctlError E_REFUSED if the cluster is unhealthy at the start, or lacks the space
  */
 export async function whileHealthy<Result>(
   getView: () => Promise<ClusterView>,
+  valueBytes: number,
   run: (stop: AbortSignal) => Promise<Result>,
 ) {
   const start = await getView();
@@ -51,6 +56,7 @@ export async function whileHealthy<Result>(
       hint: 'raftctl doctor',
     });
   }
+  requireSpace(start, diskBytesPerByte * valueBytes);
   const stop = new AbortController();
   const monitor = async () => {
     for (;;) {
@@ -62,6 +68,18 @@ export async function whileHealthy<Result>(
   };
   const stopped = monitor().finally(() => stop.abort());
   return { ...(await run(stop.signal).finally(() => stop.abort())), stopped: await stopped };
+}
+
+/** Removing the keys frees nothing, because the history keeps their values. */
+function requireSpace({ nodes }: ClusterView, neededBytes: number): void {
+  for (const { name, status } of nodes) {
+    const spareBytes = (status?.storage?.diskFreeBytes ?? Infinity) - (status?.space?.reserveBytes ?? 0);
+    if (spareBytes >= neededBytes) continue;
+    const sizes = `about ${formatBytes(neededBytes)}, and ${name} has ${formatBytes(Math.max(0, spareBytes))} to spare`;
+    throw new RaftctlError('E_REFUSED', `the load needs ${sizes}`, {
+      hint: 'give a lighter --load or a shorter --duration',
+    });
+  }
 }
 
 function reasonToStop(view: ClusterView, start: ClusterView): string | undefined {

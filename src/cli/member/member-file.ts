@@ -180,7 +180,9 @@ export function memberDiffText({ same, differences, commands }: MemberDiffData, 
     const details = now && wanted ? changed(now, wanted) : wordsOf(wanted ?? now);
     return style.bold(`${sign} ${id}  ${escapeControl(details)}`);
   });
-  return [...lines, '', 'to apply the differences:', ...commands.map((command) => `  ${command}`)].join('\n');
+  return [...lines, '', 'to apply the differences:', ...commands.map((command) => `  ${escapeControl(command)}`)].join(
+    '\n',
+  );
 }
 
 /** The error for `--detailed-exitcode`. */
@@ -236,7 +238,7 @@ function commandsFor(differences: readonly MemberDifference[], wanted: ReadonlyM
   if (!moved) return updates;
   const ids = (set: string) => [...wanted.keys()].filter((id) => wanted.get(id)?.set === set).sort(byId);
   const peers = differences.flatMap(({ id, kind, wanted: next }) =>
-    kind === 'add' && next?.address ? [`--peer ${shellWord(String(id))}=${next.address}`] : [],
+    kind === 'add' && next?.address ? [`--peer ${shellWord(`${id}=${next.address}`)}`] : [],
   );
   const sets = `--voters ${shellWord(ids('voter').join(','))} --learners ${shellWord(ids('learner').join(',') || 'none')}`;
   return [...updates, ['raftctl member change', sets, ...peers].join(' '), ...newcomers(differences)];

@@ -184,7 +184,7 @@ export async function requireCluster(cluster: Adapter, file: PlanFile | StepPlan
 
 /**
  * The result of a plan that was already applied. Undefined if it is new or still running.
- * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED
+ * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED; E_CONFLICT if the members have changed again
  */
 export async function earlierResult(client: Client, requestId: string): Promise<ChangeData | undefined> {
   try {
@@ -192,7 +192,10 @@ export async function earlierResult(client: Client, requestId: string): Promise<
     if (record.endedMs === 0) return undefined;
     const end = endOf(record);
     if (end !== undefined) throw end;
-    return recordedChange(record);
+    const { configIndex } = await client.listMembers();
+    if (configIndex <= (record.configIndex || record.fromIndex)) return recordedChange(record);
+    const message = `the plan is stale: it was applied as change ${record.id}, and the members have changed since`;
+    throw new RaftctlError('E_CONFLICT', message, { hint: 'make a new plan: raftctl member plan --help' });
   } catch (thrown) {
     if (thrown instanceof RaftctlError && thrown.code === 'E_NOT_FOUND') return undefined;
     throw thrown;

@@ -14,7 +14,8 @@ import {
   numberFlag,
   sizeFlag,
 } from '../command/flags.js';
-import { isMapping, readYaml } from '../files/yaml-file.js';
+import { readInputText } from '../files/read-file.js';
+import { isMapping, parseYaml, yamlBytesMax } from '../files/yaml-file.js';
 
 const identity = {
   id: idFlag({ description: 'permanent id of the node', required: true }),
@@ -137,25 +138,31 @@ export function unparsedSetting(name: keyof typeof nodeFlags, argv: readonly str
 /**
  * Converts a settings file into arguments, so that the normal parser validates it. `election-ticks: 10` becomes
  * `--election-ticks=10`. Flags that are already in `argv` or in the environment are skipped.
- * @param known names of the flags that the file may set
  * @throws RaftctlError E_USAGE
  */
-export async function settingsArguments(file: string, argv: readonly string[], known: readonly string[]) {
+export async function settingsArguments(file: string, argv: readonly string[]): Promise<string[]> {
   const named = new Set(argv.flatMap((argument) => /^--(?:no-)?([a-z-]+)/.exec(argument)?.[1] ?? []));
-  const settings = (await readYaml(file)).value ?? {};
+  // As a number, `data-dir: 001` would name another folder.
+  const yaml = await parseYaml(file, await readInputText(file, { bytesMax: yamlBytesMax }), undefined, 'failsafe');
+  const settings = yaml.value || {};
   if (!isMapping(settings)) throw refusal(file, 'it must be "name: value" lines');
   return Object.entries(settings).flatMap(([name, value]) => {
-    if (!known.includes(name) || name === 'config') throw refusal(file, `there is no setting "${name}"`);
-    return named.has(name) || process.env[variableOf(name)] || value === false ? [] : toArguments(file, name, value);
+    if (!Object.hasOwn(nodeFlags, name) || name === 'config') throw refusal(file, `there is no setting "${name}"`);
+    return named.has(name) || process.env[variableOf(name)] ? [] : toArguments(file, name, value);
   });
 }
 
 function toArguments(file: string, name: string, value: unknown): string[] {
-  if (value === true) return [`--${name}`];
-  const parts = Array.isArray(value) ? value : [value];
-  if (parts.length === 0 || !parts.every((part) => typeof part === 'string' || typeof part === 'number')) {
-    throw refusal(file, `"${name}" must be a string, a number, true, false, or a list of strings`);
+  if (nodeFlags[name as keyof typeof nodeFlags].type === 'boolean') {
+    if (typeof value !== 'string' || !/^(?:true|false)$/i.test(value))
+      throw refusal(file, `"${name}" must be true or false`);
+    return value.toLowerCase() === 'true' ? [`--${name}`] : [];
   }
+  const parts = Array.isArray(value) ? value : [value];
+  if (parts.length === 0 || !parts.every((part) => typeof part === 'string' && !['', 'null'].includes(part))) {
+    throw refusal(file, `"${name}" must be a string, a number, or a list of strings`);
+  }
+  if (parts.some((part) => part.startsWith('~'))) throw refusal(file, `"${name}" begins with ~, which is not expanded`);
   return [`--${name}=${parts.join(',')}`];
 }
 

@@ -69,7 +69,7 @@ export class SpaceWatch {
     if (fits && fullPeers.length === 0) return undefined;
     const { id, store } = this.options;
     if (fits) return noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
-    const free = `${this.freeBytes ?? 0} bytes free, less than its reserve of ${this.reserveBytes}`;
+    const free = `${this.freeBytes ?? 0} bytes free, and needs an eighth more than its reserve of ${this.reserveBytes}`;
     const facts = [`data directory: ${store.status().dataDir}`];
     return noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
   }
