@@ -10,7 +10,7 @@ const valueBytes = 1024;
 export default class CheckPerf extends LoadCommand<typeof CheckPerf> {
   static override summary = 'check whether the cluster can sustain a fixed rate of writes';
   static override description =
-    'Writes its own keys and removes them afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Refuses to start on a cluster that is unhealthy or lacks the disk space (exit 9), and stops if the cluster becomes unhealthy or changes its leader. Exits with 5 if it reaches less than 90% of the rate, or if writes fail or take too long.';
+    'Writes its own keys and removes them afterwards, also after Ctrl-C. Old values stay in the history of the store, and in backups, until that expires. Refuses to start on a cluster that is unhealthy or lacks the disk space (exit 9). Stops if the cluster becomes unhealthy or changes its leader. Exits with 5 if it reaches less than 90% of the rate, or if writes fail or take too long.';
   static override examples = [
     'raftctl check perf',
     'raftctl check perf --load m --duration 2m',

@@ -1,5 +1,6 @@
 import { Args, Flags } from '@oclif/core';
-import { usageError } from '../../src/base/errors.js';
+import { RaftctlError, usageError } from '../../src/base/errors.js';
+import { KV_COMMAND_KEYS_MAX } from '../../src/base/kv-limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
 import { keyCount, kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
@@ -39,10 +40,14 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
     if (prefix === '') throw usageError('the prefix is empty', 'to delete all keys, use del "" --prefix in kv txn');
     const client = await this.session();
     const store = await client.store();
-    if (!this.flags.yes) {
-      const keys = `${keyCount(await store.count({ prefix }))} with the prefix "${prefix}"`;
-      await confirm(escapeControl(`Delete ${keys} from ${this.context?.name ?? 'this cluster'}?`));
+    const count = await store.count({ prefix });
+    const keys = `${keyCount(count)} with the prefix "${prefix}"`;
+    // The cluster would refuse too, but only after every node has stalled on it.
+    if (count > KV_COMMAND_KEYS_MAX) {
+      const hint = `one command deletes at most ${KV_COMMAND_KEYS_MAX} keys: use longer prefixes`;
+      throw new RaftctlError('E_TOO_LARGE', `there are ${keys}`, { hint });
     }
+    if (!this.flags.yes) await confirm(escapeControl(`Delete ${keys} from ${this.context?.name ?? 'this cluster'}?`));
     return prefixDeletedOutput(prefix, await store.deletePrefix(prefix), client.clientId);
   }
 }

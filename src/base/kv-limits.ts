@@ -11,7 +11,7 @@ export const KV_COMMAND_KEYS_MAX = 100_000;
 /** etcd's limit for each list of a transaction. A nested transaction gets what the longest list leaves. */
 export const KV_TXN_OPS_MAX = 128;
 /** Maximum size of the pairs in the response to a range or a transaction. */
-export const KV_ANSWER_BYTES_MAX = 256 * 1024 * 1024;
+export const KV_ANSWER_BYTES_MAX = 128 * 1024 * 1024;
 
 /** Why a key is invalid; undefined if it is valid. */
 export function keyProblem(key: string): string | undefined {

@@ -79,12 +79,16 @@ function takeFrom(writer: BinaryWriter, memory: Memory): Buffer<ArrayBuffer> | u
 
 /** Reused, because a new writer would have to grow its buffer for each message. */
 let writer = new PooledWriter();
+/** A writer keeps its largest buffer. */
+const reusedBytesMax = 16 * 1024 * 1024;
 
 /** Encodes a message. @param memory the pool that matches the lifetime of the result */
 export function encode<T>(codec: MessageCodec<T>, message: T, memory = transientMemory): Uint8Array {
   writer.memory = memory;
   try {
-    return codec.encode(message, writer).finish();
+    const bytes = codec.encode(message, writer).finish();
+    if (bytes.length > reusedBytesMax) writer = new PooledWriter();
+    return bytes;
   } catch (thrown) {
     // Discard the partial output.
     writer = new PooledWriter();

@@ -2,8 +2,10 @@ import { existsSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeS
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE } from '../../src/storage/database/environment.js';
+import { sealRecord } from '../../src/storage/database/sealed-record.js';
 import type { Write } from '../../src/storage/database/table.js';
 import { HOLD_MS_MAX } from '../../src/storage/limits.js';
+import { KeyspaceReader } from '../../src/storage/state/keyspace-reader.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
 
@@ -100,4 +102,15 @@ test('a file that the system refuses to open is not damage', () => {
   const other = join(folder, 'other');
   mkdirSync(join(other, READERS_FILE), { recursive: true });
   expect(() => openEnvironment(other)).toThrow(expect.objectContaining({ code: 'E_DISK' }));
+});
+
+test('a large record is verified once, however many missing keys are next to it', async () => {
+  const { environment } = openedEnvironment();
+  const [table] = environment.states;
+  const large = Buffer.of(9);
+  await environment.write([{ table, key: large, value: sealRecord(large, Buffer.alloc(MIB)) }]);
+  const reader = new KeyspaceReader(() => table);
+  const valueReads = vi.spyOn(table, 'range');
+  for (const key of [1, 2, 3]) expect(reader.get(Buffer.of(key))).toBeUndefined();
+  expect(valueReads.mock.calls.filter(([range]) => !range?.reverse)).toHaveLength(1);
 });

@@ -67,12 +67,16 @@ export class Table {
     }
   }
 
-  /** The keys of an ascending range. */
-  *keys(range: TableRange = {}): Generator<Uint8Array> {
-    this.guard?.(range.start ?? new Uint8Array());
-    for (const key of this.#handle.getKeys(range)) {
-      yield key;
-      this.guard?.(key);
+  /** Like `range`, without reading the values. */
+  *keys(range: TableRange = {}, held?: HeldTransaction): Generator<Uint8Array> {
+    this.guard?.(range.start ?? (range.reverse === true ? undefined : new Uint8Array()));
+    try {
+      for (const key of this.#handle.getKeys({ ...held?.readOptions(), ...range })) {
+        yield key;
+        this.guard?.(key);
+      }
+    } catch (thrown) {
+      throw unreadable(thrown);
     }
   }
 }

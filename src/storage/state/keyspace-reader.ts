@@ -1,11 +1,18 @@
 import type { StateRange, StateView } from '../../node/ports.js';
 import { damagedRecord } from '../damage.js';
-import { type CarriedRecord, checksumOf, unsealRecord } from '../database/sealed-record.js';
+import { type CarriedRecord, checksumOf, keyText, unsealRecord } from '../database/sealed-record.js';
 import type { HeldTransaction, Table, TableRange } from '../database/table.js';
 import { SNAPSHOT_CHUNK_BYTES, STATE_KEY_BYTES_MAX } from '../limits.js';
 
+/** From this size on, verifying a record costs more than looking its key up first. */
+const LARGE_RECORD_BYTES = 16 * 1024;
+const LARGE_NEIGHBOURS_MAX = 64;
+
 /** Reads a keyspace from the database and verifies each record. Reads throw RaftctlError E_CORRUPT. */
 export class KeyspaceReader implements StateView {
+  /** The keys of large records that were verified as neighbours. Each new highest key may have the same neighbour. */
+  readonly #largeNeighbours = new Set<string>();
+
   /**
    * @param table called for each read, because the live keyspace can change
    * @param held reads this past state instead of the current one
@@ -46,9 +53,21 @@ export class KeyspaceReader implements StateView {
    */
   #verifyNeighbour(start: Uint8Array, side: 'before' | 'after'): void {
     const reverse = side === 'before';
-    for (const { key, value } of this.table().range({ start, reverse, exclusiveStart: reverse, limit: 1 }, this.held)) {
+    const next = { start, reverse, exclusiveStart: reverse, limit: 1 };
+    const known = this.#largeNeighbours;
+    if (known.size > 0) {
+      const [key] = [...this.table().keys(next, this.held)];
+      if (key !== undefined && known.has(keyText(key))) {
+        checkOrder(start, key, reverse);
+        return;
+      }
+    }
+    for (const { key, value } of this.table().range(next, this.held)) {
       unseal(key, value);
       checkOrder(start, key, reverse);
+      if (value.length < LARGE_RECORD_BYTES) continue;
+      if (known.size >= LARGE_NEIGHBOURS_MAX) known.clear();
+      known.add(keyText(key));
     }
   }
 }
