@@ -49,13 +49,6 @@ const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 /** The bytes that the writes in flight copy, for each node. A node has several stores, with different routes. */
 const copying = new WeakMap<object, number>();
 
-/** After this many slices of 2 MiB, the reads of all connections continue one at a time. */
-const SHARED_SLICES_MAX = 16;
-const VERY_LONG = Symbol('very long reads');
-
-/** Long reads queue by their connection. */
-type Queue = string | undefined | typeof VERY_LONG;
-
 const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
 
 /**
@@ -63,8 +56,8 @@ const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish
  * revision afterwards. Headers have only the revision. All calls throw `KvError`, and the errors of the route.
  */
 export class KvStore {
-  /** The end of the last long read in each queue. */
-  readonly #longReads = new Map<Queue, Promise<unknown>>();
+  /** The end of the last long read of each connection. */
+  readonly #longReads = new Map<string | undefined, Promise<unknown>>();
   #hasCaughtUp = false;
 
   constructor(
@@ -160,22 +153,16 @@ export class KvStore {
   #inSlices<Result extends object>(work: Sliced<Result>, call: StoreCall = {}): Result | Promise<Result> {
     const first = nextSlice(work, call);
     if (first !== undefined) return first;
-    return this.#inTurn(call.caller?.from, async () => {
-      const result = await this.#continue(work, call, SHARED_SLICES_MAX);
-      return result ?? this.#inTurn(VERY_LONG, async () => (await this.#continue(work, call, Infinity)) as Result);
-    });
-  }
-
-  /** Runs a read after the earlier ones of its queue. */
-  #inTurn<Result>(queue: Queue, run: () => Promise<Result>): Promise<Result> {
-    const read = (this.#longReads.get(queue) ?? Promise.resolve()).then(run, run);
-    this.#longReads.set(queue, read);
-    return read.finally(() => this.#longReads.get(queue) === read && this.#longReads.delete(queue));
+    const from = call.caller?.from;
+    const finish = () => this.#finish(work, call);
+    const read = (this.#longReads.get(from) ?? Promise.resolve()).then(finish, finish);
+    this.#longReads.set(from, read);
+    return read.finally(() => this.#longReads.get(from) === read && this.#longReads.delete(from));
   }
 
   /** Each slice waits for its turn among all reads, so that the node's loop keeps running. */
-  async #continue<Result extends object>(work: Sliced<Result>, call: StoreCall, slicesMax: number) {
-    for (let slices = 0; slices < slicesMax; slices++) {
+  async #finish<Result extends object>(work: Sliced<Result>, call: StoreCall): Promise<Result> {
+    for (;;) {
       await setImmediate();
       if (call.signal?.aborted) throw new RaftctlError('E_CONN_TIMEOUT', 'the call ended before its answer was read');
       await turnOf(call);
@@ -184,7 +171,6 @@ export class KvStore {
       const result = nextSlice(work, call);
       if (result !== undefined) return result;
     }
-    return undefined;
   }
 
   #write(request: TxnRequest, call: StoreCall | undefined) {

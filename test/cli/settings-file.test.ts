@@ -51,8 +51,8 @@ describe('a settings file', () => {
     ]);
   });
 
-  test('keeps the text of each value, so that the parser can refuse it', async () => {
-    expect(await settings('data-dir: 001\nhistory: false')).toEqual(['--data-dir=001', '--history=false']);
+  test('keeps the text of a value that looks like a number', async () => {
+    expect(await settings('data-dir: 001')).toEqual(['--data-dir=001']);
   });
 
   test('may be empty', async () => {
@@ -66,6 +66,7 @@ describe('a settings file', () => {
     ['no value', 'tick:', /"tick" must be a string/],
     ['a home folder', 'data-dir: ~/raft', /begins with ~/],
     ['a word for a switch', 'insecure: no', /must be true or false/],
+    ['false for a duration', 'history: false', /"history" must be a string/],
     ['an empty list', 'join: []', /"join" must be a string/],
     ['a list of settings', '- id', /"name: value" lines/],
     ['one name twice', 'id: 1\nid: 2', /unique/],

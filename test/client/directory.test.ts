@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Directory } from '../../src/client/routing/directory.js';
 import type { Settings } from '../../src/client/routing/options.js';
 import { timeoutError } from '../../src/client/routing/status-error.js';
-import { locatesLeader, refuseRivalIncarnation } from '../../src/client/routing/survey.js';
+import { locatesLeader } from '../../src/client/routing/survey.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
 
 const status = (id: number, applied: number, address: string) =>
@@ -45,21 +45,13 @@ test('a leader hint leaves a load balancer that once led to the leader', () => {
   expect(directory.learnHint({ id: 2, address: 'own:2', term: 1 }, 'balancer:1')?.address).toBe('own:2');
 });
 
-test('a later incarnation that is at no endpoint is refused while the endpoints have a leader', () => {
-  const directory = new Directory({ endpoints: ['a:1', 'b:1'], discover: true } as Partial<Settings> as Settings);
-  directory.learn('a:1', status(1, 5, 'local:2'));
-  const led = (address: string, incarnation: number) => {
-    return {
-      address,
-      status: { ...status(1, 5, ''), leader: 1, incarnation },
-      rttMs: 1,
-      clockAheadMs: 0,
-      isForeign: false,
-    };
-  };
-  expect(() => refuseRivalIncarnation([led('a:1', 1), led('local:2', 2)], directory)).toThrow('runs at local:2');
-  refuseRivalIncarnation([led('a:1', 1), led('b:1', 2), led('local:2', 2)], directory);
-  refuseRivalIncarnation([led('local:2', 2)], directory);
+test('a later incarnation at an advertised address counts only after the endpoints have lost their leader', () => {
+  const directory = new Directory({ endpoints: ['tunnel:1'], discover: true } as Partial<Settings> as Settings);
+  const led = (id: number, incarnation: number) => ({ ...status(id, 5, 'local:2'), leader: id, incarnation });
+  directory.learn('tunnel:1', led(1, 1));
+  expect(directory.learn('local:2', led(2, 2))).toBe(false);
+  directory.learnFailure('tunnel:1');
+  expect(directory.learn('local:2', led(2, 2))).toBe(true);
 });
 
 test('a survey waits for an endpoint that may be the only way to the leader', () => {

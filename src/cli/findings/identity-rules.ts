@@ -75,7 +75,11 @@ export const identityRules: Rules = {
           'if it missed a recovery or restore: stop it and apply the plan to it, or see raftctl node reset --help',
           `if incarnation ${view.incarnation} is only a copy: stop the copy, and see raftctl node unfence --help`,
         ];
-        const next = incarnation < view.incarnation ? catchUp : correct;
+        const moveOn = [
+          `if the cluster was recovered or restored: stop the old nodes, and use -e ${address}`,
+          `if incarnation ${incarnation} is only a copy: stop the copy`,
+        ];
+        const next = incarnation < view.incarnation ? catchUp : moveOn;
         yield { ...finding, id: 'other-incarnation', code: 'W_INCARNATION', what, next };
       }
     }

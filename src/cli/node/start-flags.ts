@@ -159,7 +159,7 @@ function toArguments(file: string, name: string, value: unknown): string[] {
     return value.toLowerCase() === 'true' ? [`--${name}`] : [];
   }
   const parts = Array.isArray(value) ? value : [value];
-  if (parts.length === 0 || !parts.every((part) => typeof part === 'string' && !['', 'null'].includes(part))) {
+  if (parts.length === 0 || !parts.every((part) => typeof part === 'string' && !/^(?:|null|true|false)$/i.test(part))) {
     throw refusal(file, `"${name}" must be a string, a number, or a list of strings`);
   }
   if (parts.some((part) => part.startsWith('~'))) throw refusal(file, `"${name}" begins with ~, which is not expanded`);

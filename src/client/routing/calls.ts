@@ -15,7 +15,6 @@ import {
   newestFirst,
   type Probe,
   refreshMembers,
-  refuseRivalIncarnation,
   requireOneCluster,
   survey,
 } from './survey.js';
@@ -236,7 +235,6 @@ class Call<Result> implements UnansweredChange {
 
   async #findLeader(): Promise<KnownLeader> {
     const probes = await lookForLeader(this.context, this.#deadlineMs);
-    refuseRivalIncarnation(probes, this.context.directory);
     const leader = namedLeader(probes, this.context.directory);
     if (leader === undefined) throw this.#explain(probes);
     return leader;

@@ -38,6 +38,8 @@ export class Directory {
   #certifiedId: string | undefined;
   /** The latest incarnation that is known to have a leader. */
   #incarnation = 0;
+  /** The endpoints that had a leader in their last answer. */
+  readonly #ledEndpoints = new Set<string>();
 
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
@@ -60,10 +62,6 @@ export class Directory {
     return [...new Set([...this.#endpoints, ...members])];
   }
 
-  isEndpoint(address: string): boolean {
-    return this.#endpoints.includes(address);
-  }
-
   /** Endpoints at which no node of the cluster is known. */
   unknownEndpoints(): string[] {
     const known = new Set(this.#addressOf.values());
@@ -83,8 +81,8 @@ export class Directory {
   learnHint(hint: KnownLeader, namedAt: string): KnownLeader | undefined {
     if (this.#addressOf.get(hint.id) === namedAt) this.#addressOf.delete(hint.id);
     const known = this.#addressOf.get(hint.id);
-    if (known !== undefined && this.isEndpoint(known)) return { ...hint, address: known };
-    if (!this.settings.discover) return this.isEndpoint(hint.address) ? hint : undefined;
+    if (known !== undefined && this.#endpoints.includes(known)) return { ...hint, address: known };
+    if (!this.settings.discover) return this.#endpoints.includes(hint.address) ? hint : undefined;
     if (known === undefined) this.#add(hint.id, hint.address);
     return hint;
   }
@@ -94,7 +92,7 @@ export class Directory {
     this.#certifiedId ??= clusterId;
     if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it belongs to another cluster, ${clusterId}`;
     // Another node may have replaced the known one, and the client may have no other address to learn that from.
-    if (this.isEndpoint(address)) return undefined;
+    if (this.#endpoints.includes(address)) return undefined;
     const expected = [...this.#addressOf].filter(([, known]) => known === address).map(([id]) => id);
     if (expected.length === 0 || expected.includes(nodeId)) return undefined;
     return `it is node ${nodeId}, and node ${expected.join(' or ')} is expected there`;
@@ -112,9 +110,16 @@ export class Directory {
         facts: [`wanted ${clusterId}`, `found  ${status.clusterId}`],
       });
     }
-    if (status.clusterId !== '' && this.isEndpoint(address)) this.#clusterId ??= status.clusterId;
+    if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
+    this.#ledEndpoints.delete(address);
     if (status.clusterId !== '' && status.clusterId !== this.#clusterId) return false;
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
+    if (this.#endpoints.includes(address)) {
+      if (status.leader !== 0) this.#ledEndpoints.add(address);
+    } else if (status.incarnation > this.#incarnation && this.#ledEndpoints.size > 0) {
+      // The endpoints may be tunnels, while a restored copy listens at the advertised addresses.
+      return false;
+    }
     if (status.leader !== 0 && status.incarnation > this.#incarnation) {
       this.#incarnation = status.incarnation;
       this.leader = undefined;
@@ -125,6 +130,11 @@ export class Directory {
     if (this.settings.discover) this.#learnMembers(status);
     this.#addressOf.set(status.id, address);
     return true;
+  }
+
+  /** Records that an address gave no status. */
+  learnFailure(address: string): void {
+    this.#ledEndpoints.delete(address);
   }
 
   /** A listed address replaces a known one only if the member has moved. The client may reach it by another name. */
@@ -148,7 +158,7 @@ export class Directory {
   /** A removed machine may be silent, and would then delay every survey. Endpoints are asked in any case. */
   #forgetRemoved(): void {
     for (const [id, address] of this.#addressOf) {
-      if (!this.#listed.addressOf.has(id) && !this.isEndpoint(address)) this.#addressOf.delete(id);
+      if (!this.#listed.addressOf.has(id) && !this.#endpoints.includes(address)) this.#addressOf.delete(id);
     }
   }
 }

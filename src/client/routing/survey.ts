@@ -107,6 +107,7 @@ export async function probe(
     return { address, status, rttMs, clockAheadMs, isForeign };
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError)) throw thrown;
+    if (!signal?.aborted) context.directory.learnFailure(address);
     return { address, error: thrown };
   }
 }
@@ -133,7 +134,7 @@ export async function requireOneCluster(context: ClientContext, deadlineMs: numb
   if (context.root.isOneCluster) return;
   const limitMs = context.dialDeadline(deadlineMs);
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
-  // A node of an old incarnation is foreign too, but is only avoided, once a later one has answered.
+  // A node of an old incarnation is foreign too, but is not refused: calls avoid it once a later one has answered.
   const isOfOtherCluster = ({ isForeign, status }: Answer) =>
     isForeign && status.clusterId !== context.directory.clusterId;
   const foreign = (await Promise.all(probes)).filter(isAnswer).filter(isOfOtherCluster);
@@ -144,21 +145,6 @@ export async function requireOneCluster(context: ClientContext, deadlineMs: numb
     });
   }
   context.root.isOneCluster = true;
-}
-
-/**
- * The endpoints may be old nodes that have missed a recovery. They may also be tunnels, while a restored copy listens
- * at the advertised addresses. A client cannot tell which of the two clusters is meant.
- * @throws RaftctlError E_WRONG_CLUSTER if the endpoints have a leader, but a later incarnation answers only elsewhere
- */
-export function refuseRivalIncarnation(probes: readonly Probe[], directory: Directory): void {
-  const led = probes.filter(isAnswer).filter(({ status }) => status.clusterId === directory.clusterId && status.leader);
-  const named = led.filter(({ address }) => directory.isEndpoint(address));
-  const rival = led.find(({ status }) => named.every((old) => old.status.incarnation < status.incarnation));
-  if (named.length === 0 || rival === undefined) return;
-  throw new RaftctlError('E_WRONG_CLUSTER', `a recovered or restored copy of this cluster runs at ${rival.address}`, {
-    hint: `to use that one: -e ${rival.address}; to use only the endpoints: --no-discover`,
-  });
 }
 
 export function isAnswer(probe: Probe): probe is Answer {
