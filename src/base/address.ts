@@ -32,8 +32,8 @@ export function formatAddress({ host, port }: Address): string {
  * @throws RaftctlError E_USAGE
  */
 export function normalizeAddress(text: string): string {
-  const withoutPassword = text.replace(/[^/]*@/s, '…@');
-  const malformed = (reason: string) => usageError(`"${withoutPassword}" is not an address: ${reason}`);
+  // The error must not show a password.
+  const malformed = (reason: string) => usageError(`"${text.replace(/[^/]*@/s, '…@')}" is not an address: ${reason}`);
   if (text === unixPrefix) throw malformed('the path of the Unix socket is missing');
   if (text.startsWith(unixPrefix)) return text;
   const address = parseAddress(text.replace(/^https?:\/\/(.*?)\/?$/, '$1'));

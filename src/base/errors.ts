@@ -80,7 +80,7 @@ export function usageError(message: string, hint?: string): RaftctlError {
   return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
 }
 
-/** @throws RaftctlError E_USAGE, without quoting it, if a path is really the content of a key or certificate */
+/** @throws RaftctlError E_USAGE if a path is the content of a key or certificate. The error does not show it. */
 export function refusePemAsPath(path: string): void {
   if (path.includes('-----BEGIN')) throw usageError('a key or certificate is given instead of the name of its file');
 }

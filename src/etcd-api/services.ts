@@ -108,7 +108,7 @@ class Availability {
   check(call: Call, effect: Effect, needsMember: boolean): void {
     const needsLeader = call.stream.metadata.get('hasleader')[0] === 'true';
     const isRefused = needsMember && this.context.node.isRemoved();
-    // A client opens a refused stream again at once, but gives up after "no leader".
+    // For a stream, "no leader" comes first. After any other refusal, its client would open it again at once.
     if (isRefused && call.hasOneResponse) throw removedError();
     if (needsLeader && this.#isCutOff) throw noLeader();
     if (isRefused) throw removedError();

@@ -108,7 +108,9 @@ export function refuseStrangers({ clusterId: own, strangers }: Survey): void {
 
 /**
  * Whether the advertised URLs lead to another cluster than the endpoints. etcd derives its ids from the peer URLs, so
- * a local cluster can have the same ids as one behind a tunnel. One process never goes back in its log.
+ * a local cluster can have the same ids as one behind a tunnel.
+ *
+ * If one member seems to answer at two URLs, the one that lags is asked again. If it still lags, they are two processes.
  */
 async function findsTwin(ask: Ask, answers: readonly Answer[], endpoints: readonly string[]): Promise<boolean> {
   const order = ({ status: a }: Answer, { status: b }: Answer) =>

@@ -79,7 +79,7 @@ function takeFrom(writer: BinaryWriter, memory: Memory): Buffer<ArrayBuffer> | u
 
 /** Reused, because a new writer would have to grow its buffer for each message. */
 let writer = new PooledWriter();
-/** A writer keeps its largest buffer. */
+/** A writer keeps its largest buffer, so it is replaced after a larger message. */
 const reusedBytesMax = 16 * 1024 * 1024;
 
 /** Encodes a message. @param memory the pool that matches the lifetime of the result */

@@ -86,13 +86,8 @@ function requireLasting({ cert }: CertificateAuthority, file: string, now: Date,
   const daysLeft = Math.ceil((ends.getTime() - now.getTime()) / dayMs);
   if (days <= daysLeft) return;
   const shorter = daysLeft > 1 ? `, or give --days ${daysLeft - 1}` : '';
-  throw new RaftctlError(
-    'E_REFUSED',
-    `${file} is valid until ${ends.toISOString().slice(0, 10)}, not for ${days} days`,
-    {
-      hint: `replace the authority as in docs/security.md${shorter}`,
-    },
-  );
+  const message = `${file} is valid until ${ends.toISOString().slice(0, 10)}, not for ${days} days`;
+  throw new RaftctlError('E_REFUSED', message, { hint: `replace the authority as in docs/security.md${shorter}` });
 }
 
 /** Checks all file names before the first file is written. */

@@ -77,7 +77,7 @@ export async function findContext(
 /** Reads `currentContext` from the file in the working directory. */
 async function readChoice(path: string): Promise<string | undefined> {
   const hint = 'define contexts in ~/.config/raftctl/config.yaml; RAFTCTL_CONFIG=FILE trusts a whole file';
-  const { value, refuse } = await readYaml(path, hint, (stats) => refuseOthersFile(path, stats));
+  const { value, refuse } = await readYaml(path, { hint, check: (stats) => refuseOthersFile(path, stats) });
   const top = fieldsOf(value ?? {}, ['apiVersion', 'kind', 'currentContext', 'contexts'], [], refuse);
   if (top['contexts'] !== undefined) refuse(['contexts'], 'the file of a folder may only choose one of your contexts');
   return textOf(top['currentContext'], ['currentContext'], refuse);
@@ -104,7 +104,7 @@ export function refuseOthersFile(
 }
 
 async function readConfig(path: string) {
-  const { value, refuse } = await readYaml(path, undefined, (stats) => refuseOthersFile(path, stats));
+  const { value, refuse } = await readYaml(path, { check: (stats) => refuseOthersFile(path, stats) });
   const top = fieldsOf(value ?? {}, ['apiVersion', 'kind', 'currentContext', 'contexts'], [], refuse);
   const version = textOf(top['apiVersion'], ['apiVersion'], refuse);
   if (version !== undefined && version !== 'raftctl/v1') {

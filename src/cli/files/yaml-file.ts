@@ -13,16 +13,22 @@ export interface YamlFile {
   readonly refuse: Refuse;
 }
 
+interface YamlOptions {
+  readonly hint?: string;
+  /** `failsafe` keeps every scalar as its text. */
+  readonly schema?: 'core' | 'failsafe';
+}
+
 /**
  * Reads one YAML document. It refuses duplicate keys, and aliases, which can expand to a huge value.
  * @throws RaftctlError E_USAGE with file, line and `hint`
  */
-export async function readYaml(path: string, hint?: string, check?: InputFileRules['check']): Promise<YamlFile> {
-  return parseYaml(path, await readInputText(path, { bytesMax: yamlBytesMax, check }), hint);
+export async function readYaml(path: string, options: YamlOptions & Pick<InputFileRules, 'check'>): Promise<YamlFile> {
+  return parseYaml(path, await readInputText(path, { bytesMax: yamlBytesMax, check: options.check }), options);
 }
 
 /** The parser needs about a second for this size. */
-export const yamlBytesMax = 1024 * 1024;
+const yamlBytesMax = 1024 * 1024;
 
 const bracketsMax = 100;
 const tooManyColumns = /^(?: |[-?:] ){200}/m;
@@ -40,8 +46,8 @@ function isTooDeep(text: string): boolean {
   return tooManyColumns.test(text);
 }
 
-/** Like `readYaml`, for text that is already read. @param schema `failsafe` keeps every scalar as its text */
-export async function parseYaml(path: string, text: string, hint?: string, schema = 'core'): Promise<YamlFile> {
+/** Like `readYaml`, for text that is already read. */
+export async function parseYaml(path: string, text: string, { hint, schema = 'core' }: YamlOptions): Promise<YamlFile> {
   const { isNode, LineCounter, parseDocument } = await import('yaml');
   const refusal = (line: number, why: string, cause?: unknown) =>
     new RaftctlError('E_USAGE', `${path}, line ${line}: ${why}`, { ...(hint === undefined ? {} : { hint }), cause });

@@ -48,16 +48,15 @@ function* judgeLinks(fromHere: Link[], between: Link[]): Iterable<CheckResult> {
   const start = 'start the missing nodes, or make them reachable from here: raftctl doctor';
   yield judge('nodes-reached', countUp(fromHere), 'count', { least: fromHere.length, advice: start });
   yield judge('rtt-from-here', slowest(fromHere), 'ms');
+  if (between.length > 0) {
+    // The links of a missing node need no advice of their own.
+    const allAnswer = countUp(fromHere) === fromHere.length;
+    const connect = allAnswer ? 'let each node reach all others at their addresses in: raftctl member list' : null;
+    yield judge('links-up', countUp(between), 'count', { least: between.length, advice: connect });
+  }
   const inspect = 'connections break and come back: check the network between those nodes, and their load';
   const broken = [...fromHere, ...between].filter(({ lost }) => lost > 0);
-  const losses = judge('links-lost', countUp(broken), 'count', { most: 0, advice: inspect });
-  if (between.length === 0) return yield losses;
-
-  // The links of a missing node need no advice of their own.
-  const allAnswer = countUp(fromHere) === fromHere.length;
-  const connect = allAnswer ? 'let each node reach all others at their addresses in: raftctl member list' : null;
-  yield judge('links-up', countUp(between), 'count', { least: between.length, advice: connect });
-  yield losses;
+  yield judge('links-lost', countUp(broken), 'count', { most: 0, advice: inspect });
 }
 
 /** The finding of `status` and `doctor` as a row. It fails only if that finding is critical. */

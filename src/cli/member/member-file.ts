@@ -45,12 +45,12 @@ export async function specText({ clusterId, voters, learners }: MemberSpec): Pro
 
 /** Reads a member file. @throws RaftctlError E_USAGE with file and line */
 export async function readSpec(path: string): Promise<MemberSpec> {
-  return toSpec(await readYaml(path, hint));
+  return toSpec(await readYaml(path, { hint }));
 }
 
 /** Like `readSpec`, for text that is already read. */
 export async function parseSpec(path: string, text: string): Promise<MemberSpec> {
-  return toSpec(await parseYaml(path, text, hint));
+  return toSpec(await parseYaml(path, text, { hint }));
 }
 
 const hint = 'for a valid file: raftctl member export';
@@ -180,9 +180,8 @@ export function memberDiffText({ same, differences, commands }: MemberDiffData, 
     const details = now && wanted ? changed(now, wanted) : wordsOf(wanted ?? now);
     return style.bold(`${sign} ${id}  ${escapeControl(details)}`);
   });
-  return [...lines, '', 'to apply the differences:', ...commands.map((command) => `  ${escapeControl(command)}`)].join(
-    '\n',
-  );
+  const indented = commands.map((command) => `  ${escapeControl(command)}`);
+  return [...lines, '', 'to apply the differences:', ...indented].join('\n');
 }
 
 /** The error for `--detailed-exitcode`. */

@@ -14,8 +14,7 @@ import {
   numberFlag,
   sizeFlag,
 } from '../command/flags.js';
-import { readInputText } from '../files/read-file.js';
-import { isMapping, parseYaml, yamlBytesMax } from '../files/yaml-file.js';
+import { isMapping, readYaml } from '../files/yaml-file.js';
 
 const identity = {
   id: idFlag({ description: 'permanent id of the node', required: true }),
@@ -143,8 +142,7 @@ export function unparsedSetting(name: keyof typeof nodeFlags, argv: readonly str
 export async function settingsArguments(file: string, argv: readonly string[]): Promise<string[]> {
   const named = new Set(argv.flatMap((argument) => /^--(?:no-)?([a-z-]+)/.exec(argument)?.[1] ?? []));
   // As a number, `data-dir: 001` would name another folder.
-  const yaml = await parseYaml(file, await readInputText(file, { bytesMax: yamlBytesMax }), undefined, 'failsafe');
-  const settings = yaml.value || {};
+  const settings = (await readYaml(file, { schema: 'failsafe' })).value || {};
   if (!isMapping(settings)) throw refusal(file, 'it must be "name: value" lines');
   return Object.entries(settings).flatMap(([name, value]) => {
     if (!Object.hasOwn(nodeFlags, name) || name === 'config') throw refusal(file, `there is no setting "${name}"`);

@@ -75,7 +75,7 @@ export class Directory {
 
   /**
    * Records the leader that a node has named, which may be newer than the member list.
-   * @param namedAt the address of that node. If the leader was there before, it is that of a load balancer.
+   * @param namedAt the address that gave the hint. It may be a load balancer that led to the leader before.
    * @returns the leader with the address to call; undefined if that is unknown and discovery is off
    */
   learnHint(hint: KnownLeader, namedAt: string): KnownLeader | undefined {
@@ -100,6 +100,7 @@ export class Directory {
 
   /**
    * Records the addresses in a node's status. Ignores other clusters and old incarnations, which have their own leader.
+   * While an endpoint has a leader, it also ignores a later incarnation at any other address.
    * @returns whether the node belongs to the client's cluster, or to none yet
    * @throws RaftctlError E_WRONG_CLUSTER if the node contradicts the `clusterId` option
    */

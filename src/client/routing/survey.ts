@@ -134,7 +134,7 @@ export async function requireOneCluster(context: ClientContext, deadlineMs: numb
   if (context.root.isOneCluster) return;
   const limitMs = context.dialDeadline(deadlineMs);
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
-  // A node of an old incarnation is foreign too, but is not refused: calls avoid it once a later one has answered.
+  // A node of an old incarnation is foreign too, but it is not another cluster.
   const isOfOtherCluster = ({ isForeign, status }: Answer) =>
     isForeign && status.clusterId !== context.directory.clusterId;
   const foreign = (await Promise.all(probes)).filter(isAnswer).filter(isOfOtherCluster);

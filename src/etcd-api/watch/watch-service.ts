@@ -79,7 +79,7 @@ class WatchStream implements Subscriber {
       await this.context.store.catchUp(call);
       call.stream.resume();
       await serveRequests(call, WatchRequest.decode, (request) => this.#answer(request));
-      // The watches continue after the client has closed its half. jetcd leaves each stream so, without a watch.
+      // Watches continue after the client has closed its half. An empty stream must end: jetcd never ends it.
       if (this.#watches.size > 0 && !call.signal.aborted) await once(call.signal, 'abort');
     } finally {
       clearInterval(timer);

@@ -96,6 +96,7 @@ export class OfflineDirectory {
     const { path, identity } = this;
     // A node without a cluster has never voted, so its id stays usable.
     if (identity.clusterId !== '') await retireId(path, identity.nodeId);
+    // The database goes first. Its absence tells a repeated reset that the backup is made.
     await removeAll(join(path, DATA_FILE));
     for (const name of await readdir(path)) {
       if (DATA_NAMES.includes(name) || LEFTOVER_NAMES.includes(name)) await removeAll(join(path, name));
