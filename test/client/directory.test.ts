@@ -1,9 +1,13 @@
 import { expect, test } from 'vitest';
+import { createClient } from '../../src/client/index.js';
 import { Directory } from '../../src/client/routing/directory.js';
 import type { Settings } from '../../src/client/routing/options.js';
 import { timeoutError } from '../../src/client/routing/status-error.js';
 import { locatesLeader } from '../../src/client/routing/survey.js';
 import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
+import { TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
+import { afterThisTest } from '../clean-up.js';
+import { errorOf, startTrio } from './fake-node.js';
 
 const status = (id: number, applied: number, address: string) =>
   NodeStatus.fromPartial({ id, clusterId: 'c', log: { applied }, members: [{ id: 2, address }] });
@@ -64,4 +68,22 @@ test('a survey waits for an endpoint that may be the only way to the leader', ()
   const answer = { address: 'tunnel:1', status: follower, rttMs: 1, clockAheadMs: 0, isForeign: false };
   expect(locatesLeader([answer], directory)).toBe(false);
   expect(locatesLeader([answer, { address: 'tunnel:2', error: timeoutError('tunnel:2', 'no') }], directory)).toBe(true);
+});
+
+test('through a tunnel to a follower, a write does not reach a restored copy at the address of the leader', async () => {
+  const nodes = await startTrio();
+  const [copy, follower] = nodes;
+  for (const node of nodes) afterThisTest(() => node.stop());
+  follower.status.address = 'far:2';
+  copy.status.incarnation++;
+  copy.on('transferLeader', () => TransferLeaderResponse.create());
+  const client = createClient({ endpoints: [follower.address] });
+  afterThisTest(() => client.close());
+
+  expect(await errorOf(client.transferLeader(2))).toMatchObject({ code: 'E_WRONG_CLUSTER', changed: 'no' });
+  expect(copy.requests('transferLeader')).toEqual([]);
+
+  follower.status.incarnation++;
+  await client.transferLeader(2);
+  expect(copy.requests('transferLeader')).toHaveLength(1);
 });

@@ -14,6 +14,7 @@ import {
   namedLeader,
   newestFirst,
   type Probe,
+  probe,
   refreshMembers,
   requireOneCluster,
   survey,
@@ -208,6 +209,7 @@ class Call<Result> implements UnansweredChange {
     if (write) await requireOneCluster(context, this.#deadlineMs);
     const connection = context.connect(address);
     await connection.settle(context.dialDeadline(this.#deadlineMs));
+    if (context.directory.isDoubtful(address)) await this.#confirm(address);
     context.signal?.throwIfAborted();
     if (write) context.unanswered.add(this);
     if (write?.idempotent === false) this.boundTo = address;
@@ -218,6 +220,21 @@ class Call<Result> implements UnansweredChange {
       if (this.#lostAt === undefined) context.unanswered.delete(this);
       throw thrown;
     }
+  }
+
+  /** A restored copy has the id of the cluster, so only its status tells it from the cluster behind the endpoints. */
+  async #confirm(address: string): Promise<void> {
+    const found = await probe(this.context, address, this.context.dialDeadline(this.#deadlineMs), this.context.signal);
+    if (!isAnswer(found)) throw found.error;
+    if (!found.isForeign) return;
+    // A short retry finds out if the endpoints were restored too.
+    this.#mayPass = false;
+    const { id, clusterId, incarnation } = found.status;
+    throw new RaftctlError('E_WRONG_CLUSTER', `${address} is not in the cluster behind the endpoints`, {
+      facts: [`found node ${id} of cluster ${clusterId}, incarnation ${incarnation}`],
+      hint: 'give an endpoint for each member, and add --no-discover',
+      retryable: true,
+    });
   }
 
   /** Once a response is lost, the outcome stays unknown even if a later attempt is refused. */

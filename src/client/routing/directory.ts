@@ -40,6 +40,10 @@ export class Directory {
   #incarnation = 0;
   /** The endpoints that had a leader in their last answer. */
   readonly #ledEndpoints = new Set<string>();
+  /** Whether an endpoint differs from the address that its node advertises, as a tunnel does. */
+  #hasTunnel = false;
+  /** The addresses whose last status was of the client's cluster. */
+  readonly #confirmed = new Set<string>();
 
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
@@ -71,6 +75,11 @@ export class Directory {
   /** The address at which the node answered, or else its address in the member list. */
   addressOf(id: number): string | undefined {
     return this.#addressOf.get(id);
+  }
+
+  /** Whether to ask this address for its status before a call. Behind a tunnel, it may mean another machine. */
+  isDoubtful(address: string): boolean {
+    return this.#hasTunnel && !this.#confirmed.has(address) && !this.#endpoints.includes(address);
   }
 
   /**
@@ -113,10 +122,12 @@ export class Directory {
     }
     if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
     this.#ledEndpoints.delete(address);
+    this.#confirmed.delete(address);
     if (status.clusterId !== '' && status.clusterId !== this.#clusterId) return false;
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (this.#endpoints.includes(address)) {
       if (status.leader !== 0) this.#ledEndpoints.add(address);
+      this.#hasTunnel ||= status.address !== address;
     } else if (status.incarnation > this.#incarnation && this.#ledEndpoints.size > 0) {
       // The endpoints may be tunnels, while a restored copy listens at the advertised addresses.
       return false;
@@ -128,6 +139,7 @@ export class Directory {
       this.#listed.index = -1;
     }
     this.askedMs = performance.now();
+    this.#confirmed.add(address);
     if (this.settings.discover) this.#learnMembers(status);
     this.#addressOf.set(status.id, address);
     return true;
