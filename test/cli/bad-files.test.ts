@@ -281,3 +281,12 @@ describe('bad input 58: files of plans and backups', () => {
     ).toBe('of before');
   });
 });
+
+test.each([
+  [['--cacert=-----BEGIN PRIVATE KEY-----\nsecret', ...nobody], /instead of the name of its file/],
+  [['--endpoints=https://root:secret@db1:7400'], /is not an address/],
+])('a secret in the wrong place is not repeated in the error: %j', async (args, sentence) => {
+  const run = await runCommand(Status, 'status', args);
+  expectRefusal(run, sentence);
+  expect(run.stderr).not.toContain('secret');
+});

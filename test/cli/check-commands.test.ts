@@ -119,6 +119,12 @@ describe('check net', () => {
     expect(data.results.filter(({ pass }) => !pass)).toMatchObject([{ name: 'links-lost', value: 3 }]);
   });
 
+  test('fails a single node that went away and came back', () => {
+    const alone = (view: ClusterView) => ({ ...view, nodes: view.nodes.filter(({ id }) => id === 3) });
+    const { results } = toCheckNetData([alone(oneDown()), alone(steady())]);
+    expect(results.filter(({ pass }) => !pass)).toMatchObject([{ name: 'links-lost', value: 1 }]);
+  });
+
   test('warns of long round trips as status and doctor do, with the tick to set and its price', () => {
     const view = linked(steady(), 250);
     const data = toCheckNetData([view]);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parseTxn } from '../../src/cli/kv/txn-input.js';
 import { pairsTable } from '../../src/cli/kv/values.js';
+import { StoreClient } from '../../src/client/store/store-client.js';
 import type { Daemon } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { unary } from '../control/control-server.js';
@@ -92,6 +93,14 @@ test('a prefix is deleted only after a confirmation, and only once', async () =>
   await kv('put', 'p/3', 'x');
   expect(await remove()).toMatchObject({ deleted: 2, duplicate: true });
   expect((await kv('list', '--prefix', 'p', '-q')).stdout).toBe('p/3\np0\n');
+});
+
+test('a prefix with too many keys is refused before the cluster works on it', async () => {
+  await kv('put', 'many/1', 'x');
+  vi.spyOn(StoreClient.prototype, 'count').mockResolvedValueOnce(100_001);
+  const { stderr } = await kv('delete', '--prefix', 'many/', '--yes');
+  expect(stderr).toContain('one command deletes at most 100000 keys');
+  expect((await kv('get', 'many/1')).exitCode).toBe(0);
 });
 
 test('an old revision can be read until it is compacted', async () => {

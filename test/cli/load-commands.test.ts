@@ -7,7 +7,10 @@ import CheckPerf from '../../commands/check/perf.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { parseShare } from '../../src/cli/command/flag-values.js';
 import type { BenchData } from '../../src/cli/measure/bench.js';
+import { judgeLoad } from '../../src/cli/measure/perf-check.js';
+import { StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { DeleteResponse, GetResponse, PutResponse } from '../../src/gen/raftctl/v1/kv.js';
+import { MeasuredWindow } from '../../src/load/index.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { temporaryFolder } from '../daemon/offline-fixture.js';
 import { bareEnvironment } from './bare-environment.js';
@@ -83,15 +86,25 @@ describe('load on a cluster', () => {
     expect(stored.size).toBe(50);
   });
 
-  test('that fails reports the error codes and a hint', async () => {
-    nodes[0].on('put', ({ key }: { key: string }) => {
-      if (stored.size === 50) return new RaftctlError('E_NO_SPACE', 'the disk is full');
-      stored.add(key);
-      return PutResponse.create();
-    });
-    const run = await runCommand(CheckPerf, 'check perf', at);
-    expect(run.exitCode).toBe(5);
-    expect(run.stdout + run.stderr).toContain('requests failed with E_NO_SPACE: raftctl doctor');
+  test('that fails reports the error codes and a hint', () => {
+    const window = new MeasuredWindow({ warmUpMs: 0, measureMs: 1000 });
+    window.failed(new RaftctlError('E_NO_SPACE', 'the disk is full'));
+    const errors = judgeLoad(window.report(), 150, null).at(-1);
+    expect(errors).toMatchObject({ pass: false, advice: 'requests failed with E_NO_SPACE: raftctl doctor' });
+  });
+
+  test('in which no request succeeds is not a result', async () => {
+    nodes[0].on('get', () => new RaftctlError('E_PERMISSION', 'no reads'));
+    const run = await runCommand(BenchRun, 'bench run', [...at, '--read-ratio', '100%']);
+    expect([run.exitCode, run.stdout]).toEqual([5, '']);
+    expect(run.stderr).toContain('no request was answered');
+  });
+
+  test('is refused if its values would fill a disk', async () => {
+    nodes[1].status.storage = StorageStatus.create({ diskFreeBytes: 4 * 1024 ** 3 });
+    const run = await runCommand(CheckPerf, 'check perf', ['-e', nodes[0].address, '--load', 'l', '--duration', '1h']);
+    expect([run.exitCode, run.stderr]).toEqual([9, expect.stringContaining('n2 has 4.0 GiB to spare')]);
+    expect(nodes[0].requests('put')).toEqual([]);
   });
 
   test('is refused on an unhealthy cluster', async () => {

@@ -133,6 +133,12 @@ describe('a plan that is applied to both survivors', () => {
     expect(await collectNode(second.backup, now)).toMatchObject({ nodeId: 2 });
   });
 
+  test('names the same snapshot file if it is repeated without the folder for backups', async () => {
+    const { base, plan } = await survivors();
+    const { snapshot } = await applyRecovery(plan, { dataDir: base, planId, backupDir: temporaryFolder() });
+    expect(await applyRecovery(plan, { dataDir: base, planId })).toMatchObject({ snapshot });
+  });
+
   test('needs none of their own snapshot files', async () => {
     const { base } = await survivors();
     await writeFile(join(base, 'snapshots', '3-1.snap'), 'cut short');

@@ -1,13 +1,34 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { silentLogger } from '../../src/base/logger.js';
+import { openStore } from '../../src/storage/open-store.js';
 import { ending, startBinary, temporaryFolder } from './binary.js';
 import { freePorts } from './ports.js';
 import { raftctl } from './raftctl.js';
 
 const folder = temporaryFolder();
 afterAll(() => folder.remove());
+
+/** Mounts 48 MiB until the end of the test, or skips it. */
+function smallDisk(skip: (note: string) => never): string {
+  const disk = mkdtempSync(join(folder.path, 'small-disk-'));
+  const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=48m', 'tmpfs', disk], { encoding: 'utf8' });
+  if (mounted.status !== 0) skip(`a small disk cannot be mounted here: ${mounted.stderr || mounted.error?.message}`);
+  onTestFinished(() => void spawnSync('umount', ['--lazy', disk]));
+  return disk;
+}
+
+test('a copy on a full disk is refused with a reason, and LMDB does not kill the process', async ({ skip }) => {
+  const disk = smallDisk(skip);
+  const dataDir = join(disk, 'data');
+  await (await openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger })).close();
+  rmSync(join(dataDir, 'lock.mdb'));
+  expect(() => writeFileSync(join(disk, 'filler'), Buffer.alloc(48 * 1024 ** 2))).toThrow('ENOSPC');
+  const { exitCode, stderr } = await raftctl(['offline', 'info', '--data-dir', dataDir], folder.path);
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('no space is left on the disk')]);
+});
 
 test('a node whose disk write fails reports it and stops cleanly', async () => {
   const { path } = folder;
@@ -42,10 +63,7 @@ test('a node whose disk write fails reports it and stops cleanly', async () => {
 test('a node with a full disk refuses writes, loses nothing, and resumes without a restart when space is freed', async ({
   skip,
 }) => {
-  const disk = mkdtempSync(join(folder.path, 'small-disk-'));
-  const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=48m', 'tmpfs', disk], { encoding: 'utf8' });
-  if (mounted.status !== 0) skip(`a small disk cannot be mounted here: ${mounted.stderr || mounted.error?.message}`);
-  onTestFinished(() => void spawnSync('umount', ['--lazy', disk]));
+  const disk = smallDisk(skip);
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const reserves = ['--space-reserve', '24MiB', '--append-reserve', '8MiB'];
   const start = ['node', 'start', '--id', '1', '--data-dir', join(disk, 'data'), '--listen', address, ...reserves];

@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { assert } from '../../base/assert.js';
 import { RaftctlError } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
@@ -75,9 +75,10 @@ export function applyRecovery(plan: RecoveryPlan, options: RecoveryOptions): Pro
     const survivor = survivorOf(plan, directory);
     const { id, role, isBase } = survivor;
     const { index, term } = plan.start;
-    const stem = backupPath(dataDir, options.backupDir, `recovery-${shortId(planId)}`);
-    const snapshot = isBase ? `${stem}.snap` : options.snapshot ? resolve(options.snapshot) : '';
     const note = await noteOfPlan(dataDir, planId);
+    const backupDir = options.backupDir ?? (note && dirname(note.backup));
+    const stem = backupPath(dataDir, backupDir, `recovery-${shortId(planId)}`);
+    const snapshot = isBase ? `${stem}.snap` : options.snapshot ? resolve(options.snapshot) : '';
     const already = note?.state === 'done';
     let backup = note?.backup ?? `${stem}.backup`;
     const result = { id, role, isBase, already, incarnation: plan.incarnation.after, index, term, backup, snapshot };
