@@ -145,7 +145,7 @@ class RunningDaemon implements Daemon {
     // The proto loader is slow to load and rarely needed.
     if (reflection) (await import('../control/services/reflection.js')).addReflection(dispatcher);
     this.address = withPort(listen, await this.#listen());
-    this.store.serve?.(this.address);
+    this.store.serve(this.address);
     // No `await` until the services are registered, so that no call arrives before them.
     const node = this.#makeNode(advertise ?? this.address, stateMachine);
     const forward = (leader: string, event: HistoryEvent) =>

@@ -1,12 +1,7 @@
 import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
+import type { EntryId } from '../gen/raftctl/v1/transport.js';
 import { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
-
-/** The last entry of a log. */
-export interface LogEnd {
-  readonly term: number;
-  readonly index: number;
-}
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
 export interface Situation {
@@ -15,8 +10,8 @@ export interface Situation {
   readonly live: ReadonlySet<number>;
   /** 0: no leader. */
   readonly leader: number;
-  /** A voter whose log is unknown is assumed not to vote. */
-  readonly logs: ReadonlyMap<number, LogEnd>;
+  /** The last entry of each log. A voter whose log is unknown is assumed not to vote. */
+  readonly logs: ReadonlyMap<number, EntryId>;
   /** Voters whose elections are paused. A drained voter still campaigns if no other does. */
   readonly declining: ReadonlySet<number>;
 }

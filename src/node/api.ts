@@ -14,7 +14,7 @@ import type {
   ListEventsResponse,
   WatchEventsRequest,
 } from '../gen/raftctl/v1/history.js';
-import type { PreferZoneResponse } from '../gen/raftctl/v1/leader.js';
+import type { PreferZoneResponse, TransferLeaderResponse } from '../gen/raftctl/v1/leader.js';
 import type { TermRun } from '../gen/raftctl/v1/log.js';
 import type {
   AbortChangeRequest,
@@ -33,7 +33,7 @@ import type {
   UpdateMemberResponse,
 } from '../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../gen/raftctl/v1/node.js';
-import type { CommandKind, Consistency, Session } from '../gen/raftctl/v1/proposal.js';
+import type { CommandKind, Consistency, QueryResponse, Session } from '../gen/raftctl/v1/proposal.js';
 import type { AppliedMark, SnapshotSource, StateView } from './ports.js';
 
 /** A client's proposal. */
@@ -82,19 +82,10 @@ export function turnOf(call: CallOptions): Promise<void> | undefined {
 }
 
 /** A state-machine answer and the applied index that it reflects. */
-export interface QueryResult {
-  readonly result: Uint8Array;
-  readonly index: number;
-}
+export type QueryResult = Readonly<QueryResponse>;
 
 /** A finished transfer of leadership. */
-export interface TransferResult {
-  readonly from: number;
-  readonly to: number;
-  readonly term: number;
-  readonly elapsedMs: number;
-  readonly unchanged: boolean;
-}
+export type TransferResult = Readonly<TransferLeaderResponse>;
 
 /** A log entry with a summary for display. */
 export interface DescribedEntry {

@@ -1,5 +1,5 @@
 import type { ConfState, Entry, HardState, Message, SnapshotMetadata } from '../gen/raft/v1/raft.js';
-import type { BootstrapSpec, LostEntries, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
+import type { BootstrapSpec, LostEntries, PeerLink, SnapshotInfo, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type { Member, NodeAbilities, PeerMembers, SpaceLevel } from '../gen/raftctl/v1/member.js';
 import type { EntryId, PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { Storage } from '../raft/storage.js';
@@ -207,9 +207,9 @@ export interface LogStore extends Storage {
   /** Durably makes a fresh node part of a cluster. `incarnation` defaults to the first. */
   adopt(clusterId: string, stateMachine: string, incarnation?: number): Promise<void>;
   /** Durably updates these fields of the identity, in the order of the calls. */
-  noteFindings?(found: Pick<NodeIdentity, 'supersededBy' | 'copies' | 'lost'>): Promise<void>;
+  noteFindings(found: Pick<NodeIdentity, 'supersededBy' | 'copies' | 'lost'>): Promise<void>;
   /** Publishes the node's address to processes that find the directory locked. */
-  serve?(address: string): void;
+  serve(address: string): void;
   /** Queues a turn's writes: readable at once, durable when the promise resolves. A rejection stops the node. */
   write(turn: TurnWrites): Promise<void>;
   /** The keyspace for applying entries. Its writes are stored with the next `write`. */
@@ -232,34 +232,15 @@ export interface LogStore extends Storage {
 }
 
 /** The connection to a peer. Optional fields are undefined until the peer has reported them. */
-export interface LinkStatus {
-  readonly id: number;
-  readonly address: string;
-  readonly connected: boolean;
-  /** Milliseconds since the last frame from the peer. */
-  readonly lastSeenMs: number | undefined;
-  readonly rttMs: number | undefined;
-  /** The shortest recent round trip: the distance without the load. */
-  readonly baseRttMs?: number | undefined;
+export interface LinkStatus extends Readonly<PeerLink> {
   /** The nodes to which the peer is connected. */
   readonly distances?: readonly PeerDistance[] | undefined;
-  /** Why the peer is not connected; empty otherwise. */
-  readonly error: string;
   /** True until the first connection attempt since this node's start has ended. */
   readonly isUntried?: boolean | undefined;
-  /** The peer's data directory and version; undefined while it is not connected. */
-  readonly instance?: string | undefined;
-  readonly version?: string | undefined;
-  /** Kept after the peer disconnects. */
+  /** Kept after the peer disconnects, unlike `instance` and `version`. */
   readonly abilities?: NodeAbilities | undefined;
-  /** How far the peer's wall clock is ahead, give or take half a round trip. */
-  readonly clockOffsetMs?: number | undefined;
   /** The commit index in the last ping of a connected peer. */
   readonly commit?: number | undefined;
-  readonly declinesLeadership?: boolean | undefined;
-  readonly space?: SpaceLevel | undefined;
-  /** The address that the peer advertises, if it differs from `address`. */
-  readonly saysAddress?: string | undefined;
   /** Whether the peer was restarted with a new address. */
   readonly hasMoved?: boolean | undefined;
 }

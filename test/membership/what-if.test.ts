@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import type { EntryId } from '../../src/gen/raftctl/v1/transport.js';
 import { STOPPED } from '../../src/membership/tolerance.js';
-import { judgeSituation, type LogEnd, type Situation, smallLosses, without } from '../../src/membership/what-if.js';
+import { judgeSituation, type Situation, smallLosses, without } from '../../src/membership/what-if.js';
 
 const end = { term: 7, index: 100 };
 
 function situation(sets: number[][], live: number[], more: Partial<Situation> = {}): Situation {
-  const logs = new Map(sets.flat().map((id): [number, LogEnd] => [id, end]));
+  const logs = new Map(sets.flat().map((id): [number, EntryId] => [id, end]));
   return { sets, live: new Set(live), leader: 0, logs, declining: new Set(), ...more };
 }
 

@@ -15,7 +15,7 @@ export function recordLoss(context: NodeContext, lost: LostEntries): void {
   const { store, logger } = context.options;
   if (context.stopping) return;
   haltIfLost(context, lost);
-  store.noteFindings?.({ lost }).catch((thrown: unknown) => {
+  store.noteFindings({ lost }).catch((thrown: unknown) => {
     logger.error('could not record that this node has lost entries', { reason: messageOf(thrown) });
   });
 }

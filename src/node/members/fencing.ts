@@ -96,7 +96,7 @@ export class Fencing {
 
   #save(found: Pick<NodeIdentity, 'supersededBy' | 'copies'>): void {
     const { store, logger } = this.context.options;
-    store.noteFindings?.(found).catch((thrown: unknown) => {
+    store.noteFindings(found).catch((thrown: unknown) => {
       logger.error('could not record a later incarnation', { reason: messageOf(thrown) });
     });
   }
