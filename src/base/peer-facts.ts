@@ -9,6 +9,9 @@ export const DATA_FORMAT = 5;
 /** The oldest format of data directories and snapshots that this version opens. */
 export const DATA_FORMAT_MIN = 1;
 
+/** Incarnation of a cluster that was never recovered or restored. */
+export const FIRST_INCARNATION = 1;
+
 /** For example `data format 4`. Nodes before format 4 do not report theirs. */
 export function describeFormat(format: number | undefined): string {
   return `data format ${format ?? '3 or older'}`;

@@ -1,12 +1,10 @@
 import { RaftctlError } from '../base/errors.js';
+import { FIRST_INCARNATION } from '../base/peer-facts.js';
 import { nameIn } from '../base/words.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import type { PlacedNode } from './collected-node.js';
 import { laterIncarnation, laterIndex } from './later-incarnation.js';
 import type { Plan, RestoredMember, RestorePlan, SnapshotFacts } from './plans.js';
-
-/** Incarnation of a cluster that was never recovered or restored. */
-const FIRST_INCARNATION = 1;
 
 /** The identity of a cluster that is restored as a copy. */
 export interface NewCluster {

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.js';
 import { RaftctlError } from '../base/errors.js';
+import { FIRST_INCARNATION } from '../base/peer-facts.js';
 import type { Entry, HardState, Snapshot, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, StorageStatus } from '../gen/raftctl/v1/cluster.js';
 import type {
@@ -17,7 +18,7 @@ import { configuredIds } from '../raft/conf-change.js';
 import { SnapshotTemporarilyUnavailableError } from '../raft/errors.js';
 import { emptyConfState } from '../raft/messages.js';
 import type { GetEntriesContext, RaftState } from '../raft/storage.js';
-import { rethrowAfterChanges } from './damage.js';
+import { rethrowAfterChanges, storeClosed } from './damage.js';
 import { type DatabaseStats, idleKeyspace, type KeyspaceNumber, type WriteBatch } from './database/environment.js';
 import {
   appliedRecord,
@@ -29,13 +30,7 @@ import {
 import { keyBytes, sealRecord } from './database/sealed-record.js';
 import type { Table } from './database/table.js';
 import type { DiskSpace } from './directory/disk-space.js';
-import {
-  checkSameCluster,
-  FIRST_INCARNATION,
-  type StoredIdentity,
-  writeIdentity,
-  writeSettings,
-} from './directory/identity.js';
+import { checkSameCluster, type StoredIdentity, writeIdentity, writeSettings } from './directory/identity.js';
 import type { DirectoryLock } from './directory/lock.js';
 import type { EntryLog, Leftover } from './log/entry-log.js';
 import { indexOfKey, logKey } from './log/log-record.js';
@@ -259,7 +254,7 @@ export class LmdbStore implements LogStore {
 
   /** Writes one small file at a time, so that none undoes another, and none after the lock is released. */
   #writeFile(write: () => Promise<void>): Promise<void> {
-    if (this.#closing !== undefined) return Promise.reject(new RaftctlError('E_STOPPED', 'the store is closed'));
+    if (this.#closing !== undefined) return Promise.reject(storeClosed());
     const written = this.#filesWritten.then(() => this.parts.failure.watch(write()));
     this.#filesWritten = written.catch(() => {});
     return written;

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { assert } from '../base/assert.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
+import { FIRST_INCARNATION } from '../base/peer-facts.js';
 import { diskError, lostDatabase } from './damage.js';
 import { DATA_FILE, type Environment, openEnvironment } from './database/environment.js';
 import { bootRecord, readStoredState, type StoredState } from './database/meta-records.js';
@@ -10,7 +11,6 @@ import { DiskFailure } from './directory/disk-failure.js';
 import { DiskSpace, type FreeBytes } from './directory/disk-space.js';
 import { type FileSystemType, prepareFolder, warnOfMemory } from './directory/folder.js';
 import {
-  FIRST_INCARNATION,
   IDENTITY_FILE,
   newInstance,
   readIdentity,

@@ -55,25 +55,24 @@ export class Table {
   }
 
   /** An unfinished iteration keeps its read transaction open. A running node must not `await` inside it. */
-  *range(range: TableRange = {}, held?: HeldTransaction): Generator<StateRecord> {
-    this.guard?.(range.start ?? (range.reverse === true ? undefined : new Uint8Array()));
-    try {
-      for (const record of this.#handle.getRange({ ...held?.readOptions(), ...range })) {
-        yield record;
-        this.guard?.(record.key);
-      }
-    } catch (thrown) {
-      throw unreadable(thrown);
-    }
+  range(range: TableRange = {}, held?: HeldTransaction): Generator<StateRecord> {
+    const open = () => this.#handle.getRange({ ...held?.readOptions(), ...range });
+    return this.#scan(range, open, ({ key }) => key);
   }
 
   /** Like `range`, without reading the values. */
-  *keys(range: TableRange = {}, held?: HeldTransaction): Generator<Uint8Array> {
+  keys(range: TableRange = {}, held?: HeldTransaction): Generator<Uint8Array> {
+    const open = () => this.#handle.getKeys({ ...held?.readOptions(), ...range });
+    return this.#scan(range, open, (key) => key);
+  }
+
+  /** Calls the guard before each step of LMDB's cursor. */
+  *#scan<Item>(range: TableRange, open: () => Iterable<Item>, keyOf: (item: Item) => Uint8Array): Generator<Item> {
     this.guard?.(range.start ?? (range.reverse === true ? undefined : new Uint8Array()));
     try {
-      for (const key of this.#handle.getKeys({ ...held?.readOptions(), ...range })) {
-        yield key;
-        this.guard?.(key);
+      for (const item of open()) {
+        yield item;
+        this.guard?.(keyOf(item));
       }
     } catch (thrown) {
       throw unreadable(thrown);

@@ -12,9 +12,6 @@ export const SETTINGS_FILE = 'settings.json';
 export const RECOVERY_FILE = 'recovery.json';
 export const RETIRED_FILE = 'retired-ids.json';
 
-/** Incarnation of a cluster that was never recovered or restored. */
-export const FIRST_INCARNATION = 1;
-
 /** The content of the identity file. */
 export interface StoredIdentity extends NodeIdentity {
   /** ISO 8601. */
