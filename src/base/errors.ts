@@ -77,7 +77,7 @@ export function failureFields(thrown: unknown): { reason: string; code: ErrorCod
 
 /** An E_USAGE error: the caller's input is invalid. */
 export function usageError(message: string, hint?: string): RaftctlError {
-  return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
+  return new RaftctlError('E_USAGE', message, { hint });
 }
 
 /** @throws RaftctlError E_USAGE if a path is the content of a key or certificate. The error does not show it. */

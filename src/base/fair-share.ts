@@ -13,10 +13,6 @@ export class FairShare<T> {
     return this.#networkOf.size;
   }
 
-  has(item: T): boolean {
-    return this.#networkOf.has(item);
-  }
-
   /** @param host the caller's IP address */
   add(item: T, host: string): void {
     const network = networkOf(host);

@@ -1,4 +1,4 @@
-import { RaftctlError } from '../base/errors.js';
+import { RaftctlError, usageError } from '../base/errors.js';
 import {
   type ConfChangeSingle,
   ConfChangeTransition,
@@ -49,18 +49,18 @@ export function describeTransition(from: ConfState | undefined, to: ConfState | 
  */
 export function resolveTarget(facts: PlanningFacts, request: ChangeMembersRequest): Target {
   if (request.voters === undefined && request.learners === undefined && request.peers.length === 0) {
-    throw usage('the change names neither voters nor learners nor peers');
+    throw usageError('the change names neither voters nor learners nor peers');
   }
   const now = settledSets(facts.confState);
   checkIds('voters', request.voters?.ids);
   checkIds('learners', request.learners?.ids);
   const both = request.voters?.ids.find((id) => request.learners?.ids.includes(id));
-  if (both !== undefined) throw usage(`node ${both} is named as a voter and as a learner`);
+  if (both !== undefined) throw usageError(`node ${both} is named as a voter and as a learner`);
 
   const { voters, learners } = wantedSets(now, request);
-  if (voters.length === 0) throw usage('no voter would be left: a cluster needs at least one');
+  if (voters.length === 0) throw usageError('no voter would be left: a cluster needs at least one');
   const ids = ascending([...voters, ...learners]);
-  if (ids.length > MEMBERS_MAX) throw usage(`${ids.length} nodes are more than the ${MEMBERS_MAX} of a cluster`);
+  if (ids.length > MEMBERS_MAX) throw usageError(`${ids.length} nodes are more than the ${MEMBERS_MAX} of a cluster`);
   return { voters, learners, members: resolveMembers(facts, request, ids) };
 }
 
@@ -91,8 +91,8 @@ export function ascending(ids: Iterable<number>): number[] {
 
 function checkIds(set: string, ids: readonly number[] = []): void {
   for (const [at, id] of ids.entries()) {
-    if (!Number.isSafeInteger(id) || id < 1) throw usage(`${id} is not a node id: ids start at 1`);
-    if (ids.indexOf(id) !== at) throw usage(`node ${id} is named twice among the ${set}`);
+    if (!Number.isSafeInteger(id) || id < 1) throw usageError(`${id} is not a node id: ids start at 1`);
+    if (ids.indexOf(id) !== at) throw usageError(`node ${id} is named twice among the ${set}`);
   }
 }
 
@@ -109,7 +109,8 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
       const [old, next] = facts.confState.voters.includes(id) ? [id, owner] : [owner, id];
       const hint = `to replace node ${old}: raftctl member replace ${old} --with ${next}=${resolved.address}`;
       const canReplace = facts.members.some((member) => member.id === old) && !facts.confState.voters.includes(next);
-      throw usage(`nodes ${owner} and ${id} have the same address, ${resolved.address}`, canReplace ? hint : undefined);
+      const message = `nodes ${owner} and ${id} have the same address, ${resolved.address}`;
+      throw usageError(message, canReplace ? hint : undefined);
     }
     owners.set(resolved.address, id);
     checkIdentity(facts, ids, resolved, known);
@@ -176,13 +177,9 @@ function resolveMember(facts: PlanningFacts, request: ChangeMembersRequest, id: 
 
 function checkPeers(peers: readonly Member[], ids: readonly number[]): void {
   for (const [at, { id, address }] of peers.entries()) {
-    if (peers.findIndex((peer) => peer.id === id) !== at) throw usage(`node ${id} is given two addresses`);
-    if (!ids.includes(id)) throw usage(`node ${id} is given the address ${address}, but is in neither set`);
+    if (peers.findIndex((peer) => peer.id === id) !== at) throw usageError(`node ${id} is given two addresses`);
+    if (!ids.includes(id)) throw usageError(`node ${id} is given the address ${address}, but is in neither set`);
   }
-}
-
-function usage(message: string, hint?: string): RaftctlError {
-  return new RaftctlError('E_USAGE', message, hint === undefined ? {} : { hint });
 }
 
 /** The configuration changes that lead to a target. The proposer fills in their contexts. */

@@ -2,7 +2,7 @@ import { majority } from '../base/majority.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import type { PlanSafety, QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { PlanningFacts } from './planning-facts.js';
-import type { TargetSets } from './target.js';
+import { ascending, type TargetSets } from './target.js';
 
 /** Tolerance of a configuration whose writes have stopped. */
 export const STOPPED = -1;
@@ -15,7 +15,7 @@ export type VoterSets = readonly (readonly number[])[];
 
 /** The halves of a configuration: two while it is joint, otherwise one. */
 export function voterSets(confState: Pick<ConfState, 'voters' | 'votersOutgoing'>): VoterSets {
-  return [confState.voters, confState.votersOutgoing].filter((voters) => voters.length > 0);
+  return nonEmpty([confState.voters, confState.votersOutgoing]);
 }
 
 /** The needed and the live voters of each half. */
@@ -62,13 +62,13 @@ function nonEmpty(sets: VoterSets): VoterSets {
   return sets.filter((voters) => voters.length > 0);
 }
 
-/** Ascending. */
-function liveOf(voters: readonly number[], live: ReadonlySet<number>): number[] {
-  return voters.filter((id) => live.has(id)).sort((left, right) => left - right);
+/** The live ones of these voters, ascending. */
+export function liveOf(voters: readonly number[], live: ReadonlySet<number>): number[] {
+  return ascending(voters.filter((id) => live.has(id)));
 }
 
 /** All subsets of `size` elements, in lexicographic order. */
-function* combinations(from: readonly number[], size: number): Iterable<number[]> {
+export function* combinations(from: readonly number[], size: number): Iterable<number[]> {
   if (size === 0) {
     yield [];
     return;

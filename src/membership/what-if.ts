@@ -1,7 +1,7 @@
 import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { EntryId } from '../gen/raftctl/v1/transport.js';
-import { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
+import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
 export interface Situation {
@@ -60,7 +60,7 @@ export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'min
 }
 
 function liveVoters({ sets, live }: Situation): number[] {
-  return [...new Set(sets.flat())].filter((id) => live.has(id)).sort((a, b) => a - b);
+  return liveOf([...new Set(sets.flat())], live);
 }
 
 /** Paper §5.4.1: a voter gives its vote to a candidate whose log is at least as up-to-date as its own. */
@@ -77,8 +77,7 @@ function wins(candidate: number, { sets, live, logs }: Situation): boolean {
 /** All sets of one or two live voters. */
 export function smallLosses(situation: Situation): number[][] {
   const voters = liveVoters(situation);
-  const pairs = voters.flatMap((left, at) => voters.slice(at + 1).map((right) => [left, right]));
-  return [...voters.map((id) => [id]), ...pairs];
+  return [...combinations(voters, 1), ...combinations(voters, 2)];
 }
 
 /** The same situation with these nodes down. */

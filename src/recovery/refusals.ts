@@ -58,7 +58,7 @@ export function checkAccountedFor(
     ...survivors.map(positionOf),
   ];
   const refuse = (message: string, hint?: string): never => {
-    throw new RaftctlError('E_REFUSED', message, hint === undefined ? { facts } : { facts, hint });
+    throw new RaftctlError('E_REFUSED', message, { facts, hint });
   };
   const both = lost.find((id) => collected.includes(id));
   if (both !== undefined) refuse(`node ${both} is named as lost, and was collected`);

@@ -1,6 +1,6 @@
 /** Orders the steps of a change for a cluster without joint consensus, such as etcd (Thesis §4.1). */
 import { majority } from '../../base/majority.js';
-import type { TargetSets } from '../target.js';
+import { ascending, except, memberIds, type TargetSets } from '../target.js';
 import { STOPPED, tolerance } from '../tolerance.js';
 
 /** The present state of a cluster, and the wanted one. A voter cannot become a learner. */
@@ -34,7 +34,7 @@ export interface SingleStep extends Move {
 
 /** The members that count as live during a change. A promotion waits for its learner, so new voters count. */
 export function expectedLive({ now, target, live }: StepFacts): ReadonlySet<number> {
-  return new Set([...live, ...target.voters.filter((id) => !now.voters.includes(id))]);
+  return new Set([...live, ...except(target.voters, now.voters)]);
 }
 
 /**
@@ -78,13 +78,12 @@ function isBetter(order: readonly SingleStep[], other: readonly SingleStep[]): b
 /** The possible moves. Their order breaks ties: dead members leave first, live ones last, and the leader after them. */
 function movesFrom({ voters, learners }: TargetSets, { target, live, leader, reuses }: StepFacts): Move[] {
   const members = [...voters, ...learners];
-  const wanted = [...target.voters, ...target.learners];
-  const leaving = members.filter((id) => !wanted.includes(id));
+  const leaving = except(members, memberIds(target));
   const dead = leaving.filter((id) => !live.has(id));
   const living = leaving.filter((id) => live.has(id)).sort((a, b) => Number(a === leader) - Number(b === leader));
   const promoted = learners.filter((id) => target.voters.includes(id));
   const isBlocked = (id: number) => reuses.some((reuse) => reuse.id === id && leaving.includes(reuse.old));
-  const added = wanted.filter((id) => !members.includes(id) && !isBlocked(id));
+  const added = except(memberIds(target), members).filter((id) => !isBlocked(id));
   // Members of the same kind are interchangeable. Trying only the first keeps the search small.
   const kindOf = (id: number) =>
     reuses.some(({ old }) => old === id) ? id : voters.includes(id) || target.voters.includes(id);
@@ -94,8 +93,7 @@ function movesFrom({ voters, learners }: TargetSets, { target, live, leader, reu
 }
 
 function applied({ voters, learners }: TargetSets, { action, id }: Move): TargetSets {
-  const set = (ids: readonly number[], hasIt: boolean) =>
-    hasIt ? [...ids, id].sort((a, b) => a - b) : ids.filter((other) => other !== id);
+  const set = (ids: readonly number[], hasIt: boolean) => (hasIt ? ascending([...ids, id]) : except(ids, [id]));
   return { voters: set(voters, action === 'promote'), learners: set(learners, action === 'add') };
 }
 

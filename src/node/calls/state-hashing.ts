@@ -147,7 +147,7 @@ const reasonUnknown = 'the node has no hash for this index: it was restarted, or
 const waiting: StateHashRecord = { phase: StateHashPhase.WAITING, hash: '', records: 0, bytes: 0, reason: '' };
 
 function missed(reason: string): StateHashRecord {
-  return { phase: StateHashPhase.MISSED, hash: '', records: 0, bytes: 0, reason };
+  return { ...waiting, phase: StateHashPhase.MISSED, reason };
 }
 
 function forgetOldest(map: Map<number, unknown>): void {

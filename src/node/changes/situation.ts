@@ -1,5 +1,5 @@
 import { majority } from '../../base/majority.js';
-import { nameOrDefault } from '../../base/words.js';
+import { nameIn, nameOrDefault } from '../../base/words.js';
 import {
   type CatchUp,
   ChangePhase,
@@ -8,6 +8,7 @@ import {
   type QuorumAcks,
 } from '../../gen/raftctl/v1/member.js';
 import { isBeyondAbort } from '../../membership/index.js';
+import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
 import { isRunning } from '../state/change-records.js';
 import type { CatchUpWatch } from './catch-up.js';
@@ -80,8 +81,8 @@ function abortObstacle(context: NodeContext, record: ChangeRecord, quorums: read
   if (isBeyondAbort(record, context.applied.confState))
     return 'its final configuration is in force; only a new change can undo it';
   const needs = quorums.filter(isBroken).map(({ voters, needed, missing }) => {
-    const names = missing.map((id) => nameOrDefault(id, context.memberById(id)?.name)).join(', ');
-    return `${needed} of {${voters.join(',')}}: ${names} ${missing.length === 1 ? 'is' : 'are'} unreachable`;
+    const names = missing.map((id) => nameIn(context.members, id)).join(', ');
+    return `${needed} of ${braces(voters)}: ${names} ${missing.length === 1 ? 'is' : 'are'} unreachable`;
   });
   const action = context.isJoint ? 'leaving the joint configuration, forwards or back,' : 'that';
   if (needs.length > 0) return `${action} needs ${needs.join('; and ')}`;
@@ -94,7 +95,7 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     const lacking = needed - (voters.length - missing.length);
     const which = lacking === missing.length ? '' : `${lacking === 1 ? 'one' : lacking} of `;
     const half = set === 'voters' ? 'voters' : `${set} voters`;
-    return `bring back ${which}${describe(missing)}: the ${half} need ${needed} of {${voters.join(',')}}`;
+    return `bring back ${which}${describe(missing)}: the ${half} need ${needed} of ${braces(voters)}`;
   });
   if (absent.length > 0) advice.push(`start ${describe(absent)}, which the change needs as a voter`);
   if (quorums.some(isBroken)) {

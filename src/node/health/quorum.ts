@@ -1,8 +1,9 @@
 import { RaftctlError } from '../../base/errors.js';
-import { majority } from '../../base/majority.js';
 import { cutHint, type Feature } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
+import { ascending } from '../../membership/target.js';
+import { quorumSets, voterSets } from '../../membership/tolerance.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark, LinkStatus } from '../ports.js';
 
@@ -70,9 +71,7 @@ export class QuorumWatch {
   /** E_NO_QUORUM, or E_NO_LEADER if a quorum is reachable, with one fact per voter. */
   error(): RaftctlError {
     const { options, applied, members } = this.context;
-    const voters = [...new Set([...applied.confState.voters, ...applied.confState.votersOutgoing])].sort(
-      (a, b) => a - b,
-    );
+    const voters = ascending(new Set(voterSets(applied.confState).flat()));
     const facts = voters.map((id) => {
       const member = members.find((other) => other.id === id);
       const link = this.#links.find((other) => other.id === id);
@@ -93,12 +92,8 @@ export class QuorumWatch {
 
   /** Describes the first set of voters that has no majority over these links, if there is one. */
   #shortfall(links: readonly LinkStatus[]): string | undefined {
-    const { confState } = this.context.applied;
-    const reachable = this.reachableIds(links);
-    for (const voters of [confState.voters, confState.votersOutgoing]) {
-      const count = voters.filter((id) => reachable.has(id)).length;
-      if (voters.length > 0 && count < majority(voters.length)) return quorumShortage(count, voters.length);
-    }
-    return undefined;
+    const sets = quorumSets(voterSets(this.context.applied.confState), this.reachableIds(links));
+    const short = sets.find(({ live, needed }) => live < needed);
+    return short && quorumShortage(short.live, short.voters.length);
   }
 }

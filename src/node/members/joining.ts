@@ -1,4 +1,5 @@
-import { RaftctlError } from '../../base/errors.js';
+import { isClusterId } from '../../base/certificate-identity.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { otherInstance } from '../../base/peer-facts.js';
 import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
@@ -87,7 +88,7 @@ function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOption
     });
   }
   const self = spec.members.find((member) => member.id === selfId);
-  if (self === undefined) throw new RaftctlError('E_USAGE', `node ${selfId} is not among the members of the bootstrap`);
+  if (self === undefined) throw usageError(`node ${selfId} is not among the members of the bootstrap`);
   const { clusterId, instance } = store.identity;
   requireInstances([{ ...self, instance }], [self]);
   if (clusterId === '') return 'todo';
@@ -103,23 +104,19 @@ function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOption
 }
 
 function checkSpec(spec: BootstrapSpec): void {
-  if (!/^[0-9a-f]{32}$/.test(spec.clusterId)) throw new RaftctlError('E_USAGE', 'a cluster id has 32 hex digits');
-  if (spec.voters.length === 0) throw new RaftctlError('E_USAGE', 'a cluster needs at least one voter');
+  if (!isClusterId(spec.clusterId)) throw usageError('a cluster id has 32 hex digits');
+  if (spec.voters.length === 0) throw usageError('a cluster needs at least one voter');
   const ids = [...spec.voters, ...spec.learners];
   const repeated = ids.find((id, position) => ids.indexOf(id) !== position);
-  if (repeated !== undefined) throw new RaftctlError('E_USAGE', `node ${repeated} is named twice`);
-  if (ids.some((id) => !Number.isSafeInteger(id) || id < 1))
-    throw new RaftctlError('E_USAGE', 'node ids are 1 to 2^53-1');
+  if (repeated !== undefined) throw usageError(`node ${repeated} is named twice`);
+  if (ids.some((id) => !Number.isSafeInteger(id) || id < 1)) throw usageError('node ids are 1 to 2^53-1');
   const members = new Set(spec.members.map((member) => member.id));
   if (spec.members.length !== ids.length || ids.some((id) => !members.has(id))) {
-    throw new RaftctlError(
-      'E_USAGE',
-      'each voter and learner needs exactly one address, and no other node may have one',
-    );
+    throw usageError('each voter and learner needs exactly one address, and no other node may have one');
   }
   const addresses = spec.members.map((member) => member.address);
   const shared = addresses.find((address, position) => addresses.indexOf(address) !== position);
-  if (shared !== undefined) throw new RaftctlError('E_USAGE', `two nodes have the address ${shared}`);
+  if (shared !== undefined) throw usageError(`two nodes have the address ${shared}`);
 }
 
 /** @throws RaftctlError E_REFUSED if a member's data directory differs from the known one */

@@ -74,7 +74,7 @@ export function applyInstance(txn: StateTxn, { id, instance }: RecordInstance): 
 
 /** Writes the row of a member. */
 export function putMember(txn: StateTxn, member: Member): void {
-  scopedTxn(txn, KeyspacePrefix.members).put(u64Bytes(member.id), encodeMember(member));
+  scopedTxn(txn, KeyspacePrefix.members).put(u64Bytes(member.id), Member.encode(member).finish());
 }
 
 /** The members of the applied configuration, ascending by id. */
@@ -89,16 +89,12 @@ export function memberRecords(members: readonly Member[], voters: readonly numbe
     .toSorted((left, right) => left.id - right.id)
     .map((member) => ({
       key: prefixed(KeyspacePrefix.members, u64Bytes(member.id)),
-      value: encodeMember({
+      value: Member.encode({
         ...member,
         addedIndex: BOOTSTRAP_ADDED_INDEX,
         hasVoted: voters.includes(member.id) || undefined,
-      }),
+      }).finish(),
     }));
-}
-
-function encodeMember(member: Member): Uint8Array {
-  return Member.encode(member).finish();
 }
 
 /** Updates a member's address, name, zone or priority, and adds that to the history. */
