@@ -1,7 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
+
 /** Longer exponents cannot be computed with exactly. */
 const EXPONENT_DIGITS_MAX = 15;
-/** Fast path: these numbers need no normalization. */
-const SHORT_INTEGER = /^-?[1-9]{1,9}$/;
+
 /** This limit bounds the stack that a comparison needs. */
 const DEPTH_MAX = 128;
 
@@ -25,25 +26,11 @@ export function isJson(text: string): boolean {
  * are compared exactly, not as doubles. For a duplicate key the last value counts. `isJson` limits the nesting.
  */
 export function sameJson(left: string, right: string): boolean {
-  return left === right || same(parseExactly(left), parseExactly(right));
-}
-
-/** A JSON value whose numbers are strings. */
-type Tagged = string | boolean | null | Tagged[] | { [key: string]: Tagged };
-
-/** Deep equality. With `util.isDeepStrictEqual`, comparing nested values takes almost twice as long. */
-function same(left: Tagged | undefined, right: Tagged | undefined): boolean {
-  if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return left === right;
-  if (Array.isArray(left)) {
-    return Array.isArray(right) && left.length === right.length && left.every((item, at) => same(item, right[at]));
-  }
-  if (Array.isArray(right)) return false;
-  const keys = Object.keys(left);
-  return keys.length === Object.keys(right).length && keys.every((key) => same(left[key], right[key]));
+  return left === right || isDeepStrictEqual(parseExactly(left), parseExactly(right));
 }
 
 /** Parses numbers into exact strings. The prefixes `n` and `s` tell them from real strings. */
-function parseExactly(text: string): Tagged {
+function parseExactly(text: string): unknown {
   const parts: string[] = [];
   let at = 0;
   while (at < text.length) {
@@ -79,7 +66,6 @@ function isNumeric(char: string | undefined): boolean {
 
 /** The canonical text of a number: sign, digits without leading or trailing zeros, and exponent. */
 function decimalValue(literal: string): string {
-  if (SHORT_INTEGER.test(literal)) return `${literal}e0`;
   const negative = literal.startsWith('-');
   const [mantissa = '', exponent = '0'] = literal.slice(negative ? 1 : 0).split(/[eE]/);
   const [whole = '', fraction = ''] = mantissa.split('.');
