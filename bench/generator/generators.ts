@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { type LoadReport, type LoadReportJson, mergeReports, reportFromJson } from '../../src/load/index.js';
+import { type HistogramJson, LatencyHistogram, type LoadReport } from '../../src/load/index.js';
 import { OrderProcess } from '../order-process.js';
 import type { LoadOrder } from './orders.js';
 
@@ -31,4 +31,32 @@ export class Generators {
   async stop(): Promise<void> {
     await Promise.all(this.#processes.map((process) => process.stop()));
   }
+}
+
+/** A report as it is after `JSON.parse`. */
+type LoadReportJson = Omit<LoadReport, 'latencies'> & { readonly latencies: HistogramJson };
+
+/** Restores a report that was sent or stored as JSON. */
+export function reportFromJson(json: LoadReportJson): LoadReport {
+  return { ...json, latencies: LatencyHistogram.fromJSON(json.latencies) };
+}
+
+/** Combines the reports of generators that ran at the same time. */
+export function mergeReports(reports: readonly LoadReport[]): LoadReport {
+  const sum = (pick: (report: LoadReport) => number) => reports.reduce((total, report) => total + pick(report), 0);
+  const latencies = new LatencyHistogram();
+  const errors: Record<string, number> = {};
+  for (const report of reports) {
+    latencies.merge(report.latencies);
+    for (const [kind, count] of Object.entries(report.errors)) errors[kind] = (errors[kind] ?? 0) + count;
+  }
+  return {
+    measuredMs: Math.max(0, ...reports.map(({ measuredMs }) => measuredMs)),
+    perSecond: sum(({ perSecond }) => perSecond),
+    answered: sum(({ answered }) => answered),
+    errors,
+    late: sum(({ late }) => late),
+    latencies,
+    processorMs: sum(({ processorMs }) => processorMs),
+  };
 }

@@ -9,10 +9,9 @@
  *     const report = await closedLoop(() => client.kv.put('k', '1'), { inFlight: 64, warmUpMs: 500, measureMs: 3000 });
  *     report.perSecond; report.latencies.summary().p99; report.errors;
  *
- * A streaming load uses `MeasuredWindow` directly. `mergeReports` combines several processes. Read next: `loops.ts`.
+ * A streaming load uses `MeasuredWindow` directly. Read next: `loops.ts`.
  */
 
-export { LatencyHistogram, type LatencySummary } from './latency-histogram.js';
-export { type LoadReport, type LoadReportJson, mergeReports, reportFromJson } from './load-report.js';
+export { type HistogramJson, LatencyHistogram, type LatencySummary } from './latency-histogram.js';
 export { type Call, closedLoop, openLoop } from './loops.js';
-export { MeasuredWindow, pause } from './measured-window.js';
+export { type LoadReport, MeasuredWindow, pause } from './measured-window.js';

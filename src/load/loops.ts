@@ -1,5 +1,4 @@
-import type { LoadReport } from './load-report.js';
-import { type LoadTimes, MeasuredWindow, pause } from './measured-window.js';
+import { type LoadReport, type LoadTimes, MeasuredWindow, pause } from './measured-window.js';
 
 /** One request by caller 0, 1, … It needs its own deadline, because a run waits for all its requests. */
 export type Call = (caller: number) => Promise<unknown>;

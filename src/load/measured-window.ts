@@ -1,5 +1,4 @@
 import { LatencyHistogram } from './latency-histogram.js';
-import type { LoadReport } from './load-report.js';
 
 /** The duration of a run. */
 export interface LoadTimes {
@@ -8,6 +7,22 @@ export interface LoadTimes {
   readonly measureMs: number;
   /** Ends the run early, with a report of the time so far. */
   readonly signal?: AbortSignal;
+}
+
+/** The result of a run, without its warm-up. */
+export interface LoadReport {
+  readonly measuredMs: number;
+  /** Successful requests per second. */
+  readonly perSecond: number;
+  readonly answered: number;
+  /** Failed requests, by error code or name. */
+  readonly errors: Readonly<Record<string, number>>;
+  /** Open loop only: requests that could not start when they were due. Their latency includes the delay. */
+  readonly late: number;
+  /** Covers successful requests, and those that never started. */
+  readonly latencies: LatencyHistogram;
+  /** User and system CPU time of this whole process. */
+  readonly processorMs: number;
 }
 
 /** Counts requests from the end of the warm-up to the end of the run. Times come from `performance.now()`. */

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { mergeReports, reportFromJson } from '../../bench/generator/generators.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { closedLoop, type LoadReport, mergeReports, openLoop, reportFromJson } from '../../src/load/index.js';
+import { closedLoop, type LoadReport, openLoop } from '../../src/load/index.js';
 
 /** A server that answers after a time, on a clock that the test moves. */
 const after = (ms: number) => () => new Promise<void>((resolve) => setTimeout(resolve, ms));
