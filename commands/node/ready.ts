@@ -1,4 +1,4 @@
-import { RaftctlError } from '../../src/base/errors.js';
+import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { whyNotReady } from '../../src/base/readiness.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
@@ -31,7 +31,6 @@ export default class NodeReady extends ClusterCommand<typeof NodeReady> {
 function onlyEndpoint(endpoints: readonly string[]): string {
   const [only = '', ...others] = endpoints;
   if (others.length === 0) return only;
-  throw new RaftctlError('E_USAGE', `which node is meant? There are ${endpoints.length} endpoints`, {
-    hint: `give the id of the node, or one endpoint: raftctl node ready -e ${only}`,
-  });
+  const hint = `give the id of the node, or one endpoint: raftctl node ready -e ${only}`;
+  throw usageError(`which node is meant? There are ${endpoints.length} endpoints`, hint);
 }

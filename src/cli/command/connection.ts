@@ -76,9 +76,10 @@ export async function chooseCluster(
   const endpoints = addressesOf(urls);
   if (endpoints.length === 0) {
     if (context === undefined && etcdctlEndpoints(env).length > 0) return etcdctlCluster(typed, env);
-    throw new RaftctlError('E_USAGE', 'no endpoints are given', {
-      hint: 'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or see raftctl help contexts',
-    });
+    throw usageError(
+      'no endpoints are given',
+      'give -e HOST:PORT,…, set RAFTCTL_ENDPOINTS, or see raftctl help contexts',
+    );
   }
   if (context !== undefined) refuseOtherEndpoints(context, endpoints, isTyped);
   const exported = exportedCredentials(env);

@@ -1,4 +1,4 @@
-import { RaftctlError } from '../../base/errors.js';
+import { type RaftctlError, usageError } from '../../base/errors.js';
 import { shellWord } from '../terminal/shell.js';
 
 interface Replacement {
@@ -40,7 +40,6 @@ export function renamedCommandError(commandLine: readonly string[]): RaftctlErro
   const replacement = renamedCommands[oldName];
   if (replacement === undefined) return undefined;
   const { command, convert } = replacement;
-  return new RaftctlError('E_USAGE', `"${oldName}" was replaced by "${command}"`, {
-    hint: ['raftctl', command, ...(convert?.(args) ?? args).map(shellWord)].join(' '),
-  });
+  const hint = ['raftctl', command, ...(convert?.(args) ?? args).map(shellWord)].join(' ');
+  return usageError(`"${oldName}" was replaced by "${command}"`, hint);
 }

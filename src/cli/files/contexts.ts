@@ -94,9 +94,8 @@ export function refuseOthersFile(
   uid: number | undefined = process.getuid?.(),
 ): void {
   if (uid !== undefined && stats.uid !== uid && stats.uid !== 0) {
-    throw new RaftctlError('E_USAGE', `${path} belongs to another user, and is not trusted`, {
-      hint: 'if you trust it, chown it; otherwise name the cluster with --endpoints',
-    });
+    const hint = 'if you trust it, chown it; otherwise name the cluster with --endpoints';
+    throw usageError(`${path} belongs to another user, and is not trusted`, hint);
   }
   // /dev/null is world-writable, but always empty.
   if ((stats.mode & constants.S_IFMT) === constants.S_IFCHR) return;

@@ -13,9 +13,8 @@ export const standardOutput = '-';
 export function checkFileName(path: string): void {
   if (path === '') throw usageError('the name of the file to write is empty');
   if (path !== standardOutput) return;
-  throw new RaftctlError('E_USAGE', 'this is written to a file, and not to standard output', {
-    hint: 'name a file; for a file called -, write ./-',
-  });
+  const hint = 'name a file; for a file called -, write ./-';
+  throw usageError('this is written to a file, and not to standard output', hint);
 }
 
 /** @throws RaftctlError E_CONFLICT if the file exists, E_USAGE for a bad name */
@@ -52,9 +51,7 @@ export async function writeWholeFile<Result>(
   await refuseSpecialFile(path);
   // A unique name keeps concurrent writers from corrupting each other's file.
   const partial = `${path}.${randomBytes(6).toString('hex')}.partial`;
-  const file = await open(partial, 'wx', mode).catch((cause: unknown) => {
-    throw new RaftctlError('E_USAGE', `${path} cannot be written: ${reasonOf(cause)}`, { cause });
-  });
+  const file = await open(partial, 'wx', mode).catch(cannotWrite(path));
   const removeHandler = onFatalSignal((signal) => {
     rmSync(partial, { force: true });
     process.exit(endings[signal]);
@@ -114,9 +111,13 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
 
 /** Replaces a JSON file atomically. @throws RaftctlError E_USAGE */
 export function writeDocumentFile(path: string, document: object, mode: 0o600 | 0o644 = 0o600): Promise<void> {
-  return writeWholeFile(path, mode, async (file) => {
-    await file.writeFile(`${JSON.stringify(document, null, 2)}\n`).catch((cause: unknown) => {
-      throw new RaftctlError('E_USAGE', `${path} cannot be written: ${reasonOf(cause)}`, { cause });
-    });
-  });
+  const text = `${JSON.stringify(document, null, 2)}\n`;
+  return writeWholeFile(path, mode, (file) => file.writeFile(text).catch(cannotWrite(path)));
+}
+
+/** A handler that turns a file system error into E_USAGE. */
+export function cannotWrite(path: string): (cause: unknown) => never {
+  return (cause) => {
+    throw new RaftctlError('E_USAGE', `${path} cannot be written: ${reasonOf(cause)}`, { cause });
+  };
 }

@@ -1,4 +1,4 @@
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
@@ -114,7 +114,7 @@ export async function readPlannedPhases(file: string): Promise<readonly Phase[]>
   const phases = findSafetyTable(document)?.map(toPhase) ?? phasesOfSteps(document);
   if (phases?.length && phases.every((phase) => phase !== undefined)) return phases;
   const hint = 'raftctl member change --voters 1,3,4 --dry-run --json >plan.json';
-  throw new RaftctlError('E_USAGE', `${file} holds no plan of a membership change`, { hint });
+  throw usageError(`${file} holds no plan of a membership change`, hint);
 }
 
 function findSafetyTable(document: unknown, depth = 3): unknown[] | undefined {

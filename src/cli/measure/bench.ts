@@ -1,10 +1,10 @@
 import { access, constants } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { counted, formatBytes } from '../../base/words.js';
 import type { LoadReport } from '../../load/index.js';
-import { readJsonFile, reasonOf } from '../files/read-file.js';
-import { refuseToOverwrite } from '../files/write-file.js';
+import { readJsonFile } from '../files/read-file.js';
+import { cannotWrite, refuseToOverwrite } from '../files/write-file.js';
 import { isMapping } from '../files/yaml-file.js';
 import { factsText } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
@@ -65,17 +65,14 @@ export function settingsText({ clients, valueBytes, rate, readRatio }: LoadSetti
 /** Checks before a long run that its result can be saved. @throws RaftctlError E_USAGE, E_CONFLICT */
 export async function checkBenchFile(path: string, overwrite: boolean): Promise<void> {
   await refuseToOverwrite(path, overwrite);
-  await access(dirname(path), constants.W_OK).catch((cause) => {
-    throw new RaftctlError('E_USAGE', `${path} cannot be written: ${reasonOf(cause)}`, { cause });
-  });
+  await access(dirname(path), constants.W_OK).catch(cannotWrite(path));
 }
 
 /** Reads a result that was written with `--out` or printed with `--json`. @throws RaftctlError E_USAGE */
 export async function readBenchFile(path: string): Promise<BenchData> {
   const document = await readJsonFile(path);
   if (isMapping(document) && document['kind'] === 'Bench' && isComparable(document['data'])) return document['data'];
-  const hint = 'to write one: raftctl bench run --out FILE';
-  throw new RaftctlError('E_USAGE', `${path} is not a result of raftctl bench run`, { hint });
+  throw usageError(`${path} is not a result of raftctl bench run`, 'to write one: raftctl bench run --out FILE');
 }
 
 function isComparable(data: unknown): data is BenchData {

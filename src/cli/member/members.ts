@@ -1,4 +1,4 @@
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { nameOrDefault } from '../../base/words.js';
 import type {
   Client,
@@ -160,9 +160,7 @@ export async function updateMember(
 ): Promise<Output> {
   const { id, address, name, zone, priority } = request;
   if ([address, name, zone, priority].every((value) => value === undefined)) {
-    throw new RaftctlError('E_USAGE', 'nothing to change: give --address, --name, --zone or --priority', {
-      hint: 'raftctl member update --help',
-    });
+    throw usageError('nothing to change: give --address, --name, --zone or --priority', 'raftctl member update --help');
   }
   if (address !== undefined) {
     const silent = await checkJoiners(client, [{ id, address, name: '', addedIndex: 0 }]);

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, usageError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
 import { reasonOf } from '../files/read-file.js';
@@ -73,9 +73,8 @@ export async function* withProgress(parts: AsyncIterable<SaveSnapshotResponse>, 
 /** @throws RaftctlError E_USAGE if binary data would go to a terminal */
 export function refuseTerminal({ isTTY }: { readonly isTTY?: boolean }): void {
   if (isTTY !== true) return;
-  throw new RaftctlError('E_USAGE', 'a snapshot is not written to a terminal', {
-    hint: "name a file, or pipe it: raftctl snapshot save - | ssh HOST 'cat >prod.snap'",
-  });
+  const hint = "name a file, or pipe it: raftctl snapshot save - | ssh HOST 'cat >prod.snap'";
+  throw usageError('a snapshot is not written to a terminal', hint);
 }
 
 /** Writes the chunks, and checks their total size against the size that the node announced. */

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { messageOf, RaftctlError } from '../../base/errors.js';
+import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { EventType, HistoryEvent } from '../../client/index.js';
 import { eventTypeNames } from '../../client/wire-names.js';
 import { toConfigData } from '../cluster/configuration.js';
@@ -99,7 +99,7 @@ export const eventTypeFlag = flagType(
 /** For commands that stream `what`. @throws RaftctlError E_USAGE for a format that holds only one document */
 export function requireLines(format: string, what = 'events'): void {
   if (format !== 'json' && format !== 'yaml') return;
-  throw new RaftctlError('E_USAGE', `${what} are many documents: ${format} is for one`, { hint: 'use -o ndjson' });
+  throw usageError(`${what} are many documents: ${format} is for one`, 'use -o ndjson');
 }
 
 /** Runs a shell command with the event in its environment. @returns why it failed, if it did */
