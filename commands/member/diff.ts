@@ -32,10 +32,8 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     const members = await client.listMembers();
     const diff = diffMembers(toMemberListData(members, await client.view()), spec, members.clusterId);
     // Scripts run these commands, so they must name the same cluster.
-    const data: MemberDiffData = {
-      ...diff,
-      commands: diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd()),
-    };
+    const commands = diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd());
+    const data: MemberDiffData = { ...diff, commands };
     if (!data.same && this.flags['detailed-exitcode']) this.answer(differenceError(data, this.flags.file));
     return { data, text: memberDiffText(diff, this.style), names: data.differences.map(({ id }) => `member/${id}`) };
   }

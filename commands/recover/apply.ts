@@ -1,10 +1,9 @@
 import { Args, Flags } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { confirmFlag, dataDirFlag, dirFlag, fileFlag } from '../../src/cli/command/flags.js';
-import { readDocumentFile } from '../../src/cli/recovery/plan-command.js';
+import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveredText, stepText } from '../../src/cli/recovery/recover.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
-import { openDocument } from '../../src/recovery/index.js';
 
 export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
   static override summary = 'step 3: apply a recovery plan on one stopped node';
@@ -31,7 +30,7 @@ export default class RecoverApply extends BaseCommand<typeof RecoverApply> {
   async execute() {
     const { 'data-dir': dataDir, 'backup-dir': backupDir, 'state-machine': stateMachine, snapshot } = this.flags;
     const { plan: file } = this.args;
-    const plan = openDocument('RecoveryPlan', await readDocumentFile(file), file);
+    const plan = await readSealed('RecoveryPlan', file);
     await confirmName(plan.clusterName || plan.clusterId, `apply ${file} to ${dataDir}`, this.flags.confirm);
     const { applyRecovery } = await import('../../src/daemon/offline/index.js');
     const node = await applyRecovery(plan, {

@@ -1,10 +1,10 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../src/cli/command/connection.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { once, PlanCommand, planFileFlags, readDocumentFile } from '../../src/cli/recovery/plan-command.js';
+import { once, PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { shellWord } from '../../src/cli/terminal/shell.js';
-import { openDocument, planRecovery, sealDocument } from '../../src/recovery/index.js';
+import { planRecovery, sealDocument } from '../../src/recovery/index.js';
 
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';
@@ -30,9 +30,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   };
   static override kind = 'RecoveryPlan';
 
-  readonly #survivors = once(() =>
-    Promise.all(this.args.files.map(async (file) => openDocument('RecoveryFacts', await readDocumentFile(file), file))),
-  );
+  readonly #survivors = once(() => Promise.all(this.args.files.map((file) => readSealed('RecoveryFacts', file))));
 
   protected override async knownNodes() {
     return { members: (await this.#survivors()).flatMap(({ members }) => members) };

@@ -1,10 +1,9 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
-import { readDocumentFile } from '../../src/cli/recovery/plan-command.js';
+import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { checkRecovery, recoveryError } from '../../src/cli/recovery/recover.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
-import { openDocument } from '../../src/recovery/index.js';
 
 export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> {
   static override summary = 'step 4: check that a recovered cluster matches its plan';
@@ -20,7 +19,7 @@ export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> 
 
   async execute() {
     const { plan: file } = this.args;
-    const plan = openDocument('RecoveryPlan', await readDocumentFile(file), file);
+    const plan = await readSealed('RecoveryPlan', file);
     if (!isClusterNamed(this.flags)) {
       this.values = { ...this.values, endpoints: plan.survivors.map(({ address }) => address) };
     }

@@ -28,4 +28,4 @@ export type {
   SnapshotFacts,
 } from './plans.js';
 export { recoveredWithout } from './refusals.js';
-export { openDocument, sealDocument } from './sealed-document.js';
+export { type Documents, openDocument, sealDocument } from './sealed-document.js';

@@ -4,7 +4,7 @@ import type { CollectedNode } from './collected-node.js';
 import type { RecoveryPlan, RestorePlan, RestoreResult } from './plans.js';
 
 /** The kinds of files that recovery and restore write. */
-interface Documents {
+export interface Documents {
   readonly RecoveryFacts: CollectedNode;
   readonly RecoveryPlan: RecoveryPlan;
   readonly RestorePlan: RestorePlan & RestoreResult;

@@ -7,7 +7,7 @@ import MemberDiff from '../../commands/member/diff.js';
 import MemberExport from '../../commands/member/export.js';
 import MemberPlan from '../../commands/member/plan.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { parseSpec } from '../../src/cli/member/member-file.js';
+import { readSpec } from '../../src/cli/member/member-file.js';
 import { parsePlanFile } from '../../src/cli/member/plan.js';
 import { type ChangeMembersRequest, ChangePhase, GetChangeResponse } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
@@ -165,7 +165,7 @@ describe('the members in a file', () => {
     const { stdout } = await runCommand(MemberExport, 'member:export', at);
     expect(stdout).toBe(text(yaml()));
     expect(stdout).toContain('apiVersion: raftctl/v1\nkind: MemberSpec\n');
-    expect(await parseSpec('it', stdout)).toMatchObject({ learners: [{ id: 4, name: 'n4' }] });
+    expect(await readSpec(yaml())).toMatchObject({ learners: [{ id: 4, name: 'n4' }] });
   });
 
   test('match the cluster that they were exported from', async () => {

@@ -6,7 +6,7 @@ import { findContext } from '../../src/cli/files/contexts.js';
 import { readPlannedPhases } from '../../src/cli/health/assumption.js';
 import { readJsonLines } from '../../src/cli/kv/payload.js';
 import { toChangeData } from '../../src/cli/member/change-data.js';
-import { parseSpec, specText } from '../../src/cli/member/member-file.js';
+import { readSpec, specText } from '../../src/cli/member/member-file.js';
 import { parsePlanFile, toPlanFile } from '../../src/cli/member/plan.js';
 import { settingsArguments } from '../../src/cli/node/start-flags.js';
 import { TokenTable } from '../../src/control/index.js';
@@ -71,7 +71,7 @@ async function kindsOf(): Promise<Readonly<Record<string, Kind>>> {
     phases: of(asJson(plan), (_, path) => readPlannedPhases(path)),
     facts: of(asJson(facts), (bytes) => asJson(openDocument('RecoveryFacts', text(bytes), 'facts')), asJson(facts)),
     recovery: of(asJson(sealed), (bytes) => asJson(openDocument('RecoveryPlan', text(bytes), 'plan')), asJson(sealed)),
-    members: of(spec, (bytes) => parseSpec('members', text(bytes))),
+    members: of(spec, (_, path) => readSpec(path)),
     contexts: of(contexts, (_, path) => findContext('lab', { own: [path] })),
     settings: of(settings, (_, path) => settingsArguments(path, [])),
     batch: of('{"a":1}\r\n\n[1,2]\n"x"', async (_, path) => {

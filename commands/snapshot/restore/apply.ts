@@ -1,10 +1,9 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../../src/cli/command/base-command.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, fileFlag, idFlag } from '../../../src/cli/command/flags.js';
-import { once, readDocumentFile } from '../../../src/cli/recovery/plan-command.js';
+import { once, readSealed } from '../../../src/cli/recovery/plan-command.js';
 import { restoreConfirmedBy, restoredText, restoreStepText } from '../../../src/cli/recovery/restore.js';
 import { confirmName } from '../../../src/cli/terminal/confirm.js';
-import { openDocument } from '../../../src/recovery/index.js';
 
 export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRestoreApply> {
   static override summary = 'step 2: apply a restore plan on one stopped node';
@@ -25,9 +24,7 @@ export default class SnapshotRestoreApply extends BaseCommand<typeof SnapshotRes
   static override kind = 'RestoreApply';
   static override mutating = true;
 
-  readonly #plan = once(async () =>
-    openDocument('RestorePlan', await readDocumentFile(this.args.plan), this.args.plan),
-  );
+  readonly #plan = once(() => readSealed('RestorePlan', this.args.plan));
 
   protected override knownNodes() {
     return this.#plan();

@@ -9,7 +9,7 @@ import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
 import type { EtcdOptions } from '../../etcd/index.js';
 import { askPassword, etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
-import { credentialBytesMax, readInputFile } from '../files/read-file.js';
+import { readInputFile } from '../files/read-file.js';
 import { parseEndpointList } from './flag-values.js';
 import { clusterVariables } from './flags.js';
 
@@ -326,7 +326,8 @@ export async function withTrueKind(flags: ConnectionFlags, cluster: ChosenCluste
   return { ...cluster, kind: 'raftctl', asEtcdctl: { token, isPlain } };
 }
 
-const bytesMax = credentialBytesMax;
+/** Size limit of a certificate, a key or a token. */
+const bytesMax = 1024 * 1024;
 
 /** A token must be a valid header value. */
 const tokenPattern = /^[\x21-\x7e]{1,1024}$/;

@@ -1,9 +1,8 @@
 import { constants, existsSync, type Stats } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import { normalizeEndpoint } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { addressAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
+import { endpointAt, fieldsOf, isMapping, type Place, type Refuse, readYaml, textOf } from './yaml-file.js';
 
 /** A named cluster in the configuration file. */
 export interface Context {
@@ -140,7 +139,7 @@ function endpointsOf(value: unknown, place: Place, refuse: Refuse): readonly str
   if (!Array.isArray(value)) return refuse(place, 'endpoints must be a list of addresses');
   return value.map((endpoint, at) => {
     if (typeof endpoint !== 'string') return refuse([...place, at], 'an endpoint must be a string: HOST:PORT');
-    return addressAt(endpoint, [...place, at], refuse, normalizeEndpoint);
+    return endpointAt(endpoint, [...place, at], refuse);
   });
 }
 

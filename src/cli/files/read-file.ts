@@ -4,9 +4,7 @@ import { codeOf, messageOf, RaftctlError, refusePemAsPath } from '../../base/err
 import { formatBytes } from '../../base/words.js';
 
 /** Size limit of a plan or a similar document. */
-export const documentBytesMax = 16 * 1024 * 1024;
-/** Size limit of a certificate, a key or a token. */
-export const credentialBytesMax = 1024 * 1024;
+const documentBytesMax = 16 * 1024 * 1024;
 
 /** Limits on an input file. */
 export interface InputFileRules {
@@ -31,7 +29,7 @@ export async function readInputFile(path: string, { bytesMax, check }: InputFile
 }
 
 /** The chunks of a file. The file is closed after the last one. */
-function openInput(path: string, check: InputFileRules['check']): AsyncIterable<unknown> {
+function openInput(path: string, check: InputFileRules['check']): AsyncIterable<Buffer> {
   // Without O_NONBLOCK, opening a pipe blocks until it has a writer, and no timeout can interrupt that.
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
@@ -56,7 +54,7 @@ function firstOf(fd: number): Buffer | undefined {
   }
 }
 
-async function* pipeParts(fd: number, first: Buffer | undefined): AsyncGenerator<unknown> {
+async function* pipeParts(fd: number, first: Buffer | undefined): AsyncGenerator<Buffer> {
   if (first?.length === 0) {
     closeSync(fd);
     return;
@@ -92,11 +90,10 @@ export function decodeText(bytes: Uint8Array, name: string): string {
 }
 
 /** All bytes of a stream, up to a limit. @throws RaftctlError E_TOO_LARGE */
-export async function readWhole(input: AsyncIterable<unknown>, name: string, bytesMax: number): Promise<Buffer> {
+export async function readWhole(input: AsyncIterable<Buffer>, name: string, bytesMax: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of input) {
-    if (!(chunk instanceof Buffer)) continue;
     bytes += chunk.length;
     if (bytes > bytesMax) throw new RaftctlError('E_TOO_LARGE', `${name} has more than ${formatBytes(bytesMax)}`);
     chunks.push(chunk);

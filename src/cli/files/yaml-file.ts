@@ -1,4 +1,4 @@
-import { normalizeAddress } from '../../base/address.js';
+import { normalizeEndpoint } from '../../base/address.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { type InputFileRules, readInputText } from './read-file.js';
 
@@ -13,18 +13,10 @@ export interface YamlFile {
   readonly refuse: Refuse;
 }
 
-interface YamlOptions {
+interface YamlOptions extends Pick<InputFileRules, 'check'> {
   readonly hint?: string;
   /** `failsafe` keeps every scalar as its text. */
   readonly schema?: 'core' | 'failsafe';
-}
-
-/**
- * Reads one YAML document. It refuses duplicate keys, and aliases, which can expand to a huge value.
- * @throws RaftctlError E_USAGE with file, line and `hint`
- */
-export async function readYaml(path: string, options: YamlOptions & Pick<InputFileRules, 'check'>): Promise<YamlFile> {
-  return parseYaml(path, await readInputText(path, { bytesMax: yamlBytesMax, check: options.check }), options);
 }
 
 /** The parser needs about a second for this size. */
@@ -46,11 +38,15 @@ function isTooDeep(text: string): boolean {
   return tooManyColumns.test(text);
 }
 
-/** Like `readYaml`, for text that is already read. */
-export async function parseYaml(path: string, text: string, { hint, schema = 'core' }: YamlOptions): Promise<YamlFile> {
+/**
+ * Reads one YAML document. It refuses duplicate keys, and aliases, which can expand to a huge value.
+ * @throws RaftctlError E_USAGE with file, line and `hint`
+ */
+export async function readYaml(path: string, { hint, check, schema = 'core' }: YamlOptions): Promise<YamlFile> {
+  const text = await readInputText(path, { bytesMax: yamlBytesMax, check });
   const { isNode, LineCounter, parseDocument } = await import('yaml');
   const refusal = (line: number, why: string, cause?: unknown) =>
-    new RaftctlError('E_USAGE', `${path}, line ${line}: ${why}`, { ...(hint === undefined ? {} : { hint }), cause });
+    new RaftctlError('E_USAGE', `${path}, line ${line}: ${why}`, { hint, cause });
   if (isTooDeep(text)) throw refusal(1, 'it is nested too deep');
   const lines = new LineCounter();
   const lineAt = (offset: number) => lines.linePos(offset).line;
@@ -78,6 +74,12 @@ export function isMapping(value: unknown): value is Readonly<Record<string, unkn
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+/** Whether objects and arrays are nested in more than `levels` levels. */
+export function isDeeperThan(levels: number, value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return levels === 0 || Object.values(value).some((part) => isDeeperThan(levels - 1, part));
+}
+
 /** Requires a mapping that has only known fields. */
 export function fieldsOf(value: unknown, known: readonly string[], place: Place, refuse: Refuse) {
   if (!isMapping(value)) {
@@ -94,10 +96,10 @@ export function textOf(value: unknown, place: Place, refuse: Refuse): string | u
   return typeof value === 'string' ? value : refuse(place, `${place.at(-1)} must be a string; put it in quotes`);
 }
 
-/** Requires a valid address, and normalizes it. */
-export function addressAt(address: string, place: Place, refuse: Refuse, normalize = normalizeAddress): string {
+/** Requires a valid endpoint, and normalizes it. */
+export function endpointAt(endpoint: string, place: Place, refuse: Refuse): string {
   try {
-    return normalize(address);
+    return normalizeEndpoint(endpoint);
   } catch (thrown) {
     return refuse(place, messageOf(thrown));
   }

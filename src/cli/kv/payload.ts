@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
@@ -38,11 +39,10 @@ export async function* readJsonLines(file: string): AsyncGenerator<string> {
 }
 
 /** Unlike `readline`, this limits the length of a line, so that input without newlines cannot fill the memory. */
-async function* linesOf(input: AsyncIterable<unknown>, name: string): AsyncGenerator<Buffer> {
+async function* linesOf(input: AsyncIterable<Buffer>, name: string): AsyncGenerator<Buffer> {
   let rest: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of input) {
-    if (!(chunk instanceof Buffer)) continue;
     let from = 0;
     for (let end = chunk.indexOf('\n'); end !== -1; end = chunk.indexOf('\n', from)) {
       yield Buffer.concat([...rest, chunk.subarray(from, end)]);
@@ -69,11 +69,8 @@ export function isJson(text: string): boolean {
 
 /** Encodes bytes for a document: as text if they are valid UTF-8, otherwise as base64. */
 export function encodeBytes(bytes: Uint8Array): { readonly data: string; readonly dataEncoding: 'utf8' | 'base64' } {
-  try {
-    return { data: new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes), dataEncoding: 'utf8' };
-  } catch {
-    return { data: Buffer.from(bytes).toString('base64'), dataEncoding: 'base64' };
-  }
+  const dataEncoding = isUtf8(bytes) ? 'utf8' : 'base64';
+  return { data: Buffer.from(bytes).toString(dataEncoding), dataEncoding };
 }
 
 /** One proposal, or many. */

@@ -7,6 +7,7 @@ import type { Client, PlainPair } from '../../client/index.js';
 import { RawJson } from '../command/documents.js';
 import { parseDuration } from '../command/flag-values.js';
 import { flagType } from '../command/flags.js';
+import { isDeeperThan } from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
@@ -51,17 +52,14 @@ export function keyData({ key, rawKey }: PlainPair) {
   return rawKey ? { key: Buffer.from(rawKey).toString('base64'), keyEncoding: 'base64' } : { key, keyEncoding: 'utf8' };
 }
 
+/** Parsers such as jq limit the nesting. One deep value must not make a whole listing unreadable. */
+const jsonLevelsMax = 100;
+
 /** The value of a pair in a document. JSON is embedded, with every digit. */
 export function valueData({ value, rawValue }: PlainPair) {
   if (rawValue) return { value: Buffer.from(rawValue).toString('base64'), valueEncoding: 'base64' };
-  if (isJson(value) && isShallow(JSON.parse(value))) return { value: new RawJson(value), valueEncoding: 'json' };
-  return { value, valueEncoding: 'utf8' };
-}
-
-/** Parsers such as jq limit the nesting. One deep value must not make a whole listing unreadable. */
-function isShallow(json: unknown, depthMax = 100): boolean {
-  if (typeof json !== 'object' || json === null) return true;
-  return depthMax > 0 && Object.values(json).every((inner) => isShallow(inner, depthMax - 1));
+  const isEmbedded = isJson(value) && !isDeeperThan(jsonLevelsMax, JSON.parse(value));
+  return isEmbedded ? { value: new RawJson(value), valueEncoding: 'json' } : { value, valueEncoding: 'utf8' };
 }
 
 /** The key of a pair, on one line that is safe to show. */

@@ -1,22 +1,13 @@
-import { normalizeAddress, normalizeEndpoint } from '../../base/address.js';
+import { normalizeAddress } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, shownId } from '../../base/wide-ids.js';
-import {
-  addressAt,
-  fieldsOf,
-  type Place,
-  parseYaml,
-  type Refuse,
-  readYaml,
-  textOf,
-  type YamlFile,
-} from '../files/yaml-file.js';
+import { endpointAt, fieldsOf, type Place, type Refuse, readYaml, textOf } from '../files/yaml-file.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import type { MemberData, MemberListData } from './members.js';
 
 /** The content of a member file. Undefined fields are not compared. */
-type MemberSpec = ReturnType<typeof toSpec>;
+type MemberSpec = Awaited<ReturnType<typeof readSpec>>;
 type SpecMember = ReturnType<typeof memberOf>;
 
 /** A number, or for etcd a hexadecimal id. etcd chooses the ids itself, so a new member goes by its name. */
@@ -43,22 +34,14 @@ export async function specText({ clusterId, voters, learners }: MemberSpec): Pro
   return stringify({ apiVersion: 'raftctl/v1', kind: 'MemberSpec', clusterId, voters, learners });
 }
 
-/** Reads a member file. @throws RaftctlError E_USAGE with file and line */
-export async function readSpec(path: string): Promise<MemberSpec> {
-  return toSpec(await readYaml(path, { hint }));
-}
-
-/** Like `readSpec`, for text that is already read. */
-export async function parseSpec(path: string, text: string): Promise<MemberSpec> {
-  return toSpec(await parseYaml(path, text, { hint }));
-}
-
 const hint = 'for a valid file: raftctl member export';
 
 const topFields = ['apiVersion', 'kind', 'clusterId', 'voters', 'learners'];
 const memberFields = ['id', 'name', 'address', 'zone', 'priority'];
 
-function toSpec({ value, refuse }: YamlFile) {
+/** Reads a member file. @throws RaftctlError E_USAGE with file and line */
+export async function readSpec(path: string) {
+  const { value, refuse } = await readYaml(path, { hint });
   const top = fieldsOf(value, topFields, [], refuse);
   if (top['kind'] !== 'MemberSpec') refuse(['kind'], 'it must say "kind: MemberSpec"');
   if (top['apiVersion'] !== 'raftctl/v1') refuse(['apiVersion'], 'it must say "apiVersion: raftctl/v1"');
@@ -97,7 +80,7 @@ function memberOf(value: unknown, place: Place, refuse: Refuse) {
     name,
     address: address
       ?.split(/,(?=https?:)/)
-      .map((url) => addressAt(url, [...place, 'address'], refuse, normalizeEndpoint))
+      .map((url) => endpointAt(url, [...place, 'address'], refuse))
       .join(','),
     zone: textOf(fields['zone'], [...place, 'zone'], refuse),
     priority,

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeMembersRequest, Client } from '../../client/index.js';
 import type { Adapter } from '../command/adapter.js';
-import { isMapping } from '../files/yaml-file.js';
+import { isDeeperThan, isMapping } from '../files/yaml-file.js';
 import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';
 import { planFlags } from './change-flags.js';
 import { fetchChange } from './change-status.js';
@@ -100,7 +100,8 @@ export function parsePlanFile(path: string, text: string): PlanFile | StepPlanFi
   }
   if (parsed['apiVersion'] !== 'raftctl/v1') throw unusable(path, 'it is from another version of raftctl');
   const { sha256, ...content } = parsed;
-  if (isTooDeep(content)) throw unusable(path, 'it has an invalid field');
+  // This protects the recursion in `inOrder`. A real plan has only a few levels.
+  if (isDeeperThan(32, content)) throw unusable(path, 'it has an invalid field');
   if (sha256 !== sealOf(content)) throw unusable(path, 'it was edited after it was made, or is damaged');
   if (isStepPlanFile(parsed)) return parsed;
   if (parsed['kind'] !== 'ChangePlanFile' || !isPlanFile(parsed)) throw unusable(path, 'it has an invalid field');
@@ -109,12 +110,6 @@ export function parsePlanFile(path: string, text: string): PlanFile | StepPlanFi
 
 function unusable(path: string, why: string): RaftctlError {
   return usageError(`${path} is not a valid plan: ${why}`, 'make a new one: raftctl member plan … --out FILE');
-}
-
-/** Protects the recursion in `inOrder`. A real plan has only a few levels. */
-function isTooDeep(value: unknown, levels = 32): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  return levels === 0 || Object.values(value).some((part) => isTooDeep(part, levels - 1));
 }
 
 function sealOf(content: unknown): string {

@@ -1,5 +1,6 @@
 import { type Command, Flags, type Interfaces } from '@oclif/core';
 import { usageError } from '../../base/errors.js';
+import { type Documents, openDocument } from '../../recovery/index.js';
 import { BaseCommand, type Output } from '../command/base-command.js';
 import { confirmFlag, fileFlag, reasonFlag } from '../command/flags.js';
 import { readInputText } from '../files/read-file.js';
@@ -53,9 +54,9 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
 /** A file from `recover collect` lists every entry that is not known to be committed, so it can be large. */
 const bytesMax = 256 * 1024 * 1024;
 
-/** Reads a file of a recovery or a restore. @throws RaftctlError E_USAGE */
-export function readDocumentFile(path: string): Promise<string> {
-  return readInputText(path, { bytesMax });
+/** Reads and verifies a file of a recovery or a restore. @throws RaftctlError E_USAGE */
+export async function readSealed<Kind extends keyof Documents>(kind: Kind, path: string) {
+  return openDocument(kind, await readInputText(path, { bytesMax }), path);
 }
 
 /** Keeps the result of the first call. An input may be large, or a pipe, so it is read only once. */
