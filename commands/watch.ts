@@ -5,7 +5,7 @@ import { safeJson } from '../src/cli/command/documents.js';
 import { wholeClusterFlags } from '../src/cli/command/flags.js';
 import { eventLine, eventTypeFlag, requireLines, runForEvent, toEventData } from '../src/cli/status/events.js';
 import { sinceFlag, withinPeriod } from '../src/cli/status/period.js';
-import { LineWriter, readerGone } from '../src/cli/terminal/interrupted.js';
+import { LineWriter } from '../src/cli/terminal/interrupted.js';
 
 export default class Watch extends ClusterCommand<typeof Watch> {
   static override summary = 'print events as they happen';
@@ -32,7 +32,7 @@ export default class Watch extends ClusterCommand<typeof Watch> {
     const variables = variablesOf(await this.chosenCluster());
     const isWithin = withinPeriod(since);
     const lines = new LineWriter();
-    for await (const received of (await this.connect()).watchEvents(options, readerGone())) {
+    for await (const received of (await this.connect()).watchEvents(options, lines.gone)) {
       if (!isWithin(received)) continue;
       const event = toEventData(received);
       await lines.write(this.format === 'ndjson' ? safeJson(JSON.stringify(event)) : eventLine(event));

@@ -4,7 +4,7 @@ import { safeJson } from '../../src/cli/command/documents.js';
 import { wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { parseEventTypes, requireLines } from '../../src/cli/status/events.js';
 import { sinceFlag, withinPeriod } from '../../src/cli/status/period.js';
-import { LineWriter, readerGone } from '../../src/cli/terminal/interrupted.js';
+import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 
 export default class AuditTail extends ClusterCommand<typeof AuditTail> {
   static override summary = 'stream audit records, one JSON document per line';
@@ -30,7 +30,7 @@ export default class AuditTail extends ClusterCommand<typeof AuditTail> {
     const options = { types: parseEventTypes('audit'), onMove, ...(since && { since: since.seq ?? 0 }) };
     const isWithin = withinPeriod(since);
     const lines = new LineWriter();
-    for await (const event of client.watchEvents(options, readerGone())) {
+    for await (const event of client.watchEvents(options, lines.gone)) {
       const record = toAuditData(event);
       if (record !== undefined && isWithin(event) && matchesFilter(event, this.flags))
         await lines.write(safeJson(JSON.stringify(record)));

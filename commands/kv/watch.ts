@@ -4,7 +4,7 @@ import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag } from '../../src/cli/command/flags.js';
 import { kvEventLine } from '../../src/cli/kv/kv.js';
 import { requireLines } from '../../src/cli/status/events.js';
-import { LineWriter, readerGone } from '../../src/cli/terminal/interrupted.js';
+import { LineWriter } from '../../src/cli/terminal/interrupted.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
 
 export default class KvWatch extends ClusterCommand<typeof KvWatch> {
@@ -32,8 +32,8 @@ export default class KvWatch extends ClusterCommand<typeof KvWatch> {
     const onStart = (address: string, next: number) => this.progress(`watching from revision ${next} at ${address}`);
     const onLoss = ({ message }: Error) => this.progress(`${escapeControl(message)}; waiting for a node`);
     const store = await (await this.connect()).store();
-    const events = store.watch(exact ? { key: prefix } : { prefix }, { fromRevision, onStart, onLoss }, readerGone());
     const lines = new LineWriter();
+    const events = store.watch(exact ? { key: prefix } : { prefix }, { fromRevision, onStart, onLoss }, lines.gone);
     for await (const event of events) await lines.write(kvEventLine(event, this.format));
   }
 }

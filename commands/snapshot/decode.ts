@@ -24,7 +24,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
     const lines = new LineWriter();
     for await (const record of decodeSnapshot(this.args.file)) {
       await lines.write(JSON.stringify(toRecordLine(record)));
-      if (lines.isGone) break;
+      if (lines.gone.aborted) break;
     }
   }
 }

@@ -130,11 +130,11 @@ describe('bad input 47: numbers', () => {
 });
 
 describe('bad input 49: terminals of any width', () => {
-  const columns = [{ head: 'ID' }, { head: 'NAME', optional: true as const }, { head: 'ADDRESS' }];
+  const heads = ['ID', 'NAME', 'ADDRESS'];
   const rows = [['1', 'n1', '10.0.0.1:7400']];
 
   test.each([1, 2, 10_000, 0])('%d characters', async (width) => {
-    const text = await renderTable(columns, rows, { headers: true, width });
+    const text = await renderTable(heads, rows, { headers: true, width }, ['NAME']);
     expect(text).toContain('10.0.0.1:7400');
     expect(text.includes('NAME')).toBe(width === 10_000);
   });

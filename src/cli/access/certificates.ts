@@ -138,11 +138,7 @@ function loadAuthority(certFile: string, keyFile: string, wantedId: string | und
 /** The new files, and the next step. */
 export async function certsText(data: CertsData, options: TableOptions): Promise<string> {
   const rows = data.files.map(({ identity, cert, key, expires }) => [identity, cert, key, expires.slice(0, 10)]);
-  const table = await renderTable(
-    [{ head: 'IDENTITY', optional: true }, 'CERTIFICATE', 'KEY', 'EXPIRES'],
-    rows,
-    options,
-  );
+  const table = await renderTable(['IDENTITY', 'CERTIFICATE', 'KEY', 'EXPIRES'], rows, options, ['IDENTITY']);
   return `${table}\n\ncluster id  ${data.clusterId}\nauthority   ${data.ca}\n\nnext, for an empty cluster: raftctl cluster bootstrap --peer ID=HOST:PORT …`;
 }
 

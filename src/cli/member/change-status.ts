@@ -69,9 +69,7 @@ export function changeStatusOutput(data: ChangeStatusData, width: number | undef
 /** Changes as a table, newest first. */
 export function changeListText(changes: readonly ChangeRecordData[], wide: boolean, options: TableOptions) {
   const heads = ['ID', 'STARTED', 'BY', 'FROM', 'TO', 'PHASE', 'AGE', 'RESULT'];
-  const columns = [...heads, ...(wide ? ['REASON', 'CONFIG-INDEX'] : [])].map((head) =>
-    ['BY', 'PHASE', 'AGE'].includes(head) ? { head, optional: true as const } : { head },
-  );
+  if (wide) heads.push('REASON', 'CONFIG-INDEX');
   const rows = changes.map((change) => [
     change.id,
     change.startedAt.slice(0, 16).replace('T', ' '),
@@ -83,7 +81,7 @@ export function changeListText(changes: readonly ChangeRecordData[], wide: boole
     change.result,
     ...(wide ? [change.reason ?? '-', change.configIndexAfter === null ? '-' : `@${change.configIndexAfter}`] : []),
   ]);
-  return renderTable(columns, rows, options);
+  return renderTable(heads, rows, options, ['BY', 'PHASE', 'AGE']);
 }
 
 function shortSets({ voters, learners }: ChangeRecordData['from']): string {

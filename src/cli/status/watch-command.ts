@@ -7,7 +7,7 @@ import { ClusterCommand } from '../command/cluster-command.js';
 import { documentText, identityOf, sourceOf, toEnvelope, type Warning } from '../command/documents.js';
 import { durationFlag } from '../command/flags.js';
 import { assess } from '../findings/assess.js';
-import { LineWriter, readerGone } from '../terminal/interrupted.js';
+import { LineWriter } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { usualWidth } from '../terminal/table.js';
 import { requireLines } from './events.js';
@@ -44,11 +44,10 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
   /** Prints a screen or an NDJSON document for each new view, until stdout is closed. */
   protected async watch(render: Render): Promise<undefined> {
     requireLines(this.format, 'the updates of --watch');
-    const signal = readerGone();
     const lines = new LineWriter();
-    for await (const view of this.views(signal)) {
+    for await (const view of this.views(lines.gone)) {
       await lines.write(await (this.format === 'ndjson' ? this.#document(view, render) : this.#screen(view, render)));
-      await pause(Number(this.values['interval']), signal);
+      await pause(Number(this.values['interval']), lines.gone);
     }
   }
 

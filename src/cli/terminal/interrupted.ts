@@ -48,24 +48,18 @@ export async function tidyWhenInterrupted<Result>(
 
 /** Writes lines to stdout, with backpressure. */
 export class LineWriter {
-  readonly #gone = readerGone();
+  /** Aborts when stdout is closed, as after `| head`. */
+  readonly gone: AbortSignal;
 
-  /** Whether stdout is closed, as after `| head`. */
-  get isGone(): boolean {
-    return this.#gone.aborted;
+  constructor() {
+    const closed = new AbortController();
+    for (const event of ['error', 'close']) process.stdout.once(event, () => closed.abort());
+    this.gone = closed.signal;
   }
 
   /** Resolves once another line may be written. */
   async write(line: string): Promise<void> {
-    if (this.isGone || process.stdout.write(`${line}\n`)) return;
-    await once(process.stdout, 'drain', { signal: this.#gone }).catch(() => undefined);
+    if (this.gone.aborted || process.stdout.write(`${line}\n`)) return;
+    await once(process.stdout, 'drain', { signal: this.gone }).catch(() => undefined);
   }
-}
-
-/** Aborts when stdout is closed, as after `| head`. */
-export function readerGone(stream: NodeJS.EventEmitter = process.stdout): AbortSignal {
-  const gone = new AbortController();
-  stream.once('error', () => gone.abort());
-  stream.once('close', () => gone.abort());
-  return gone.signal;
 }

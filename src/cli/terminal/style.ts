@@ -23,13 +23,7 @@ export function wantsColor(choice: ColorChoice, isTTY: boolean, env: NodeJS.Proc
 export async function loadStyle(color: boolean): Promise<Style> {
   if (!color) return plainStyle;
   const { Chalk } = await import('chalk');
-  const chalk = new Chalk({ level: 1 });
-  return {
-    bold: (text) => chalk.bold(text),
-    dim: (text) => chalk.dim(text),
-    red: (text) => chalk.red(text),
-    yellow: (text) => chalk.yellow(text),
-  };
+  return new Chalk({ level: 1 });
 }
 
 // Control and text-direction characters. A stored value must not move the cursor or hide other text.

@@ -2,13 +2,6 @@ import { stripVTControlCharacters } from 'node:util';
 import { withShownIds } from '../../base/wide-ids.js';
 import { escapeControl } from './style.js';
 
-/** A column of a table. */
-export interface Column {
-  readonly head: string;
-  /** Dropped if the terminal is too narrow, starting from the right. */
-  readonly optional?: true;
-}
-
 /** How a table is shown. */
 export interface TableOptions {
   readonly headers: boolean;
@@ -19,15 +12,18 @@ export interface TableOptions {
 
 const gap = 2;
 
-/** Renders aligned rows without borders, and escapes the cells. A string is short for a required column. */
+/**
+ * Renders aligned rows without borders, and escapes the cells.
+ * @param optional heads of the columns that are dropped if the terminal is too narrow, starting from the right
+ */
 export async function renderTable(
-  heads: readonly (Column | string)[],
+  heads: readonly string[],
   rows: readonly (readonly string[])[],
   { headers, width, indent = '' }: TableOptions,
+  optional: readonly string[] = [],
 ): Promise<string> {
-  const columns = heads.map((head) => (typeof head === 'string' ? { head } : head));
   const cells = rows.map((row) => row.map(withShownIds).map(escapeControl));
-  const kept = columnsThatFit(columns, cells, (width ?? Number.POSITIVE_INFINITY) - indent.length);
+  const kept = columnsThatFit(heads, optional, cells, (width ?? Number.POSITIVE_INFINITY) - indent.length);
   const { default: Table } = await import('cli-table3');
   const none = ['top', 'top-mid', 'top-left', 'top-right', 'bottom', 'bottom-mid', 'bottom-left', 'bottom-right'];
   const chars = Object.fromEntries(
@@ -38,7 +34,7 @@ export async function renderTable(
     style: { 'padding-left': 0, 'padding-right': 0, head: [], border: [], compact: true },
   });
   const pick = (row: readonly string[]) => kept.map((place) => row[place] ?? '');
-  if (headers) table.push(pick(columns.map(({ head }) => head)));
+  if (headers) table.push(pick(heads));
   for (const row of cells) table.push(pick(row));
   if (table.length === 0) return '';
   return table
@@ -51,30 +47,28 @@ export async function renderTable(
 /** The columns of a table, by head. Each function returns the cell of an item. */
 export type Columns<Item> = Readonly<Record<string, (item: Item) => string | number | null | undefined>>;
 
-/** Renders a row for each item, with `?` for missing values. @param optional heads of the optional columns */
+/** Renders a row for each item, with `?` for missing values. @param optional see `renderTable` */
 export function renderColumns<Item>(
   columns: Columns<Item>,
   items: readonly Item[],
   options: TableOptions,
   optional: readonly string[] = [],
 ): Promise<string> {
-  const heads = Object.keys(columns).map((head) =>
-    optional.includes(head) ? { head, optional: true as const } : head,
-  );
   const rows = items.map((item) => Object.values(columns).map((cellOf) => String(cellOf(item) ?? '?')));
-  return renderTable(heads, rows, options);
+  return renderTable(Object.keys(columns), rows, options, optional);
 }
 
 function columnsThatFit(
-  columns: readonly Column[],
+  heads: readonly string[],
+  optional: readonly string[],
   rows: readonly (readonly string[])[],
   width: number,
 ): readonly number[] {
-  const widths = columns.map(({ head }, place) => Math.max(head.length, ...rows.map((row) => row[place]?.length ?? 0)));
-  let kept = columns.map((_, place) => place);
+  const widths = heads.map((head, place) => Math.max(head.length, ...rows.map((row) => row[place]?.length ?? 0)));
+  let kept = heads.map((_, place) => place);
   const total = () => kept.reduce((sum, place) => sum + (widths[place] ?? 0) + gap, -gap);
   while (total() > width) {
-    const last = kept.findLast((place) => columns[place]?.optional === true);
+    const last = kept.findLast((place) => optional.includes(heads[place]!));
     if (last === undefined) break;
     kept = kept.filter((place) => place !== last);
   }
