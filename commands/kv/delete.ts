@@ -1,9 +1,10 @@
 import { Args, Flags } from '@oclif/core';
 import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { KV_COMMAND_KEYS_MAX } from '../../src/base/kv-limits.js';
+import { counted } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { proposalIdFlag } from '../../src/cli/command/flags.js';
-import { keyCount, kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
+import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/kv.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
 
@@ -41,7 +42,7 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
     const client = await this.session();
     const store = await client.store();
     const count = await store.count({ prefix });
-    const keys = `${keyCount(count)} with the prefix "${prefix}"`;
+    const keys = `${counted(count, 'key')} with the prefix "${prefix}"`;
     // The cluster would refuse too, but only after every node has stalled on it.
     if (count > KV_COMMAND_KEYS_MAX) {
       const hint = `one command deletes at most ${KV_COMMAND_KEYS_MAX} keys: use longer prefixes`;

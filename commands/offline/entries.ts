@@ -1,9 +1,7 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dataDirFlag, numberFlag } from '../../src/cli/command/flags.js';
 import { offlineHeader } from '../../src/cli/recovery/offline.js';
-import { logEntriesText, toEntryData } from '../../src/cli/status/log.js';
-
-const lastDefault = 50;
+import { lastDefault, logEntriesText, toEntryData } from '../../src/cli/status/log.js';
 
 export default class OfflineEntries extends BaseCommand<typeof OfflineEntries> {
   static override summary = 'list the log entries of a stopped node';

@@ -37,10 +37,14 @@ export function setOf(id: number, config: ConfigData): SetName {
   return config.learners.includes(id) ? 'learner' : '-';
 }
 
+/** Whether a node is in any set of a configuration. */
+export function isMember(id: number, { voters, votersOutgoing, learners, learnersNext }: ConfState): boolean {
+  return [voters, votersOutgoing, learners, learnersNext].flat().includes(id);
+}
+
 /** The nodes that belong to the configuration. A view also has removed nodes that still answer. */
-export function membersIn({ nodes, configIndex, confState }: ClusterView): NodeView[] {
-  const config = toConfigData(configIndex, confState);
-  return nodes.filter(({ id }) => setOf(id, config) !== '-');
+export function membersIn({ nodes, confState }: ClusterView): NodeView[] {
+  return nodes.filter(({ id }) => isMember(id, confState));
 }
 
 /** `stable @118`. The index is 0 if the cluster does not tell it. */

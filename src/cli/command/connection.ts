@@ -271,7 +271,7 @@ export async function toClientOptions(
     discover: !flags['no-discover'],
     insecure,
     ...(tls === undefined ? {} : { tls }),
-    ...(token === undefined ? {} : { token }),
+    token,
     ...(context?.clusterId === undefined ? {} : { clusterId: context.clusterId }),
     ...(flags.node === undefined ? {} : { node: flags.node }),
   };
@@ -294,14 +294,8 @@ export async function toEtcdOptions(
       warn(thrown.message);
       return readInputFile(file, { bytesMax });
     });
-  const { tls, insecure, clusterId } = await toClientOptions(
-    flags,
-    {
-      ...cluster,
-      credentials: { ...credentials, 'token-file': undefined },
-    },
-    readKey,
-  );
+  const withoutToken = { ...cluster, credentials: { ...credentials, 'token-file': undefined } };
+  const { tls, insecure, clusterId } = await toClientOptions(flags, withoutToken, readKey);
   const scheme = !insecure && (tls !== undefined || asksForTls) ? 'https' : 'http';
   const endpoints = urls.map((url) => (/^(?:https?:\/\/|unix:)/.test(url) ? url : `${scheme}://${url}`));
   const plain = endpoints.find((url) => url.startsWith('http:'));

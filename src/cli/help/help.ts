@@ -4,7 +4,7 @@ import { writeRefusal } from '../command/errors.js';
 import { commandPage } from './command-page.js';
 import { aligned, type Row } from './layout.js';
 import { helpTopics } from './topics.js';
-import { unknownCommand } from './unknown-command.js';
+import { leadingWords, unknownCommand } from './unknown-command.js';
 
 const firstPage = `raftctl: run and operate a Raft cluster. New here? raftctl playground
 
@@ -90,8 +90,7 @@ function toRow({ id, summary = '' }: Command.Loadable): Row {
 export default class RaftctlHelp extends HelpBase {
   async showHelp(argv: string[]): Promise<void> {
     const typed = argv.filter((word) => !['-h', '--help', '--all'].includes(word));
-    const firstFlag = typed.findIndex((word) => word.startsWith('-'));
-    const words = typed.slice(0, firstFlag < 0 ? undefined : firstFlag).flatMap((word) => word.split(':'));
+    const words = leadingWords(typed).flatMap((word) => word.split(':'));
     try {
       process.stdout.write(`${helpText(this.config, words, argv.includes('--all'))}\n`);
     } catch (error) {

@@ -55,7 +55,8 @@ export function unknownCommand(argv: readonly string[], commands: readonly Comma
   return renamedCommandError(argv) ?? usageError(message, hintFor(argv, commands));
 }
 
-function leadingWords(argv: readonly string[]): readonly string[] {
+/** The words before the first flag. */
+export function leadingWords(argv: readonly string[]): readonly string[] {
   const firstFlag = argv.findIndex((word) => word.startsWith('-'));
   return firstFlag < 0 ? argv : argv.slice(0, firstFlag);
 }

@@ -59,12 +59,8 @@ export function prefixDeletedOutput(
   result: { deleted: number; revision: number; duplicate: boolean },
   requestId: string,
 ): Output {
-  const text = `${keyCount(result.deleted)} deleted, revision ${result.revision}${result.duplicate ? APPLIED_BEFORE : ''}`;
+  const text = `${counted(result.deleted, 'key')} deleted, revision ${result.revision}${result.duplicate ? APPLIED_BEFORE : ''}`;
   return { data: { prefix, ...result, requestId }, text, value: String(result.deleted) };
-}
-
-export function keyCount(count: number): string {
-  return count === 1 ? '1 key' : `${count} keys`;
 }
 
 /** Output of `kv txn`. The text is laid out like that of etcdctl. */

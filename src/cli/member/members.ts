@@ -31,23 +31,17 @@ export function toMemberListData(response: ListMembersResponse, view: ClusterVie
     configIndex,
     phase: config.phase,
     members: members.map((member) => toMemberData(member, config, nodes, view)).sort((a, b) => a.id - b.id),
-    announced: announced.map((node) => ({
-      id: node.id,
-      name: nameOrDefault(node.id, node.name),
-      address: node.address,
-    })),
+    announced: announced.map(toNamedData),
     removed: removed.flatMap(toRemovedData).sort((a, b) => a.id - b.id),
   };
 }
 
 function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusData['nodes'], view: ClusterView) {
   const clientUrls = view.nodes.find((candidate) => candidate.id === member.id)?.clientUrls;
-  const { id, address, zone, priority, addedIndex, instance } = member;
+  const { id, zone, priority, addedIndex, instance } = member;
   const node = nodes.find((candidate) => candidate.id === id);
   return {
-    id,
-    name: nameOrDefault(member.id, member.name),
-    address,
+    ...toNamedData(member),
     set: setOf(id, config),
     role: node?.role ?? 'unknown',
     status: node?.reachable ? 'up' : 'unreachable',
@@ -62,17 +56,11 @@ function toMemberData(member: Member, config: ConfigData, nodes: ClusterStatusDa
 
 function toRemovedData({ member, removedIndex, removedMs }: Tombstone) {
   if (member === undefined) return [];
-  const { id, address, zone } = member;
-  return [
-    {
-      id,
-      name: nameOrDefault(member.id, member.name),
-      address,
-      zone: zone || null,
-      removedIndex,
-      removedAt: isoTime(removedMs),
-    },
-  ];
+  return [{ ...toNamedData(member), zone: member.zone || null, removedIndex, removedAt: isoTime(removedMs) }];
+}
+
+function toNamedData({ id, name, address }: Pick<Member, 'id' | 'name' | 'address'>) {
+  return { id, name: nameOrDefault(id, name), address };
 }
 
 /** Members as a table. */
@@ -170,14 +158,7 @@ export async function updateMember(
   }
   const { member, changed } = await client.updateMember(request);
   if (member === undefined) throw new RaftctlError('E_NOT_FOUND', `node ${id} is not a member`);
-  const data = {
-    id,
-    name: nameOrDefault(member.id, member.name),
-    address: member.address,
-    zone: member.zone ?? null,
-    priority: member.priority ?? null,
-    changed,
-  };
+  const data = { ...toNamedData(member), zone: member.zone ?? null, priority: member.priority ?? null, changed };
   const parts = [`node ${id}`, data.name, data.address];
   if (data.zone) parts.push(`zone ${data.zone}`);
   if (data.priority !== null) parts.push(`priority ${data.priority}`);

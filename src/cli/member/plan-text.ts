@@ -7,7 +7,7 @@ import { formatIds, orUnknown } from '../terminal/units.js';
 import type { ChangeData, SetsData } from './change-data.js';
 import { setsText } from './change-progress.js';
 
-const memberColumns = ['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'];
+export const memberColumns = ['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'];
 const safetyColumns = ['SAFETY', 'QUORUM', 'LIVE', 'TOLERATES', 'STOPS WRITES IF LOST'];
 
 /** A plan as text: members, steps, the safety of each phase, and the checks that warn or fail. */

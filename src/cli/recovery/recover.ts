@@ -3,6 +3,7 @@ import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import type { RecoveredNode } from '../../daemon/offline/recover.js';
 import type { CollectedNode, EntryRange, PlannedSurvivor, RecoveryPlan } from '../../recovery/index.js';
+import { isMember } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
@@ -205,9 +206,7 @@ function leader({ incarnation }: RecoveryPlan, view: ClusterView): RecoveryCheck
 }
 
 function lost(plan: RecoveryPlan, { confState, strangers }: ClusterView): RecoveryCheck {
-  const { voters, votersOutgoing, learners, learnersNext } = confState;
-  const members = [voters, votersOutgoing, learners, learnersNext].flat();
-  const back = plan.lost.filter(({ id }) => members.includes(id)).map(({ id }) => id);
+  const back = plan.lost.filter(({ id }) => isMember(id, confState)).map(({ id }) => id);
   const up = plan.lost.filter(({ id }) => strangers.some((node) => node.id === id)).map(({ id }) => id);
   const gone = formatIds(plan.lost.map(({ id }) => id));
   if (back.length > 0) return { id: 'lost-absent', ok: false, message: `node ${back.join(',')} is a member again` };

@@ -2,6 +2,7 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
 import type { FencedNode } from '../../recovery/index.js';
+import { isMember } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import type { Answering } from './old-members.js';
 
@@ -34,11 +35,9 @@ export async function checkRemoved(
     const message = `the endpoints belong to cluster ${view.clusterId}, but node ${nodeId} to ${facts.clusterId}`;
     throw new RaftctlError('E_WRONG_CLUSTER', message);
   }
-  const { voters, votersOutgoing, learners, learnersNext } = view.confState;
-  if (view.incarnation > facts.incarnation || ![voters, votersOutgoing, learners, learnersNext].flat().includes(nodeId))
-    return;
+  if (view.incarnation > facts.incarnation || !isMember(nodeId, view.confState)) return;
   throw new RaftctlError('E_REFUSED', `node ${nodeId} is still a member of its cluster`, {
-    facts: [`configuration @${view.configIndex}: voters ${voters.join(',')}`],
+    facts: [`configuration @${view.configIndex}: voters ${view.confState.voters.join(',')}`],
     hint: `remove it first: raftctl member remove ${nodeId}, or add --accept-risk ${STILL_MEMBER}`,
   });
 }

@@ -6,7 +6,8 @@ import { toLogData } from '../cluster/cluster-data.js';
 import { encodeBytes } from '../kv/payload.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 
-const lastDefault = 50;
+/** The number of entries that are listed if no range is given. */
+export const lastDefault = 50;
 const summaryCharsMax = 100;
 
 /** A log entry in JSON output. */

@@ -2,7 +2,7 @@ import type { StepPlan } from '../../../membership/single-steps/plan.js';
 import { shellWord } from '../../terminal/shell.js';
 import { escapeControl, type Style } from '../../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../../terminal/table.js';
-import { changeName, checkLines, safetyTable } from '../plan-text.js';
+import { changeName, checkLines, memberColumns, safetyTable } from '../plan-text.js';
 
 /** A plan as text: members, steps, the safety after each step, and the checks that warn or fail. */
 export async function stepPlanText(plan: StepPlan, cluster: string, options: TableOptions, style: Style) {
@@ -24,7 +24,7 @@ export async function stepPlanText(plan: StepPlan, cluster: string, options: Tab
   ]);
   const blocks = [
     fitted(`PLAN   for ${cluster}`, 7),
-    await renderTable(['ID', 'NAME', 'NOW', 'AFTER', 'CHANGE'], members, table),
+    await renderTable(memberColumns, members, table),
     ['  STEPS', ...plan.steps.map((step, at) => fitted(`  ${at + 1}  ${stepText(step, plan.leader)}`, 5))].join('\n'),
     await safetyTable(safety, table, width),
   ];
