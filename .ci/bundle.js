@@ -2,10 +2,9 @@
 // Bundles the program with its packages, because a few files load much faster than hundreds.
 // Each command is an entry in dist/bundle. The library in dist/src is not bundled.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(`${import.meta.dirname}/..`);
 
 const commands = readdirSync('commands', { recursive: true })
   .filter((file) => file.endsWith('.ts'))

@@ -8,9 +8,8 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const checkout = fileURLToPath(new URL('..', import.meta.url));
+const checkout = dirname(import.meta.dirname);
 const { version, exports, dependencies, files } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 const work = realpathSync(mkdtempSync(join(tmpdir(), 'raftctl-package-')));
 const installed = join(work, 'node_modules/raftctl');

@@ -2,9 +2,8 @@
 // Runs all checks except the tests, on a built checkout. Changes nothing; `npm run fix` does.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.chdir(`${import.meta.dirname}/..`);
 
 const tool = (name, ...args) => run(join('node_modules', '.bin', name), args);
 const node = (...args) => run(process.execPath, args);
