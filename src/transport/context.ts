@@ -6,6 +6,7 @@ import type { QuietLog } from '../base/quiet-log.js';
 import type { Random } from '../base/random.js';
 import type { PeerAddress } from '../gen/raftctl/v1/transport.js';
 import type { MonotonicClock, PeerIdentity, TransportEvents } from '../node/ports.js';
+import { hostLookup } from './host-lookup.js';
 import type { TransportConfig } from './transport-config.js';
 
 export interface GrpcTransportOptions {
@@ -48,12 +49,14 @@ export interface PeerTls {
 
 /** The arguments of a grpc-js client that calls another node. */
 export function channelTo(address: string, tls: PeerTls | undefined): [string, ChannelCredentials, ChannelOptions] {
-  // Nodes connect to each other directly, even if the environment names an HTTP proxy.
-  const direct = { 'grpc.enable_http_proxy': 0 };
-  if (tls === undefined) return [address, ChannelCredentials.createInsecure(), direct];
+  const target = hostLookup.targetFor(address);
+  // Nodes connect to each other directly, even if the environment names an HTTP proxy or DNS has a service config.
+  const direct = { 'grpc.enable_http_proxy': 0, 'grpc.service_config_disable_resolution': 1 };
+  const options = { ...direct, 'grpc.default_authority': address };
+  if (tls === undefined) return [target, ChannelCredentials.createInsecure(), options];
   const host = hostOf(address);
   const credentials = ChannelCredentials.createFromSecureContext(tls.secureContext, {
     checkServerIdentity: (_, certificate) => tls.checkServerIdentity(host, certificate),
   });
-  return [address, credentials, { ...direct, 'grpc.ssl_target_name_override': serverNameFor(host) }];
+  return [target, credentials, { ...options, 'grpc.ssl_target_name_override': serverNameFor(host) }];
 }

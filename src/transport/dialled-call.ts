@@ -7,6 +7,7 @@ import { parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import type { PeerTls } from './context.js';
 import { FlowWindow } from './flow-window.js';
+import { hostLookup } from './host-lookup.js';
 import { type CallStatus, incarnationKey } from './status-error.js';
 import { windowLimits } from './transport-config.js';
 
@@ -93,7 +94,7 @@ export class DialledCall {
 function openSocket(address: string, tls: PeerTls | undefined): Socket {
   const parsed = parseAddress(address);
   if (parsed === undefined) throw new RaftctlError('E_USAGE', `${address} is not HOST:PORT`);
-  const to = { ...parsed, autoSelectFamilyAttemptTimeout: addressAttemptMs };
+  const to = { ...parsed, lookup: hostLookup.forSocket, autoSelectFamilyAttemptTimeout: addressAttemptMs };
   if (tls === undefined) return connectTcp(to);
   const servername = isIP(to.host) === 0 ? to.host : '';
   // An explicit `rejectUnauthorized` overrides NODE_TLS_REJECT_UNAUTHORIZED.

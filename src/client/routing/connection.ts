@@ -47,6 +47,7 @@ export const channelOptions: ChannelOptions = {
   'grpc.max_send_message_length': messageBytesMax,
   // Only calls.ts knows which calls are safe to retry.
   'grpc.enable_retries': 0,
+  'grpc.service_config_disable_resolution': 1,
   'grpc.enable_http_proxy': 0,
   'grpc.enable_channelz': 0,
 };
