@@ -1,5 +1,6 @@
 import { Args } from '@oclif/core';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
+import { safeJson } from '../../src/cli/command/documents.js';
 import { refuseEtcdFile } from '../../src/cli/snapshot/check.js';
 import { toRecordLine } from '../../src/cli/snapshot/contents.js';
 import { requireLines } from '../../src/cli/status/events.js';
@@ -23,7 +24,7 @@ export default class SnapshotDecode extends BaseCommand<typeof SnapshotDecode> {
     const { decodeSnapshot } = await import('../../src/daemon/offline/snapshot-files.js');
     const lines = new LineWriter();
     for await (const record of decodeSnapshot(this.args.file)) {
-      await lines.write(JSON.stringify(toRecordLine(record)));
+      await lines.write(safeJson(JSON.stringify(toRecordLine(record))));
       if (lines.gone.aborted) break;
     }
   }

@@ -156,4 +156,5 @@ test('a batch that stops half way says so, and its hint applies nothing twice', 
   expect(stopped).toMatchObject({ data: { count: 2 }, errors: [{ code: 'E_PARTIAL', changed: 'yes' }] });
   const again = await propose('1\n2\n3\n4\n', ...stopped.errors[0].hint.split(' ').slice(-2));
   expect(again.data).toMatchObject({ count: 4, duplicates: 2 });
+  expect(await propose('5\n', '--count', '2')).toMatchObject({ errors: [{ code: 'E_USAGE' }] });
 });

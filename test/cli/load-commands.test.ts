@@ -86,10 +86,10 @@ describe('load on a cluster', () => {
     expect(stored.size).toBe(50);
   });
 
-  test('that fails reports the error codes and a hint', () => {
-    const window = new MeasuredWindow({ warmUpMs: 0, measureMs: 1000 });
+  test('that fails reports the error codes and a hint', async () => {
+    const window = new MeasuredWindow({ warmUpMs: 0, measureMs: 1 });
     window.failed(new RaftctlError('E_NO_SPACE', 'the disk is full'));
-    const errors = judgeLoad(window.report(), 150, null).at(-1);
+    const errors = judgeLoad(await window.report(), 150, null).at(-1);
     expect(errors).toMatchObject({ pass: false, advice: 'requests failed with E_NO_SPACE: raftctl doctor' });
   });
 

@@ -84,6 +84,7 @@ export async function readProposals(
   if ([data !== undefined, batch !== undefined, noop].filter(Boolean).length !== 1) {
     throw usageError('give one of: DATA, --batch FILE, --noop', 'raftctl propose --help');
   }
+  if (batch !== undefined && count !== 1) throw usageError('--count does not repeat a --batch: give one of them');
   if (batch !== undefined) return batchItems(batch);
   const payload = noop ? new Uint8Array() : await readPayload(data ?? '');
   if (payload.length === 0 && !noop) {
