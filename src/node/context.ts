@@ -7,7 +7,7 @@ import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
-import type { SnapshotTransfer } from './health/peer-progress.js';
+import { PeerProgresses, type SnapshotTransfer } from './health/peer-progress.js';
 import { QuorumWatch } from './health/quorum.js';
 import { RunningCalls, Workload } from './health/workload.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
@@ -54,6 +54,7 @@ export class NodeContext {
   readonly conditions = new Conditions();
   /** Snapshots being sent, by peer. */
   readonly snapshotTransfers = new Map<number, SnapshotTransfer>();
+  readonly progresses: PeerProgresses;
 
   constructor(
     readonly options: NodeOptions,
@@ -68,6 +69,7 @@ export class NodeContext {
     this.calls = new RunningCalls(options.config.callsMax);
     this.workload = new Workload(options.clock, options.cpuMs, options.memoryBytes);
     this.space = new SpaceWatch(options);
+    this.progresses = new PeerProgresses(options, this.snapshotTransfers);
   }
 
   get isLeader(): boolean {

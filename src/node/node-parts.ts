@@ -11,7 +11,7 @@ import { StateHashing } from './calls/state-hashing.js';
 import { MembershipChanges } from './changes/changes.js';
 import { forbidsTransfer } from './changes/refusals.js';
 import { NodeContext } from './context.js';
-import { PeerProgresses } from './health/peer-progress.js';
+import { stalledElections } from './health/peer-progress.js';
 import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
@@ -29,9 +29,6 @@ import type { NodeOptions } from './options.js';
 import type { StateView } from './ports.js';
 import { nodeStatus } from './report.js';
 import { Snapshots } from './snapshots.js';
-
-/** Election timeouts without a completed flush after which the disk counts as hung. */
-const stalledElections = 5;
 
 /** Creates the parts of a node, and passes them the events of the transport and the loop. */
 export class NodeParts {
@@ -55,7 +52,6 @@ export class NodeParts {
   readonly driver: Driver;
   private readonly applier: Applier;
   private readonly recording: HistoryRecording;
-  private readonly progresses: PeerProgresses;
   private readonly fencing: Fencing;
   private readonly startedMs: number;
   private softState: SoftState = { leaderId: 0, raftState: 'follower' };
@@ -76,7 +72,6 @@ export class NodeParts {
     this.candidacy = new Candidacy(context);
     this.history = new HistoryFeed(context);
     this.recording = new HistoryRecording(context);
-    this.progresses = new PeerProgresses(options, context.snapshotTransfers);
     this.snapshots = new Snapshots(context, {
       onRedundantOffer: (message) => this.enqueue([message]),
       onSent: (to, snapshot, failure) => this.recording.onSnapshotSent(to, snapshot, failure),
@@ -143,7 +138,7 @@ export class NodeParts {
     return {
       ...nodeStatus(this.context),
       uptimeMs: Math.round(this.options.clock() - this.startedMs),
-      progress: this.progresses.describe(this.context.core.status().progress),
+      progress: this.context.progresses.describe(this.context.core.status().progress),
       runningChange: change?.id ?? '',
       change,
       cooldownMs: this.candidacy.cooldownMs,
@@ -210,7 +205,7 @@ export class NodeParts {
     this.reading.onTick();
     this.updates.onTick();
     if (!this.context.isLeader) return;
-    this.progresses.observe(this.context.core.raft);
+    this.context.progresses.observe(this.context.core.raft);
     this.pingImpatientPeers();
   }
 
@@ -247,7 +242,7 @@ export class NodeParts {
       context.leaderSinceMs ??= options.clock();
     } else if (before.raftState === 'leader') {
       context.leaderSinceMs = undefined;
-      this.progresses.clear();
+      this.context.progresses.clear();
       this.proposing.onLeadershipLost();
     }
   }

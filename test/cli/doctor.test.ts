@@ -167,6 +167,13 @@ describe('single nodes', () => {
     expect(ids(sending(4000), { before: sending(3000) })).toEqual([['snapshot-running', 'warning']]);
   });
 
+  test('a voter that answers heartbeats but gets no entries is critical, and no other voter may stop', () => {
+    const progress = steady().leader!.progress.map((peer) => (peer.id === 3 ? { ...peer, stalledMs: 9000 } : peer));
+    const view = saying(steady(), 1, { progress });
+    expect(ids(view)).toContainEqual(['stalled-node', 'acts-now']);
+    expect([2, 3].map((id) => toOkToStopData(view, [id]).ok)).toEqual([false, true]);
+  });
+
   const space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW });
   test.each([
     ['a disk with little space', { storage: StorageStatus.fromPartial({ diskFreeBytes: 500e6 }) }, 'disk', 'warning'],

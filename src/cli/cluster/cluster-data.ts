@@ -143,6 +143,8 @@ export function toProgressData(peer: PeerProgress, leader: NodeStatus) {
     snapshotBytesTotal: peer.snapshotBytesTotal || null,
     /** Time since the transfer last sent a chunk. */
     snapshotStillMs: peer.snapshotStillMs ?? null,
+    /** How long it has answered heartbeats but acknowledged no entry, if that is five election timeouts or more. */
+    stalledMs: peer.stalledMs ?? null,
   };
 }
 

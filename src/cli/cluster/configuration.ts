@@ -112,10 +112,9 @@ export function writeSituationOf(view: ClusterView): Situation {
     ({ status }) =>
       spaceNames[status?.space?.level ?? 0] === 'full' || status?.diskStalledMs || status?.receivesSnapshot,
   );
-  return without(
-    situationOf(view),
-    unable.map(({ id }) => id),
-  );
+  const stalled = view.leader?.progress.filter(({ stalledMs }) => stalledMs) ?? [];
+  const ids = [...unable, ...stalled].map(({ id }) => id);
+  return without(situationOf(view), ids);
 }
 
 /** Whether a node answers the leader. `recentActive` is reset every election timeout, so the link counts too. */

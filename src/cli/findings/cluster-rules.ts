@@ -30,7 +30,7 @@ export const clusterRules = {
   *noMargin({ view, data: { quorum } }) {
     if (!quorum.available || quorum.tolerates > 0 || quorum.toleratesNominal === 0) return;
     const nodes = quorum.minimalCuts.filter(({ length }) => length === 1).flat();
-    // Full or hung disks have stopped writes already, and have findings of their own.
+    // Full disks or stalled nodes have stopped writes already, and have findings of their own.
     if (nodes.length === 0) return;
     yield {
       id: 'no-margin',

@@ -72,6 +72,28 @@ export const nodeRules = {
     }
   },
 
+  *stalled({ view, members }) {
+    for (const { id, name, progress, space } of members) {
+      if (!progress?.stalledMs || !progress.recentActive || space === 'full') continue;
+      const leader = nameOf(view.ledBy?.id ?? 0, view);
+      yield {
+        id: 'stalled-node',
+        code: 'W_STALLED',
+        severity: 'acts-now',
+        what: `${name} answers heartbeats, but has acknowledged no entry for ${formatDuration(progress.stalledMs)}`,
+        evidence: [`match ${orUnknown(progress.match)}, next ${progress.next}`],
+        next: [
+          `check that the network from ${leader} to ${name} passes large packets, and is not full`,
+          `raftctl node show ${id}`,
+        ],
+        explains: ['W_LAG'],
+        nodes: [id],
+        checks: { replication: 'fail' },
+        forMs: progress.stalledMs,
+      };
+    }
+  },
+
   *replication({ members, data, maxLag, extra, now }) {
     const earlier = extra?.earlier && toStatusData(extra.earlier, now);
     for (const { id, name, reachable, progress } of members) {
@@ -133,7 +155,7 @@ export const nodeRules = {
         what: `the disk of ${name} has completed no flush for ${formatDuration(forMs)}: it acknowledges no entries`,
         next: [`check the device of ${storage?.dataDir} on ${name}: the node resumes automatically`],
         nodes: [id],
-        explains: ['W_LAG', 'W_SILENT'],
+        explains: ['W_LAG', 'W_SILENT', 'W_STALLED'],
         checks: { storage: 'fail', replication: 'fail' },
         forMs,
       };

@@ -47,7 +47,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     distances: successionOf(context).distances,
     leaderForMs: context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs,
     electionTimeoutMs: context.electionTimeoutMs,
-    live: context.quorum.reachableIds(),
+    live: new Set([...context.quorum.reachableIds()].filter((peer) => !context.progresses.stalledMs(peer))),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,

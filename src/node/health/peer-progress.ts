@@ -3,13 +3,21 @@ import type { Raft } from '../../raft/raft.js';
 import type { ProgressStatus } from '../../raft/status.js';
 import type { NodeOptions } from '../options.js';
 
+type Position = Pick<ProgressStatus, 'matched' | 'nextIdx' | 'state'>;
+
 interface Sample {
   match: number;
   atMs: number;
   /** Entries per second, smoothed. */
   rate: number;
   caughtUpAtMs: number | undefined;
+  /** The match index at the last tick, and for how many ticks the peer has answered without raising it. */
+  lastMatch: number;
+  stillTicks: number;
 }
+
+/** Election timeouts without progress after which a disk or a peer counts as stalled. */
+export const stalledElections = 5;
 
 const sampleEveryMs = 500;
 /** Weight of the newest sample. */
@@ -36,8 +44,12 @@ export class PeerProgresses {
     for (const [id, progress] of raft.tracker.progress) {
       const sample = this.samples.get(id);
       if (sample === undefined) {
-        this.samples.set(id, { match: progress.matched, atMs: now, rate: 0, caughtUpAtMs: undefined });
+        const match = progress.matched;
+        this.samples.set(id, { match, atMs: now, rate: 0, caughtUpAtMs: undefined, lastMatch: match, stillTicks: 0 });
       } else {
+        const isStill = id !== raft.id && awaitsEntries(progress, raft) && progress.matched === sample.lastMatch;
+        sample.stillTicks = isStill ? sample.stillTicks + Number(progress.recentActive) : 0;
+        sample.lastMatch = progress.matched;
         if (progress.matched >= raft.raftLog.committed) sample.caughtUpAtMs = now;
         if (now - sample.atMs < sampleEveryMs) continue;
         // The first jump from 0 only discovers the peer's position. It is not throughput.
@@ -48,6 +60,13 @@ export class PeerProgresses {
         sample.atMs = now;
       }
     }
+  }
+
+  /** How long a peer has answered heartbeats but no append; undefined unless that is several election timeouts. */
+  stalledMs(id: number): number | undefined {
+    const { electionTicks, tickMs } = this.options.config;
+    const ticks = this.samples.get(id)?.stillTicks ?? 0;
+    return ticks < stalledElections * electionTicks ? undefined : ticks * tickMs;
   }
 
   clear(): void {
@@ -77,13 +96,19 @@ export class PeerProgresses {
         snapshotBytesSent: transfer?.sent ?? 0,
         snapshotBytesTotal: transfer?.total ?? 0,
         snapshotStillMs: transfer && Math.round(now - transfer.movedAtMs),
+        stalledMs: this.stalledMs(progress.id),
       };
     });
   }
 }
 
+/** Whether a peer lacks entries, and is to get them from the log and not from a snapshot. */
+function awaitsEntries({ matched, nextIdx, state }: Position, { raftLog }: Readonly<Raft>): boolean {
+  return matched < raftLog.lastIndex() && state !== 'snapshot' && nextIdx >= raftLog.firstIndex();
+}
+
 /** The match index, or undefined while it is only the 0 that a new leader starts with. */
-export function knownMatch(peer: Pick<ProgressStatus, 'matched' | 'nextIdx' | 'state'>): number | undefined {
+export function knownMatch(peer: Position): number | undefined {
   return peer.matched > 0 || peer.nextIdx === 1 || peer.state === 'snapshot' ? peer.matched : undefined;
 }
 
