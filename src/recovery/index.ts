@@ -27,5 +27,5 @@ export type {
   RestoreResult,
   SnapshotFacts,
 } from './plans.js';
-export { recoveredWithout } from './refusals.js';
+export { planAgainHint, recoveredWithout } from './refusals.js';
 export { type Documents, openDocument, sealDocument } from './sealed-document.js';

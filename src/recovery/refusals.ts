@@ -6,6 +6,10 @@ import { isTermNear } from '../raft/terms.js';
 import { positionOf } from './choose-base.js';
 import type { CollectedNode, ConfigurationAt } from './collected-node.js';
 
+/** How to begin again if a plan cannot be applied on all survivors. */
+export const planAgainHint =
+  'stop all survivors, undo the plan where it was just applied, then collect and plan again; see docs/recovery.md';
+
 /**
  * Checks that the survivors share cluster, incarnation and state machine, and that none is fenced off or collected
  * twice. Returns the first one.
@@ -18,6 +22,7 @@ export function checkOneCluster(survivors: readonly CollectedNode[]): CollectedN
     if (survivors.every((node) => node[key] === first[key])) continue;
     throw new RaftctlError('E_REFUSED', `the collected files are not of one cluster: their ${words[key]} differ`, {
       facts: survivors.map((node) => `node ${node.nodeId}: ${node[key]}`),
+      hint: key === 'incarnation' ? planAgainHint : undefined,
     });
   }
   for (const { nodeId, supersededBy } of survivors) {

@@ -113,6 +113,13 @@ describe('a plan that is applied to both survivors', () => {
     expect(await inside(base, 1)).toEqual(before);
   });
 
+  test('refuses the snapshot of a rehearsal, which has the same entry but other records', async () => {
+    const { base, other, plan } = await survivors();
+    const rehearsal = { ...plan, createdAt: new Date(Date.parse(plan.createdAt) - 60_000).toISOString() };
+    const { snapshot } = await applyRecovery(rehearsal, { dataDir: base, planId });
+    await expect(applyRecovery(plan, { dataDir: other, planId, snapshot })).rejects.toThrow('is not the snapshot');
+  });
+
   test('is applied only once, and leaves a backup', async () => {
     const { base, plan } = await survivors();
     const before = await collectNode(base, now);

@@ -36,7 +36,10 @@ export abstract class PlanCommand<C extends typeof Command> extends BaseCommand<
     const { data, text, next } = output;
     if (data.file === null) return { ...output, text: `${text}\nNothing was written.` };
     // An existing plan may already be applied on some node, so it is never replaced.
-    await refuseExisting(data.file, 'apply that plan everywhere; or, if it was applied nowhere, remove it first');
+    await refuseExisting(
+      data.file,
+      'apply that plan everywhere; or, if it is finished or was applied nowhere, remove it',
+    );
     const given = this.values['confirm'] as string | undefined;
     const isPrompted = given === undefined && canAsk();
     if (isPrompted) this.progress(text);

@@ -9,6 +9,7 @@ import { confStateEqual } from '../../raft/conf-change.js';
 import {
   contentDigest,
   type PlannedSurvivor,
+  planAgainHint,
   type RecoveryPlan,
   type RestoredNode,
   recoveredWithout,
@@ -151,7 +152,7 @@ async function checkAsCollected(plan: RecoveryPlan, survivor: PlannedSurvivor, d
   const changed = (fact: string) =>
     new RaftctlError('E_REFUSED', `the data directory of node ${id} is not as it was collected`, {
       facts: [fact],
-      hint: 'stop all survivors, then collect and plan again: raftctl recover --help',
+      hint: planAgainHint,
     });
   if (clusterId !== plan.clusterId || incarnation !== plan.incarnation.before) {
     throw changed(`it belongs to cluster ${clusterId}, incarnation ${incarnation}`);
@@ -167,7 +168,8 @@ async function checkAsCollected(plan: RecoveryPlan, survivor: PlannedSurvivor, d
   }
 }
 
-async function checkSnapshot({ clusterId, stateMachine, start, base }: RecoveryPlan, id: number, path: string) {
+async function checkSnapshot(plan: RecoveryPlan, id: number, path: string) {
+  const { clusterId, stateMachine, start, base, incarnation, createdAt } = plan;
   if (!(await exists(path))) {
     throw new RaftctlError('E_USAGE', `node ${id} needs the snapshot of node ${base}`, {
       hint: `copy the snapshot that the recovery of node ${base} has written, and name it: --snapshot FILE`,
@@ -176,9 +178,16 @@ async function checkSnapshot({ clusterId, stateMachine, start, base }: RecoveryP
   const { header } = await verifySnapshotFile(path);
   const isSameCluster = header.clusterId === clusterId && header.stateMachine === stateMachine;
   const isSameEntry = header.index === start.index && header.term === start.term;
-  if (isSameCluster && isSameEntry && header.confState && confStateEqual(header.confState, start.confState)) return;
+  // A rehearsal on a copy gives the same entry, but other records.
+  const isSamePlan = header.incarnation === incarnation.after && header.createdMs === Date.parse(createdAt);
+  const isSameConfiguration = header.confState && confStateEqual(header.confState, start.confState);
+  if (isSameCluster && isSameEntry && isSamePlan && isSameConfiguration) return;
   throw new RaftctlError('E_REFUSED', `${path} is not the snapshot of this plan`, {
-    facts: [`wanted: index ${start.index}, term ${start.term}; found: index ${header.index}, term ${header.term}`],
+    facts: [
+      `wanted: index ${start.index}, term ${start.term}, planned at ${createdAt}`,
+      `found:  index ${header.index}, term ${header.term}, made at ${new Date(header.createdMs).toJSON()}`,
+    ],
+    hint: `copy the snapshot that this plan has written on node ${base}`,
   });
 }
 
