@@ -46,6 +46,7 @@ export default class NodeStart extends BaseCommand<typeof NodeStart> {
       tls: cert !== undefined && key !== undefined && ca !== undefined ? { cert, key, ca } : undefined,
       clientTokens: flags['client-tokens'],
       etcdRole: flags['etcd-role'],
+      allowTls12: flags['allow-tls12'],
       config: {
         tickMs: flags.tick,
         electionTicks: flags['election-ticks'],

@@ -45,6 +45,8 @@ export interface DaemonOptions {
   readonly clientTokens?: string | undefined;
   /** The role of client certificates that name no role, such as those made for etcd. Default: none. */
   readonly etcdRole?: 'viewer' | 'operator' | 'admin' | undefined;
+  /** Accepts TLS 1.2 from clients, as well as TLS 1.3. */
+  readonly allowTls12?: boolean | undefined;
   /** Interval for checking certificates and tokens for changes. Default: 10,000. */
   readonly credentialsPollMs?: number | undefined;
   /** Plain text is allowed beyond this machine. */

@@ -124,7 +124,7 @@ class RunningDaemon implements Daemon {
     this.#prometheus = options.metrics === undefined ? undefined : new PrometheusMetrics();
     const isMember = (nodeId: number) => this.#node?.listMembers().members.some(({ id }) => id === nodeId) ?? false;
     const membership = { isMember, clusterId: () => this.store.identity.clusterId };
-    this.#server = new GrpcServer(credentials, logger, this.#prometheus?.calls, membership, options.etcdRole);
+    this.#server = new GrpcServer(credentials, logger, this.#prometheus?.calls, membership, options);
     this.#transport = new GrpcTransport({
       logger,
       clock: monotonicClock,

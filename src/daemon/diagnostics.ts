@@ -47,11 +47,11 @@ export class LogTail implements Logger {
 /** The settings in effect, and the machine. Options are listed by name, so that a new one cannot leak a secret. */
 export function describeSettings(options: CheckedOptions): Record<string, string> {
   const { id, name, dataDir, listen, advertise, join, metrics, tls, clientTokens, insecure, config } = options;
-  const { stateMachine, logLevel, logFormat, trace, reflection, etcdRole } = options;
+  const { stateMachine, logLevel, logFormat, trace, reflection, etcdRole, allowTls12 } = options;
   const settings = {
     ...{ id, name, dataDir, listen, advertise, join, metrics, insecure },
     stateMachine: typeof stateMachine === 'object' ? stateMachine.name : stateMachine,
-    ...{ logLevel, logFormat, trace, reflection, etcdRole },
+    ...{ logLevel, logFormat, trace, reflection, etcdRole, allowTls12 },
     tls: tls !== undefined,
     clientTokens: clientTokens !== undefined,
     ...config,

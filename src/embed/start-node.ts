@@ -29,6 +29,8 @@ export interface NodeOptions {
   readonly clientTokens?: string | undefined;
   /** The role of client certificates that name no role, such as those made for etcd. Default: none. */
   readonly etcdRole?: 'viewer' | 'operator' | 'admin' | undefined;
+  /** Accepts TLS 1.2 from clients, as well as TLS 1.3. */
+  readonly allowTls12?: boolean | undefined;
   /** Allows plain text beyond this machine, for a lab. */
   readonly insecure?: boolean | undefined;
   /** HOST:PORT for `/metrics`, `/livez` and `/readyz`. Default: none. */
@@ -91,6 +93,7 @@ const rules: Record<keyof NodeOptions | 'stateMachine', Rule> = {
   tls: objectWith('string', ['cert', 'key', 'ca']),
   clientTokens: ofType('string'),
   etcdRole: ofType('string'),
+  allowTls12: ofType('boolean'),
   insecure: ofType('boolean'),
   metrics: ofType('string'),
   reflection: ofType('boolean'),

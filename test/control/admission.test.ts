@@ -151,10 +151,8 @@ test('some calls are reserved for admins under any load', async () => {
 });
 
 test('health checks have their own limit, and a new one evicts an old one', async () => {
-  const { admission, cut, session, waiting } = await start({
-    callsMax: 1,
-    strangerCallsMax: 2,
-  });
+  const { admission, cut, session, socket, waiting } = await start({ callsMax: 1, strangerCallsMax: 2 });
+  socket.bytesRead = 0;
   const halting = Array.from({ length: 3 }, () => begin(session, paths.health));
   for (const stream of halting) stream.write(emptyMessage.subarray(0, 2));
   await until(() => cut.length === 1);
@@ -163,6 +161,14 @@ test('health checks have their own limit, and a new one evicts an old one', asyn
   await until(() => waiting.length === 2);
   for (const answer of waiting) answer();
   expect(await Promise.all(served)).toEqual([ok, ok]);
+});
+
+test('an evicted call leaves its connection open if that is authenticated', async () => {
+  const { cut, session } = await start({ loginsMax: 1, strangerRequestMs: 60_000 });
+  const evicted = ending(begin(session, paths.health));
+  begin(session, paths.health);
+  expect(await evicted).toMatchObject({ error: 'E_CONN_TIMEOUT' });
+  expect(cut).toEqual([]);
 });
 
 test('a call that is open to anyone has little time to send its message', async () => {

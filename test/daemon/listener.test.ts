@@ -97,6 +97,31 @@ test('a client that rejects the certificate is reported, and a port probe is not
   expect(refused[0]).toMatch(/^127\.0\.0\.1:\d+ it hung up .*: it may not trust the certificate of this node$/);
 });
 
+test.each([false, true])('TLS 1.2 is accepted only if it is allowed: %s', async (allowTls12) => {
+  const { cert, key } = new TestAuthority().certify(undefined);
+  const { port, taken, refused } = await start(
+    {},
+    { tls: { cert, key, ca: cert }, withoutCertificate: true, allowTls12 },
+  );
+  const old = connectTls({ host: '127.0.0.1', port, rejectUnauthorized: false, maxVersion: 'TLSv1.2' });
+  onTestFinished(() => void old.destroy());
+  old.on('error', () => {});
+  await expect.poll(() => taken.length + refused.length).toBe(1);
+  expect(refused).toEqual(allowTls12 ? [] : [expect.stringContaining('add --allow-tls12')]);
+});
+
+test('a session is not resumed, because it would come without the chain of its certificate', async () => {
+  const { cert, key } = new TestAuthority().certify(undefined);
+  const { port } = await start({}, { tls: { cert, key, ca: cert }, withoutCertificate: true });
+  const options = { host: '127.0.0.1', port, rejectUnauthorized: false };
+  const first = connectTls(options);
+  const [session] = await once(first, 'session');
+  const second = connectTls({ ...options, session });
+  await once(second, 'secureConnect');
+  expect(second.isSessionReused()).toBe(false);
+  for (const socket of [first, second]) socket.destroy();
+});
+
 test('an address that is in use is named', async () => {
   const { port } = await start({});
   const second = new Listener(

@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs';
+import { Agent } from 'node:https';
 import { join } from 'node:path';
 import type { PeerCertificate } from 'node:tls';
 import { ChannelCredentials, Metadata } from '@grpc/grpc-js';
@@ -7,7 +8,7 @@ import { WrongTokens } from '../../src/control/callers/tokens.js';
 import { Callers } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import type { Daemon } from '../../src/daemon/index.js';
-import { AuthClient } from '../../src/gen/etcdserverpb/etcd.js';
+import { AuthClient, KVClient, RangeRequest } from '../../src/gen/etcdserverpb/etcd.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
 import { TestAuthority, testClusterId } from '../daemon/test-certificates.js';
 import { JsonClient } from './json-client.js';
@@ -39,6 +40,16 @@ test('a login returns the token, which works in JSON and in gRPC', async () => {
   const metadata = Metadata.fromHttp2Headers({ token });
   const answer = await new Promise((resolve) => grpc.authStatus({}, metadata, (error, ok) => resolve(error ?? ok)));
   expect(answer).toMatchObject({ enabled: true });
+});
+
+test('a token may be sent twice, as python-etcd3 does', async () => {
+  const grpc = running.clientOf(KVClient, daemon, ChannelCredentials.createSsl(Buffer.from(authority.cert)));
+  const readWith = (...token: string[]) =>
+    new Promise((resolve) => {
+      grpc.range(RangeRequest.create({ key: Buffer.from('a') }), Metadata.fromHttp2Headers({ token }), resolve);
+    });
+  expect(await readWith(operator, operator)).toBeNull();
+  expect(await readWith(operator, viewer)).toMatchObject({ details: 'etcdserver: invalid auth token' });
 });
 
 test('a wrong password is throttled and logged like any wrong token', async () => {
@@ -78,6 +89,18 @@ test.each([`${'ff'.repeat(16)}/viewer/v`, `${testClusterId}/veiwer/v`])('--etcd-
   const sslPeerCertificate = { subjectaltname: `URI:spiffe://raftctl/${path}` } as PeerCertificate;
   const call = { metadata: new Metadata(), getPeer: () => 'a:1', getAuthContext: () => ({ sslPeerCertificate }) };
   expect(() => callers.of(call)).toThrow('the certificate');
+});
+
+test('a call after its certificate has expired loses its connection, because a refusal would be final', async () => {
+  const tls = authority.issueNode(join(running.folder, 'tls-3'), 3);
+  vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true });
+  onTestFinished(() => void vi.useRealTimers());
+  const node = await running.start(3, { tls, etcdRole: 'viewer', credentialsPollMs: 86_400_000, bootstrap: true });
+  const agent = new Agent({ keepAlive: true });
+  const client = new JsonClient(node.address, { ca: authority.cert, agent, ...authority.certify(undefined, 0.1) });
+  expect((await client.call('/v3/kv/range', { key })).status).toBe(200);
+  vi.setSystemTime(Date.now() + 0.2 * 86_400_000);
+  await expect(client.call('/v3/kv/range', { key })).rejects.toMatchObject({ code: 'ECONNRESET' });
 });
 
 test('a watch ends when its token is removed', async () => {

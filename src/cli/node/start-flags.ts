@@ -46,6 +46,7 @@ const network = inGroup('NETWORK', {
     description: 'accepted tokens, one role, name and hash per line; needs TLS outside this machine',
   }),
   'etcd-role': Flags.option({ options: etcdRoles, description: 'role of client certificates that name none' })(),
+  'allow-tls12': Flags.boolean({ description: 'accept clients that lack TLS 1.3' }),
   insecure: Flags.boolean({ description: 'allow plain text outside this machine, for a lab' }),
 });
 

@@ -7,6 +7,8 @@ export interface Denial {
   readonly error: RaftctlError;
   /** Delay of the response, to slow down the guessing of tokens. */
   readonly delayMs?: number;
+  /** Close the connection instead of answering. The client then shows its renewed certificate, and keeps its watches. */
+  readonly disconnects?: boolean;
 }
 
 /** Errors for callers without credentials, by path. Cached because such callers can cause any number of them. */
@@ -34,7 +36,7 @@ export function authorize(path: string, call: IncomingCall, callers: Callers): {
 /** The denial for an error of `Callers`. Any other error is thrown again. */
 export function denialOf(error: unknown): Denial {
   if (!(error instanceof RaftctlError)) throw error;
-  return { error, delayMs: 'delayMs' in error ? Number(error.delayMs) : 0 };
+  return { error, delayMs: 'delayMs' in error ? Number(error.delayMs) : 0, disconnects: 'disconnects' in error };
 }
 
 /** The methods that need more than the role viewer, in plain words. The first match counts. */

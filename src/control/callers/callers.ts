@@ -50,12 +50,12 @@ export class Callers {
     this.#wrongTokens = new WrongTokens(options.wallClock);
   }
 
-  /** @throws RaftctlError E_PERMISSION for an invalid certificate or token; for a token it has a `delayMs` */
+  /** @throws RaftctlError E_PERMISSION for an invalid certificate or token, with the fields of a `Denial` */
   of(call: IncomingCall): Caller {
     const from = call.getPeer();
     const authorizations = call.metadata.get('authorization');
-    // etcd's clients use this key, or leave "Bearer" out.
-    const tokens = call.metadata.get('token');
+    // etcd's clients use this key, or leave "Bearer" out. python-etcd3 sends it twice, and Node joins the two.
+    const tokens = call.metadata.get('token').map((text) => String(text).replace(/^([^,]+), \1$/, '$1'));
     if (authorizations.length + tokens.length > 0) {
       return this.ofToken([...authorizations.map((text) => String(text).replace(/^Bearer /, '')), ...tokens], from);
     }
@@ -92,7 +92,7 @@ export class Callers {
     this.#byCertificate.set(certificate, caller);
     // A connection can outlive its certificate. Nodes stay connected, so that expiry does not stop the cluster at once.
     if (caller.role !== 'node' && (caller.expiresMs ?? 0) < this.options.wallClock())
-      throw refused(`the certificate of ${caller.name} has expired`);
+      throw Object.assign(refused(`the certificate of ${caller.name} has expired`), { disconnects: true });
     return caller;
   }
 

@@ -16,6 +16,8 @@ export const defaultAdmissionLimits = {
   adminCalls: 256,
   /** Open calls of strangers. They do not count against the others. */
   strangerCallsMax: 128,
+  /** The same for calls on an authenticated connection. etcd's Go client logs in again for each stream that it opens. */
+  loginsMax: 2048,
   /** Time for a request to arrive. */
   requestMs: 30_000,
   strangerRequestMs: 1000,
@@ -142,6 +144,12 @@ export class Admission {
     else this.#calls.delete(call);
   }
 
+  /** Closes the connection of a call. */
+  disconnect(call: Call, reason: string): void {
+    this.release(call);
+    this.options.disconnect(call.caller.from, reason);
+  }
+
   /** Checked again just before a read, because many small requests can have large responses. */
   refusalOfRead(): RaftctlError | undefined {
     return this.#isMemoryFull ? this.#counted(this.#errors.memoryFull) : undefined;
@@ -170,8 +178,14 @@ export class Admission {
 
   /** At the limit an old call is evicted, so that the health check of a load balancer is always answered. */
   #addStranger(call: Call): void {
-    const oldest = this.#strangers.size < this.limits.strangerCallsMax ? undefined : this.#strangers.next();
-    if (oldest !== undefined) this.#disconnect(oldest, 'too many unauthenticated calls are open');
+    const isAuthenticated = ({ caller }: Call) => this.options.strangerBytes(caller.from) === undefined;
+    const callsMax = isAuthenticated(call) ? this.limits.loginsMax : this.limits.strangerCallsMax;
+    const oldest = this.#strangers.size < callsMax ? undefined : this.#strangers.next();
+    if (oldest !== undefined) {
+      this.release(oldest);
+      if (isAuthenticated(oldest)) oldest.fail(this.#errors.tooSlow);
+      else this.disconnect(oldest, 'too many unauthenticated calls are open');
+    }
     this.#strangers.add(call, hostOf(call.caller.from));
   }
 
@@ -186,8 +200,8 @@ export class Admission {
     const timer = setTimeout(() => {
       const bytes = this.options.strangerBytes(caller.from);
       if (bytes === undefined || stream.readableEnded || call.phase === 'streaming') return;
-      if (bytes - before > strangerBytesMax) this.#disconnect(call, 'its request is too large');
-      else if (stream.cancelled) this.#disconnect(call, 'its request is incomplete');
+      if (bytes - before > strangerBytesMax) this.disconnect(call, 'its request is too large');
+      else if (stream.cancelled) this.disconnect(call, 'its request is incomplete');
       else timer.refresh();
     }, strangerCheckMs).unref();
   }
@@ -205,7 +219,7 @@ export class Admission {
       this.release(call);
       if (!stream.cancelled) this.options.onCall(caller.from, 'peer', stream.getPath());
       await pause(this.limits.strangerRequestMs, undefined, { ref: false });
-      if (this.options.strangerBytes(caller.from) !== undefined) this.#disconnect(call, 'its hello was refused');
+      if (this.options.strangerBytes(caller.from) !== undefined) this.disconnect(call, 'its hello was refused');
     });
   }
 
@@ -253,12 +267,7 @@ export class Admission {
     if (call.phase === 'receiving' && ageMs >= requestMs) call.fail(this.#errors.tooSlow);
     // A status would not reach a caller that does not read.
     else if (call.isFinished && ageMs >= unreadMs)
-      this.#disconnect(call, `it has not read a response in ${unreadMs / 1000} s`);
-  }
-
-  #disconnect(call: Call, reason: string): void {
-    this.release(call);
-    this.options.disconnect(call.caller.from, reason);
+      this.disconnect(call, `it has not read a response in ${unreadMs / 1000} s`);
   }
 }
 

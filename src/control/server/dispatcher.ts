@@ -179,9 +179,10 @@ export class Dispatcher {
     this.#quietLog.warn(`${who} ${method}`, 'call denied', { method, who, from, reason: error.message });
   }
 
-  #deny(call: Call, { error, delayMs }: Denial): void {
+  #deny(call: Call, { error, delayMs, disconnects }: Denial): void {
     this.#logDenial(call, error);
-    if (delayMs) setTimeout(() => call.fail(error), delayMs).unref();
+    if (disconnects) this.options.admission.disconnect(call, 'its certificate has expired');
+    else if (delayMs) setTimeout(() => call.fail(error), delayMs).unref();
     else call.fail(error);
   }
 

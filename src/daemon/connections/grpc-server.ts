@@ -3,13 +3,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { hostOf, networkOf } from '../../base/address.js';
 import type { Logger } from '../../base/logger.js';
-import type { ClientRole } from '../../base/permissions.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.js';
 import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
 import { transportServerOptions, windowLimits } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
+import type { DaemonOptions } from '../daemon-options.js';
 import { monotonicClock } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
 import { HttpConnections } from './http-connections.js';
@@ -57,13 +57,13 @@ export class GrpcServer {
     logger: Logger,
     metrics: CallMetrics | undefined,
     { isMember, clusterId }: Membership,
-    etcdRole: ClientRole | undefined,
+    { etcdRole, allowTls12 }: Pick<DaemonOptions, 'etcdRole' | 'allowTls12'>,
   ) {
     for (const server of this.#http2Servers) superviseStreams(server);
     const { tls } = credentials;
     const log = new QuietLog(logger, monotonicClock);
     this.listener = new Listener(
-      tls && { tls, withoutCertificate: credentials.tokens !== undefined, isMember },
+      tls && { tls, withoutCertificate: credentials.tokens !== undefined, allowTls12, isMember },
       (socket, protocol) => {
         this.#pacer.add(socket);
         if (protocol === 'http/1.1' && this.#http !== undefined) this.#http.add(socket);

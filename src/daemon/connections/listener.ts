@@ -1,4 +1,4 @@
-import type { X509Certificate } from 'node:crypto';
+import { constants, type X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer as createNetServer, type Server, type Socket } from 'node:net';
 import {
@@ -38,7 +38,11 @@ const prefaceBytes = 24;
 /** `h2` carries gRPC, and `http/1.1` the JSON gateway. */
 type Protocol = 'h2' | 'http/1.1';
 
-const minVersion = 'TLSv1.3';
+/** Node's suites for TLS 1.3. For TLS 1.2, only those that HTTP/2 allows (RFC 9113 §9.2.2). */
+const ciphers =
+  'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20';
+/** A resumed session has no chain of certificates to check, and a renegotiation could change the certificate. */
+const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
 
 type Pems = Pick<SecureContextOptions, 'ca' | 'cert' | 'key'>;
 
@@ -47,6 +51,8 @@ export interface ListenerSecurity {
   readonly tls: Pems;
   /** Accept connections without a certificate, for tokens. Invalid certificates are always refused. */
   readonly withoutCertificate: boolean;
+  /** Also accept TLS 1.2. */
+  readonly allowTls12?: boolean | undefined;
   readonly isMember?: (nodeId: number) => boolean;
 }
 
@@ -70,7 +76,7 @@ export class Listener {
    * @param schedule may delay a new connection, because a handshake costs as much as many calls
    */
   constructor(
-    security: ListenerSecurity | undefined,
+    private readonly security: ListenerSecurity | undefined,
     private readonly onConnection: (socket: Socket, protocol: Protocol) => void,
     private readonly onRefused: (from: string, reason: string, code: 'E_TLS' | 'E_OVERLOADED') => void,
     private readonly limits = defaultListenerLimits,
@@ -92,10 +98,10 @@ export class Listener {
   }
 
   /** Replaces the certificate and authority for new connections. */
-  secureWith({ ca, cert, key }: Pems): void {
+  secureWith(tls: Pems): void {
     assert(this.#secure !== undefined, 'a listener stays secured, or plain');
-    this.#secure.setSecureContext({ ca, cert, key, minVersion });
-    this.#authorities = authoritiesOf({ ca });
+    this.#secure.setSecureContext(this.#contextOf(tls));
+    this.#authorities = authoritiesOf(tls);
   }
 
   /** Closes the connections whose certificates are no longer valid. @param nowMs Unix milliseconds */
@@ -172,16 +178,17 @@ export class Listener {
     this.onRefused(from, 'it hung up in the handshake: it may not trust the certificate of this node', 'E_TLS');
   }
 
-  #secureServer({ tls: { ca, cert, key }, withoutCertificate, isMember }: ListenerSecurity): TlsServer {
+  #contextOf({ ca, cert, key }: Pems): SecureContextOptions {
+    return { ca, cert, key, ciphers, secureOptions, minVersion: this.security?.allowTls12 ? 'TLSv1.2' : 'TLSv1.3' };
+  }
+
+  #secureServer({ tls, withoutCertificate, isMember }: ListenerSecurity): TlsServer {
     const server = createTlsServer({
-      ca,
-      cert,
-      key,
+      ...this.#contextOf(tls),
       handshakeTimeout: this.limits.handshakeMs,
       requestCert: true,
       // Checked below, so that the reason can be logged.
       rejectUnauthorized: false,
-      minVersion,
       // gRPC clients offer only h2. Others, such as curl, offer both and need the gateway.
       ALPNProtocols: ['http/1.1', 'h2'],
     });
@@ -210,7 +217,8 @@ export class Listener {
     server.on('tlsClientError', (error, socket) => {
       const from = nameOf(socket);
       const reason = 'reason' in error ? String(error.reason) : error.message;
-      if (this.#handshaking.delete(from)) this.onRefused(from, reason, 'E_TLS');
+      const advice = reason === 'unsupported protocol' ? ': for a client with only TLS 1.2, add --allow-tls12' : '';
+      if (this.#handshaking.delete(from)) this.onRefused(from, reason + advice, 'E_TLS');
       socket.destroy();
     });
     return server;
