@@ -64,16 +64,15 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
   };
 }
 
-/** The names and expiry of a certificate, and the host name check that TLS would make. It expires with its issuer. */
+/** The names and expiry of a certificate, and the host name check that TLS would make. It expires with its chain. */
 export function nodeCertificate({ cert, authorities }: Pick<TlsMaterial, 'cert' | 'authorities'>): NodeCertificate {
   const certificate = new X509Certificate(cert);
   const { subjectAltName = '' } = certificate;
-  const endOf = ({ validTo }: X509Certificate) => Date.parse(validTo);
-  const issuers = authorities.filter((authority) => isCertifiedBy([authority], certificate));
+  const [, ...chain] = certificatesIn({ name: 'the certificate file', bytes: cert });
   const names = subjectAltName === '' ? [] : subjectAltName.split(', ');
   return {
     names: names.slice(0, certificateNamesMax),
-    endsMs: Math.min(endOf(certificate), issuers.length === 0 ? Infinity : Math.max(...issuers.map(endOf))),
+    endsMs: endOf(certificate, [...chain, ...authorities]),
     mismatch: (address, shown) => {
       const subjectaltname = shown.join(', ');
       // The check reads only these fields.
@@ -90,6 +89,14 @@ export function nodeCertificate({ cert, authorities }: Pick<TlsMaterial, 'cert' 
 }
 
 const certificateNamesMax = 64;
+
+/** When the longest-lived chain from a certificate through `others` expires, in Unix milliseconds. */
+function endOf(certificate: X509Certificate, others: readonly X509Certificate[]): number {
+  const issuers = others.filter((other) => isCertifiedBy([other], certificate));
+  const rest = others.filter((other) => !issuers.includes(other));
+  const ends = issuers.map((issuer) => endOf(issuer, rest));
+  return Math.min(Date.parse(certificate.validTo), ends.length === 0 ? Infinity : Math.max(...ends));
+}
 
 function readPem(path: string): Promise<Buffer> {
   return readFile(path).catch((cause: unknown) => {

@@ -20,7 +20,7 @@ import {
   writeIdentity,
 } from './directory/identity.js';
 import { DirectoryLock } from './directory/lock.js';
-import { syncPath } from './directory/small-files.js';
+import { COMPACT_FOLDER, RESTORE_FOLDER, removeAll, syncPath } from './directory/small-files.js';
 import { CommitQueue, type Later } from './journal/commit-queue.js';
 import { Journal } from './journal/journal.js';
 import { replayJournal } from './journal/replay.js';
@@ -70,6 +70,8 @@ export async function openStore(options: StoreOptions): Promise<LmdbStore> {
   try {
     await warnOfMemory(dataDir, options.logger, options.fileSystem);
     await refuseByNotes(dataDir, options.nodeId);
+    // A killed command may have left a whole database there. If it cannot be removed, it only takes space.
+    for (const name of [COMPACT_FOLDER, RESTORE_FOLDER]) await removeAll(join(dataDir, name)).catch(() => undefined);
     return await openUnderLock(options, lock);
   } catch (thrown) {
     await lock.release();

@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { ChannelCredentials, Metadata, type StatusObject, status } from '@grpc/g
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import type { Daemon } from '../../src/daemon/index.js';
+import { nodeCertificate } from '../../src/daemon/tls-files.js';
 import { ClusterServiceClient } from '../../src/gen/raftctl/v1/cluster.js';
 import { CommandKind, ProposalServiceClient } from '../../src/gen/raftctl/v1/proposal.js';
 import { RunningDaemons } from './running-daemons.js';
@@ -111,7 +113,7 @@ test.each([1, 2])('node %i is cut off when its authority is removed, whichever n
 });
 
 test.skipIf(spawnSync('openssl', ['version']).status !== 0)(
-  'a connection with an intermediate authority survives the checks',
+  'a connection with an intermediate authority survives the checks, and its chain decides its expiry',
   async () => {
     const { folder } = running;
     const openssl = (args: string) => execFileSync('openssl', args.split(' '), { cwd: folder, stdio: 'pipe' });
@@ -137,5 +139,10 @@ test.skipIf(spawnSync('openssl', ['version']).status !== 0)(
     await watchStatus(daemon, chained);
     for (const _ of [1, 2, 3]) await daemon.reloadCredentials();
     expect(running.logger.warnings).toEqual([]);
+
+    // The root expires first, although it has not signed the leaf.
+    const root = new X509Certificate(pem('root.pem'));
+    const { endsMs } = nodeCertificate({ cert: pem('leaf.pem', 'middle.pem'), authorities: [root] });
+    expect(endsMs).toBe(Date.parse(root.validTo));
   },
 );

@@ -37,6 +37,13 @@ test.each([
   expect(modeOf(path)).toBe(0o700);
 });
 
+test('a start removes what a killed compaction or restore has left', async () => {
+  const dataDir = folder(0o700);
+  for (const name of ['compact.partial/more', 'restore.partial']) mkdirSync(join(dataDir, name), { recursive: true });
+  await (await openStore({ dataDir, nodeId: 1, stateMachine: 'kv', logger: silentLogger })).close();
+  expect(readdirSync(dataDir).filter((name) => name.endsWith('.partial'))).toEqual([]);
+});
+
 /** A process of this user, in no group but these. */
 const userIn = (...groups: number[]) => ({ getuid: () => process.getuid?.() ?? 0, getgroups: () => groups });
 

@@ -94,6 +94,7 @@ export function successionOf(
   voters: readonly number[] = context.applied.confState.voters,
 ): Succession {
   const { id: self, transport, config } = context.options;
+  const lastIndex = context.core.raft.raftLog.lastIndex();
   const distances = new Map(
     transport.links().flatMap((link) => (link.distances ? [[link.id, link.distances] as const] : [])),
   );
@@ -103,7 +104,7 @@ export function successionOf(
     live: context.quorum.reachableIds(),
     distances: distances.set(self, context.distances),
     preferredZone: context.preference.zone,
-    lag: (id) => context.core.raft.raftLog.lastIndex() - context.matchOf(id),
+    lag: (id) => (context.progresses.stalledMs(id) ? Number.MAX_SAFE_INTEGER : lastIndex - context.matchOf(id)),
     maxLag: config.maxLagEntries,
   };
 }

@@ -7,6 +7,10 @@ import { diskError } from '../damage.js';
 /** Suffix of a file or folder that is still being written. */
 export const PARTIAL = '.partial';
 
+/** A compaction and a restore build their results in these subfolders, to stay on the same file system. */
+export const COMPACT_FOLDER = `compact${PARTIAL}`;
+export const RESTORE_FOLDER = `restore${PARTIAL}`;
+
 /**
  * Atomically replaces a small file by JSON with a checksum, and flushes it.
  * @throws RaftctlError E_DISK; the file is unchanged unless the error says `changed: unknown`

@@ -6,9 +6,9 @@ import { diskError, inconsistent } from '../damage.js';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE, WriteBatch } from '../database/environment.js';
 import { bootRecord } from '../database/meta-records.js';
 import { IDENTITY_FILE, RETIRED_FILE, readIdentity } from '../directory/identity.js';
-import { exists, PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
+import { COMPACT_FOLDER, exists, PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
 import { checkDirectory } from './check.js';
-import { COMPACT_FOLDER, DATA_NAMES, type OfflineDirectory } from './directory.js';
+import { DATA_NAMES, type OfflineDirectory } from './directory.js';
 import { type OfflineReading, readOffline } from './reading.js';
 
 /**

@@ -13,7 +13,7 @@ import {
   writeIdentity,
 } from '../directory/identity.js';
 import { addressOfHolder, DirectoryLock } from '../directory/lock.js';
-import { PARTIAL, removeAll, syncPath } from '../directory/small-files.js';
+import { COMPACT_FOLDER, RESTORE_FOLDER, removeAll, syncPath } from '../directory/small-files.js';
 import { JOURNAL_FILES } from '../journal/journal.js';
 import { settleJournal } from '../journal/replay.js';
 import type { LmdbStore } from '../lmdb-store.js';
@@ -29,10 +29,6 @@ export const DATA_NAMES: readonly string[] = [
   SETTINGS_FILE,
   RECOVERY_FILE,
 ];
-
-/** A compaction and a restore build their results in these subfolders, to stay on the same file system. */
-export const COMPACT_FOLDER = `compact${PARTIAL}`;
-export const RESTORE_FOLDER = `restore${PARTIAL}`;
 
 /** A reset also removes these, which a backup does not need. */
 const LEFTOVER_NAMES = [READERS_FILE, COMPACT_FOLDER, RESTORE_FOLDER];

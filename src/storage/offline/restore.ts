@@ -12,10 +12,9 @@ import {
   type StoredIdentity,
 } from '../directory/identity.js';
 import { DirectoryLock, LOCK_FILE } from '../directory/lock.js';
-import { exists, removeAll, syncPath } from '../directory/small-files.js';
+import { exists, RESTORE_FOLDER, removeAll, syncPath } from '../directory/small-files.js';
 import { removeJournal } from '../journal/journal.js';
 import { SNAPSHOT_FOLDER } from '../snapshots/catalog.js';
-import { RESTORE_FOLDER } from './directory.js';
 
 /** A locked directory whose content will be replaced. It is empty or belongs to a stopped node. */
 export class RestoredDirectory {
