@@ -76,7 +76,7 @@ const retryMs = 500;
 
 /** @throws RaftctlError if no member of the cluster answers */
 export async function viewCluster(context: ClientContext): Promise<ClusterView> {
-  const sight = sightOf(await survey(context, context.deadline()), context.settings.discover);
+  const sight = sightOf(await freshSurvey(context), context.settings.discover);
   if (sight instanceof RaftctlError) throw sight;
   return sight;
 }

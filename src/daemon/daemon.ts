@@ -6,6 +6,7 @@ import { assert } from '../base/assert.js';
 import { deferred } from '../base/deferred.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
+import { QuietLog } from '../base/quiet-log.js';
 import { whyNotReady } from '../base/readiness.js';
 import { AuditTrail, addControlServices, type ControlServices } from '../control/index.js';
 import { KvStore } from '../control/kv-store.js';
@@ -191,12 +192,16 @@ class RunningDaemon implements Daemon {
 
   get relay(): Relay {
     assert(this.#node !== undefined, 'the node has started');
-    const [node, channels] = [this.#node, this.#forwardChannels];
-    this.#relay ??= new Relay(
+    if (this.#relay !== undefined) return this.#relay;
+    const [node, channels, log] = [this.#node, this.#forwardChannels, new QuietLog(this.logger, monotonicClock)];
+    this.#relay = new Relay(
       node,
       this.options.config,
       (leader, onLost) =>
-        new ForwardStream(leader.address, channels.take(leader), this.store.identity.instance, onLost),
+        new ForwardStream(leader.address, channels.take(leader), this.store.identity.instance, (reason) => {
+          log.warn(leader.address, 'writes cannot be passed to the leader', { address: leader.address, reason });
+          onLost();
+        }),
       () => channels.keep(distantSuccessors(node.status())),
     );
     return this.#relay;

@@ -42,7 +42,7 @@ export interface PlanningFacts {
   readonly isPinned: boolean;
   readonly distances: Topology['distances'];
   readonly electionTimeoutMs: number;
-  /** The nodes that respond, including the leader. Those that have stopped acknowledging entries are left out. */
+  /** The nodes that respond, including the leader. Voters that are seconds behind are left out. */
   readonly live: ReadonlySet<number>;
   readonly progress: ReadonlyMap<number, PeerFacts>;
   readonly commit: number;

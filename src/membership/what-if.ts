@@ -6,14 +6,16 @@ import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
 export interface Situation {
   readonly sets: VoterSets;
-  /** The nodes that run and can reach each other. */
+  /** The nodes that run and take part. */
   readonly live: ReadonlySet<number>;
   /** 0: no leader. */
   readonly leader: number;
   /** The last entry of each log. A voter whose log is unknown is assumed not to vote. */
   readonly logs: ReadonlyMap<number, EntryId>;
-  /** Voters whose elections are paused. A drained voter still campaigns if no other does. */
+  /** Voters that lead only to hand over, as with paused elections. A drained voter still leads if no other can. */
   readonly declining: ReadonlySet<number>;
+  /** Pairs of nodes that do not reach each other. */
+  readonly brokenLinks?: readonly (readonly [number, number])[];
 }
 
 /** The availability of the cluster in a situation. */
@@ -35,8 +37,11 @@ export function judgeSituation(situation: Situation): Outcome {
   const { sets, live, leader, declining } = situation;
   const margin = marginOf(situation);
   const hasMajority = margin.tolerates !== STOPPED;
-  const canWin = (id: number) => !declining.has(id) && wins(id, situation);
-  const winners = hasMajority ? liveVoters(situation).filter(canWin) : [];
+  const electable = liveVoters(situation).filter((id) => wins(id, situation));
+  const willing = electable.filter((id) => !declining.has(id));
+  // If only a declining voter has the newest entries, it wins and hands over.
+  const canHandOver = electable.length > 0 && willing.length === 0;
+  const winners = canHandOver ? possibleLeaders({ ...situation, leader: 0 }) : willing;
   const keepsLeader = leader !== 0 && live.has(leader) && hasMajority;
   return {
     quorums: quorumSets(sets, live),
@@ -47,16 +52,41 @@ export function judgeSituation(situation: Situation): Outcome {
   };
 }
 
-/** The tolerance and the minimal cuts. Writes stop without a majority, and also without a voter that may lead. */
+/** The tolerance and the minimal cuts. Writes stop without a majority, and also without a voter that may lead one. */
 export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'minimalCuts'> {
-  const { sets, live, leader, declining } = situation;
+  const { sets, live } = situation;
   const [tolerates, cuts] = [tolerance(sets, live), minimalCuts(sets, live)];
-  const leaders = liveVoters(situation).filter((id) => id === leader || !declining.has(id));
-  const contains = (set: readonly number[], subset: readonly number[]) => subset.every((id) => set.includes(id));
+  const leaders = possibleLeaders(situation);
   if (leaders.length === 0) return { tolerates: Math.min(tolerates, 0), minimalCuts: [] };
-  if (tolerates === STOPPED || cuts.some((cut) => contains(leaders, cut))) return { tolerates, minimalCuts: cuts };
-  const all = [leaders, ...cuts.filter((cut) => !contains(cut, leaders))].sort((a, b) => a.length - b.length);
-  return { tolerates: Math.min(tolerates, leaders.length - 1), minimalCuts: all };
+  const contains = (set: readonly number[], subset: readonly number[]) => subset.every((id) => set.includes(id));
+  let all = cuts;
+  for (const added of [leaders, ...dividingLosses(situation, tolerates)]) {
+    if (!all.some((cut) => contains(added, cut))) all = [added, ...all.filter((cut) => !contains(cut, added))];
+  }
+  all.sort((a, b) => a.length - b.length);
+  return { tolerates: Math.min(tolerates, (all[0]?.length ?? Infinity) - 1), minimalCuts: all };
+}
+
+/** The live voters that may lead, and reach a majority. */
+function possibleLeaders(situation: Situation): number[] {
+  const { leader, declining } = situation;
+  return liveVoters(situation).filter((id) => (id === leader || !declining.has(id)) && hasVotes(id, situation));
+}
+
+/** The losses of up to three voters that leave a majority, but stop writes because of broken links. */
+function dividingLosses(situation: Situation, tolerates: number): number[][] {
+  const voters = liveVoters(situation);
+  if (!situation.brokenLinks?.some((pair) => pair.every((id) => voters.includes(id)))) return [];
+  const losses = [1, 2, 3].flatMap((size) => (size <= tolerates ? [...combinations(voters, size)] : []));
+  return losses.filter((lost) => possibleLeaders(without(situation, lost)).length === 0);
+}
+
+/** Whether a majority of each half is live, reaches the candidate, and `grants` its vote. */
+function hasVotes(candidate: number, situation: Situation, grants = (_id: number) => true): boolean {
+  const { sets, live, brokenLinks = [] } = situation;
+  const cutOff = brokenLinks.flatMap(([a, b]) => (a === candidate ? b : b === candidate ? a : []));
+  const votes = (id: number) => live.has(id) && !cutOff.includes(id) && grants(id);
+  return sets.every((voters) => voters.filter(votes).length >= majority(voters.length));
 }
 
 function liveVoters({ sets, live }: Situation): number[] {
@@ -64,14 +94,13 @@ function liveVoters({ sets, live }: Situation): number[] {
 }
 
 /** Paper §5.4.1: a voter gives its vote to a candidate whose log is at least as up-to-date as its own. */
-function wins(candidate: number, { sets, live, logs }: Situation): boolean {
-  const own = logs.get(candidate);
-  const grants = (id: number) => {
-    const other = logs.get(id);
-    if (!live.has(id) || own === undefined || other === undefined) return false;
+function wins(candidate: number, situation: Situation): boolean {
+  const own = situation.logs.get(candidate);
+  return hasVotes(candidate, situation, (id) => {
+    const other = situation.logs.get(id);
+    if (own === undefined || other === undefined) return false;
     return own.term > other.term || (own.term === other.term && own.index >= other.index);
-  };
-  return sets.every((voters) => voters.filter(grants).length >= majority(voters.length));
+  });
 }
 
 /** All sets of one or two live voters. */

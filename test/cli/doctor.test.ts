@@ -167,11 +167,10 @@ describe('single nodes', () => {
     expect(ids(sending(4000), { before: sending(3000) })).toEqual([['snapshot-running', 'warning']]);
   });
 
-  test('a voter that answers heartbeats but gets no entries is critical, and no other voter may stop', () => {
+  test('a voter that answers heartbeats but gets no entries is critical', () => {
     const progress = steady().leader!.progress.map((peer) => (peer.id === 3 ? { ...peer, stalledMs: 9000 } : peer));
     const view = saying(steady(), 1, { progress });
     expect(ids(view)).toContainEqual(['stalled-node', 'acts-now']);
-    expect([2, 3].map((id) => toOkToStopData(view, [id]).ok)).toEqual([false, true]);
   });
 
   const space = SpaceStatus.fromPartial({ level: SpaceLevel.LOW });

@@ -30,6 +30,19 @@ describe('a node whose elections are paused', () => {
     expect(cluster.at(paused).node.status()).toMatchObject({ electionsPaused: true, drained: false, leader: heir });
   });
 
+  it('leads briefly if only it has the newest entry, because it would refuse its vote for ever', async () => {
+    const { leader, others } = await three();
+    const [paused, heir] = others;
+    await cluster.at(paused).node.setElections(true);
+    cluster.network.lose(MessageType.APPEND, heir);
+    await put(leader, 'a');
+    await cluster.crash(leader.id);
+    cluster.network.heal();
+    await cluster.until(() => cluster.at(heir).node.status().role === Role.LEADER || undefined);
+    expect(await get(cluster.at(heir), 'a', Consistency.LINEARIZABLE)).toBe('1');
+    expect(cluster.at(paused).node.status().electionsPaused).toBe(true);
+  });
+
   it('stays paused across a restart, until they are resumed', async () => {
     const { leader, others } = await three();
     const [paused] = others;

@@ -5,7 +5,7 @@ import { setElections } from '../../../src/cli/node/leading.js';
 export default class NodeElectionPause extends ClusterCommand<typeof NodeElectionPause> {
   static override summary = 'keep a node from becoming the leader';
   static override description =
-    'The node stops campaigning, and gives up leadership. It stays a voter. The pause lasts across restarts, until raftctl node election resume. Works without a quorum.';
+    'The node stops campaigning, and gives up leadership. It stays a voter. If the other voters cannot elect a leader, for example because only this node has the newest entry, it leads briefly and hands over. The pause lasts across restarts, until raftctl node election resume. Works without a quorum.';
   static override examples = [
     'raftctl node election pause 3',
     'raftctl node election pause 3 --timeout 30s',

@@ -145,6 +145,8 @@ export function toProgressData(peer: PeerProgress, leader: NodeStatus) {
     snapshotStillMs: peer.snapshotStillMs ?? null,
     /** How long it has answered heartbeats but acknowledged no entry, if that is five election timeouts or more. */
     stalledMs: peer.stalledMs ?? null,
+    /** Whether it lacks an entry that is older than five election timeouts. */
+    farBehind: peer.farBehind ?? false,
   };
 }
 

@@ -93,6 +93,10 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
   const live = leader
     ? [leader, ...leader.progress.filter((peer) => isActive(peer, leader))]
     : nodes.filter(({ id, isRunning, status }) => isRunning && (status ? takesPart(status) : !isEmpty(id)));
+  // The leader knows the logs of the nodes that do not answer this client.
+  const matched = (leader?.progress ?? []).flatMap(({ id, match }) =>
+    match === undefined ? [] : [[id, { term: leader?.log?.lastTerm ?? 0, index: match }] as const],
+  );
   const logs = nodes.flatMap(({ id, status }) =>
     status?.log === undefined ? [] : [[id, { term: status.log.lastTerm, index: status.log.last }] as const],
   );
@@ -101,25 +105,39 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
     live: new Set(live.map(({ id }) => id)),
     leader: ledBy?.id ?? 0,
     // etcd does not tell where its logs end. Any of its voters may lead, so a majority always finds a winner.
-    logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : logs),
+    logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : [...matched, ...logs]),
     declining: new Set(nodes.filter(({ status }) => status?.electionsPaused).map(({ id }) => id)),
+    brokenLinks: nodes.flatMap(({ id, status }) =>
+      (etcd ? [] : (status?.links ?? [])).filter(({ connected }) => !connected).map((link) => [id, link.id] as const),
+    ),
   };
 }
 
-/** `situationOf` without the nodes that answer but acknowledge no entries. Writes cannot count on them. */
+/** `situationOf` for writes. They cannot count on a node that acknowledges no new entries, or on a leader without space. */
 export function writeSituationOf(view: ClusterView): Situation {
-  const unable = view.nodes.filter(
-    ({ status }) =>
-      spaceNames[status?.space?.level ?? 0] === 'full' || status?.diskStalledMs || status?.receivesSnapshot,
+  const { nodes, leader, ledBy } = view;
+  const idsOf = (test: (node: NodeView) => unknown) => nodes.filter(test).map(({ id }) => id);
+  const spaceOf = ({ id, status }: NodeView) =>
+    spaceNames[status?.space?.level ?? leader?.links.find((link) => link.id === id)?.space ?? 0];
+  const isBehind = (id: number) => leader?.progress.some((peer) => peer.id === id && peer.farBehind);
+  // Without the status of the node or of its leader, nothing shows that it gets entries.
+  const isUnknown = ({ id, status }: NodeView) => !status && !leader && ledBy !== undefined && id !== ledBy.id;
+  const unable = idsOf(
+    (node) =>
+      spaceOf(node) === 'full' ||
+      node.status?.diskStalledMs ||
+      node.status?.receivesSnapshot ||
+      isBehind(node.id) ||
+      isUnknown(node),
   );
-  const stalled = view.leader?.progress.filter(({ stalledMs }) => stalledMs) ?? [];
-  const ids = [...unable, ...stalled].map(({ id }) => id);
-  return without(situationOf(view), ids);
+  const low = idsOf((node) => spaceOf(node) === 'low');
+  const now = without(situationOf(view), unable);
+  return { ...now, leader: low.includes(now.leader) ? 0 : now.leader, declining: new Set([...now.declining, ...low]) };
 }
 
-/** Whether a node answers the leader. `recentActive` is reset every election timeout, so the link counts too. */
+/** Whether a node answers the leader. `recentActive` changes only once per election timeout, so the link comes first. */
 export function isActive({ id, recentActive }: PeerProgress, leader: NodeStatus): boolean {
-  if (recentActive) return true;
   const link = leader.links.find((peer) => peer.id === id);
-  return link?.connected === true && (link.lastSeenMs ?? Number.POSITIVE_INFINITY) < leader.electionTimeoutMs;
+  if (link === undefined) return recentActive;
+  return link.connected && (recentActive || (link.lastSeenMs ?? Number.POSITIVE_INFINITY) < leader.electionTimeoutMs);
 }

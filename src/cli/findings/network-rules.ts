@@ -26,7 +26,7 @@ export const networkRules: Rules = {
           code: 'W_MOVED',
           severity: 'warning',
           what: `${nameOf(id, view)} runs, but this client cannot reach the address that it advertises, ${listed}`,
-          evidence: ['while it leads, clients need that address to write'],
+          evidence: ['while it leads, clients and the other nodes need that address to write'],
           next: [`if the address is wrong, start ${nameOf(id, view)} again with the right --advertise`],
           nodes: [id],
         };

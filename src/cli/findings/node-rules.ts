@@ -162,7 +162,7 @@ export const nodeRules = {
     }
   },
 
-  *outOfService({ members }) {
+  *outOfService({ members, data: { quorum } }) {
     for (const { id, name, role, drained, electionsPaused } of members) {
       if (drained) {
         const effect = role === 'leader' ? 'leads only until another voter can' : 'does not lead';
@@ -172,7 +172,16 @@ export const nodeRules = {
       } else if (electionsPaused) {
         const what = `elections are paused on ${name}: it does not lead`;
         const next = [`raftctl node election resume ${id}`];
-        yield { id: 'elections-paused', code: 'W_ELECTIONS_PAUSED', severity: 'warning', what, next, nodes: [id] };
+        const checks: Finding['checks'] = quorum.tolerates < quorum.toleratesNominal ? { quorum: 'warn' } : {};
+        yield {
+          id: 'elections-paused',
+          code: 'W_ELECTIONS_PAUSED',
+          severity: 'warning',
+          what,
+          next,
+          nodes: [id],
+          checks,
+        };
       }
     }
   },
@@ -220,10 +229,11 @@ function* linkProblems(id: number, view: ClusterView): Iterable<string> {
 
 /** Why a node is behind the leader. An `earlier` tracker shows whether it makes progress. */
 function replicationProblem(
-  { state, lag, match, needsSnapshot, snapshotBytesSent, snapshotBytesTotal, snapshotStillMs }: ProgressData,
+  progress: ProgressData,
   earlier: ProgressData | null | undefined,
   maxLag: number,
 ): Pick<Finding, 'id' | 'severity' | 'what'> | undefined {
+  const { state, lag, match, needsSnapshot, snapshotBytesSent, snapshotBytesTotal, snapshotStillMs } = progress;
   if (state === 'snapshot') {
     const sent = `${formatBytes(snapshotBytesSent ?? 0)} of ${formatBytes(snapshotBytesTotal ?? 0)}`;
     return (snapshotStillMs ?? 0) > snapshotStillMsMax
@@ -236,7 +246,11 @@ function replicationProblem(
   if (state === 'probe' && earlier?.state === 'probe' && earlier.match === match) {
     return { id: 'probe', severity: 'warning', what: 'is still being probed for its last matching entry' };
   }
-  if (lag === null || lag <= maxLag) return undefined;
+  if (lag === null) return undefined;
+  if (progress.farBehind && progress.recentActive) {
+    return { id: 'far-behind', severity: 'warning', what: `lags ${lag} entries, and more than five election timeouts` };
+  }
+  if (lag <= maxLag) return undefined;
   return typeof earlier?.lag === 'number' && lag >= earlier.lag
     ? { id: 'lag', severity: 'warning', what: `lags ${lag} entries and is not catching up` }
     : { id: 'lag', severity: 'note', what: `lags ${lag} entries (${state})` };

@@ -38,7 +38,11 @@ export function applyAssumption(view: ClusterView, assumption: Assumption): (Sit
   requireNodes(view, [...down, ...partition.flat()]);
   if (leaderLost && !view.ledBy) throw view.absence ?? new RaftctlError('E_NO_LEADER', 'there is no leader to lose');
   const now = writeSituationOf(view);
-  const lost = [...down, ...zones.flatMap((zone) => nodesIn(view, zone)), ...(leaderLost ? [now.leader] : [])];
+  const lost = [
+    ...down,
+    ...zones.flatMap((zone) => nodesIn(view, zone)),
+    ...(leaderLost && view.ledBy ? [view.ledBy.id] : []),
+  ];
   const ids = view.nodes.map(({ id }) => id);
   const dead = Array.from({ length: addDead }, (_, at) =>
     view.etcd ? standInForName(`new${at + 1}`) : Math.max(...ids) + 1 + at,

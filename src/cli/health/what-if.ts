@@ -142,18 +142,20 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   requireNodes(view, ids);
   const now = writeSituationOf(view);
   const [before, after] = [toOutcomeData(now), toOutcomeData(without(now, ids))];
-  const movesLeader = ids.includes(now.leader);
+  const leader = view.ledBy?.id ?? 0;
+  const movesLeader = ids.includes(leader);
   const margins = { toleratesNow: before.tolerates, toleratesThen: after.tolerates, movesLeader };
   const no = (reason: string) => ({ ok: false, reasons: [withNames(reason, view.nodes)], ...margins });
 
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
   if (after.tolerates === null) return no(`without ${ids} there is no majority`);
-  if (!after.writes) return no('no remaining node can lead: their elections are paused, or they lack entries');
+  if (!after.writes)
+    return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
   if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);
   const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];
-  const handOver = view.etcd ? 'raftctl leader transfer' : `raftctl node drain ${now.leader}`;
-  if (movesLeader) reasons.push(withNames(`node ${now.leader} leads; hand over first: ${handOver}`, view.nodes));
+  const handOver = view.etcd ? 'raftctl leader transfer' : `raftctl node drain ${leader}`;
+  if (movesLeader) reasons.push(withNames(`node ${leader} leads; hand over first: ${handOver}`, view.nodes));
   return { ok: true, reasons, ...margins };
 }

@@ -22,14 +22,14 @@ export class ForwardStream {
    * @param instance of this node's data directory
    * @param onLost called once if the stream breaks
    */
-  constructor(address: string, client: ProposalServiceClient, instance: string, onLost: () => void) {
+  constructor(address: string, client: ProposalServiceClient, instance: string, onLost: (reason: string) => void) {
     const metadata = new Metadata();
     metadata.set(instanceKey, instance);
     this.#client = client;
     this.#stream = client.forward(metadata);
     const lose = (reason: string) => {
       if (this.#isClosed) return;
-      onLost();
+      onLost(reason);
       this.close(`the stream to the leader at ${address} ended: ${reason}`);
     };
     this.#stream.on('data', (response: ForwardResponse) => this.#receive(response));

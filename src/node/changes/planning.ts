@@ -36,6 +36,8 @@ export function planningFacts(context: NodeContext, announcements: Announcements
       .filter(([peer]) => peer !== id)
       .map(([peer, progress]) => [peer, { match: knownMatch(progress), state: progress.state }]),
   );
+  // A learner that is behind has checks of its own.
+  const keepsUp = (peer: number) => !context.isVoter(peer) || !context.progresses.isFarBehind(peer);
   return {
     confState,
     configIndex,
@@ -47,7 +49,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     distances: successionOf(context).distances,
     leaderForMs: context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs,
     electionTimeoutMs: context.electionTimeoutMs,
-    live: new Set([...context.quorum.reachableIds()].filter((peer) => !context.progresses.stalledMs(peer))),
+    live: new Set([...context.quorum.reachableIds()].filter(keepsUp)),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,

@@ -32,6 +32,8 @@ const states = {
 /** The leader's view of each peer: the core's progress, plus its rate and when it was last caught up. */
 export class PeerProgresses {
   private readonly samples = new Map<number, Sample>();
+  /** The last index of the log at each recent tick, oldest first. */
+  private lastIndexes: number[] = [];
 
   constructor(
     private readonly options: NodeOptions,
@@ -41,6 +43,7 @@ export class PeerProgresses {
   /** Called on each tick while this node leads. */
   observe(raft: Readonly<Raft>): void {
     const now = this.options.clock();
+    this.lastIndexes = [...this.lastIndexes, raft.raftLog.lastIndex()].slice(-this.stalledTicks);
     for (const [id, progress] of raft.tracker.progress) {
       const sample = this.samples.get(id);
       if (sample === undefined) {
@@ -62,15 +65,19 @@ export class PeerProgresses {
     }
   }
 
-  /** How long a peer has answered heartbeats but no append; undefined unless that is several election timeouts. */
-  stalledMs(id: number): number | undefined {
-    const { electionTicks, tickMs } = this.options.config;
-    const ticks = this.samples.get(id)?.stillTicks ?? 0;
-    return ticks < stalledElections * electionTicks ? undefined : ticks * tickMs;
+  private get stalledTicks(): number {
+    return stalledElections * this.options.config.electionTicks;
+  }
+
+  /** Whether a peer lacks an entry that is several election timeouts old. A count of entries would ignore their size. */
+  isFarBehind(id: number): boolean {
+    if (id === this.options.id || this.lastIndexes.length < this.stalledTicks) return false;
+    return (this.samples.get(id)?.lastMatch ?? Infinity) < this.lastIndexes[0]!;
   }
 
   clear(): void {
     this.samples.clear();
+    this.lastIndexes = [];
   }
 
   describe(progresses: readonly ProgressStatus[]): PeerProgress[] {
@@ -96,7 +103,8 @@ export class PeerProgresses {
         snapshotBytesSent: transfer?.sent ?? 0,
         snapshotBytesTotal: transfer?.total ?? 0,
         snapshotStillMs: transfer && Math.round(now - transfer.movedAtMs),
-        stalledMs: this.stalledMs(progress.id),
+        stalledMs: sample && sample.stillTicks >= this.stalledTicks ? sample.stillTicks * config.tickMs : undefined,
+        farBehind: this.isFarBehind(progress.id) || undefined,
       };
     });
   }

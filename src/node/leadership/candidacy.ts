@@ -14,8 +14,9 @@ const patienceElections = 4;
 const retryElections = 5;
 
 /**
- * Decides whether this node wants to lead. It never campaigns while its elections are paused. A node that is drained,
- * has a hung disk, or has just stepped down campaigns only as a last resort: it may be the only one with the newest entry.
+ * Decides whether this node wants to lead. A node that is drained, has a hung disk, or has just stepped down campaigns
+ * only as a last resort: it may be the only one with the newest entry. So does a node whose elections are paused, but
+ * later, and only if a willing voter is there to take over.
  * Drain and pause survive a restart; the cooldown does not.
  */
 export class Candidacy {
@@ -34,7 +35,8 @@ export class Candidacy {
 
   private get isWilling(): boolean {
     const { ticks, diskStalledMs } = this.context;
-    return !this.settings.drained && ticks >= this.cooldownEndTick && diskStalledMs === undefined;
+    const { drained, electionsPaused } = this.settings;
+    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && diskStalledMs === undefined;
   }
 
   /** The remaining cooldown. */
@@ -90,6 +92,7 @@ export class Candidacy {
   save(change: Partial<NodeSettings>): Promise<void> {
     const saved = this.saving.then(async () => {
       await this.context.options.store.saveSettings({ ...this.settings, ...change });
+      if (change.electionsPaused) this.isLastResort = false;
       this.enforce();
     });
     this.saving = saved.catch(() => {});
@@ -100,7 +103,10 @@ export class Candidacy {
     const { core, options } = this.context;
     const { electionElapsed, leaderId } = core.raft;
     // On a node that does not campaign, only a leader's message or a granted vote resets this counter.
-    const isLeaderless = electionElapsed >= options.config.electionTicks * patienceElections;
+    const elections = electionElapsed / options.config.electionTicks;
+    const isLeaderless = this.settings.electionsPaused
+      ? elections >= 2 * patienceElections && this.hasSuccessor
+      : elections >= patienceElections;
     const hasOtherLeader = leaderId !== 0 && leaderId !== options.id;
     this.isLastResort = !this.isWilling && (isLeaderless || (this.isLastResort && !hasOtherLeader));
     this.enforce();
@@ -111,7 +117,7 @@ export class Candidacy {
   enforce(): void {
     const { core, options, wake, isLeader, abstains } = this.context;
     const isWanted = this.isWilling || (this.isLastResort && !isLeader);
-    const campaigns = !this.settings.electionsPaused && !abstains && isWanted;
+    const campaigns = !abstains && isWanted;
     if (core.raft.campaigns === campaigns) return;
     core.knobs.setCampaigns(campaigns);
     options.transport.announceIntent();
@@ -125,16 +131,21 @@ export class Candidacy {
 
   /** A leader with a low or hung disk, or a last resort, hands over once it can. Until then it serves reads. */
   private maybeYield(): void {
-    const { isLeader, stopping, ticks, applied, options } = this.context;
+    const { isLeader, stopping, ticks, options } = this.context;
     const reason = this.reasonToYield;
-    if (!isLeader || stopping || ticks < this.nextYieldTick || reason === undefined) return;
-    const voters = options.transport.links().filter(({ id }) => applied.confState.voters.includes(id));
-    if (!voters.some((link) => link.connected && !link.declinesLeadership && link.space === SpaceLevel.AMPLE)) return;
+    if (!isLeader || stopping || ticks < this.nextYieldTick || reason === undefined || !this.hasSuccessor) return;
     this.nextYieldTick = ticks + options.config.electionTicks * retryElections;
     handOver(this.context).then(
       ({ to }) => options.logger.info('handed over', { reason, to }),
       (thrown) => options.logger.warn('could not hand over the leadership', { reason, error: messageOf(thrown) }),
     );
+  }
+
+  /** Whether another voter is connected, wants to lead, and has space. */
+  private get hasSuccessor(): boolean {
+    const { applied, options } = this.context;
+    const voters = options.transport.links().filter(({ id }) => applied.confState.voters.includes(id));
+    return voters.some((link) => link.connected && !link.declinesLeadership && link.space === SpaceLevel.AMPLE);
   }
 
   private get reasonToYield(): string | undefined {

@@ -104,7 +104,7 @@ export function successionOf(
     live: context.quorum.reachableIds(),
     distances: distances.set(self, context.distances),
     preferredZone: context.preference.zone,
-    lag: (id) => (context.progresses.stalledMs(id) ? Number.MAX_SAFE_INTEGER : lastIndex - context.matchOf(id)),
+    lag: (id) => (context.progresses.isFarBehind(id) ? Number.MAX_SAFE_INTEGER : lastIndex - context.matchOf(id)),
     maxLag: config.maxLagEntries,
   };
 }

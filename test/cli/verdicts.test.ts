@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { assess } from '../../src/cli/findings/assess.js';
+import { toOkToStopData, toWhatIfData } from '../../src/cli/health/what-if.js';
+import type { ClusterView, NodeStatus } from '../../src/client/index.js';
+import { PeerLink, SpaceStatus } from '../../src/gen/raftctl/v1/cluster.js';
+import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
+import { steady } from './views.js';
+
+// Scripts stop a node after a yes. Node 1 leads the voters 1, 2 and 3.
+
+const stoppable = (view: ClusterView) => [1, 2, 3].filter((id) => toOkToStopData(view, [id]).ok);
+const statusOf = (view: ClusterView, id: number): NodeStatus => view.nodes[id - 1]!.status!;
+
+/** The view of a client that does not reach these nodes. */
+function hiding(view: ClusterView, ...ids: number[]): ClusterView {
+  const nodes = view.nodes.map((node) => (ids.includes(node.id) ? { ...node, status: undefined } : node));
+  return { ...view, nodes, leader: ids.includes(1) ? undefined : view.leader };
+}
+
+test('a voter that has just stopped does not count, although the leader heard it a moment ago', () => {
+  const view = steady();
+  expect(stoppable(view)).toEqual([1, 2, 3]);
+  view.leader!.links[1]!.connected = false;
+  expect(stoppable(hiding(view, 3))).toEqual([3]);
+});
+
+test('the leader may not stop while the followers do not reach each other', () => {
+  const view = steady();
+  statusOf(view, 2).links = [PeerLink.create({ id: 3, connected: false })];
+  expect(stoppable(view)).toEqual([2, 3]);
+  expect(assess(view).data.quorum).toMatchObject({ tolerates: 0, minimalCuts: [[1], [2, 3]] });
+});
+
+test('a voter that is seconds behind does not count, however few entries it lacks', () => {
+  const view = steady();
+  Object.assign(view.leader!.progress[2]!, { match: 1990, farBehind: true });
+  expect(stoppable(view)).toEqual([3]);
+  expect(assess(view)).toMatchObject({ health: 'degraded', findings: [{ id: 'far-behind' }, { id: 'no-margin' }] });
+});
+
+test('a voter with a low disk acknowledges entries, but takes no writes as a leader', () => {
+  const view = steady();
+  const space = SpaceStatus.create({ level: SpaceLevel.LOW });
+  for (const id of [2, 3]) statusOf(view, id).space = space;
+  expect(stoppable(view)).toEqual([2, 3]);
+  statusOf(view, 1).space = space;
+  expect(toWhatIfData(view, {}).verdict).toBe('writes-stop');
+});
+
+test('a hidden voter counts if the leader vouches for it, and not if the leader is hidden too', () => {
+  expect(stoppable(hiding(steady(), 3))).toEqual([1, 2, 3]);
+  expect(toWhatIfData(hiding(steady(), 1, 3), { down: [2] }).verdict).toBe('writes-stop');
+});
