@@ -1,3 +1,4 @@
+import { ADDRCONFIG } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { isIP, type LookupFunction } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -25,7 +26,9 @@ export class HostLookup {
   readonly #pending = new Map<string, Promise<Addresses>>();
   #troubleEndsMs = 0;
 
-  constructor(private readonly resolve = (host: string): Promise<Addresses> => lookup(host, { all: true })) {}
+  constructor(
+    private readonly resolve = (host: string): Promise<Addresses> => lookup(host, { all: true, hints: ADDRCONFIG }),
+  ) {}
 
   /** The `lookup` option of a socket. */
   readonly forSocket: LookupFunction = (host, { all }, done) => {
@@ -55,11 +58,12 @@ export class HostLookup {
     if (parsed === undefined || isIP(parsed.host) !== 0) return address;
     // If the channel fails, the next one profits from this lookup.
     this.addressesOf(parsed.host).catch(() => undefined);
-    const known = this.#known.get(parsed.host) ?? [];
-    const [family, ...others] = new Set(known.map(({ family }) => family));
-    // A target can list the addresses of only one family.
-    if (performance.now() >= this.#troubleEndsMs || family === undefined || others.length > 0) return address;
-    return `ipv${family}:${known.map(({ address: host }) => formatAddress({ host, port: parsed.port })).join()}`;
+    const known = this.#known.get(parsed.host);
+    if (known === undefined || performance.now() >= this.#troubleEndsMs) return address;
+    // A target has one family, so IPv4 addresses among others are mapped to IPv6.
+    const family = Math.max(...known.map((one) => one.family));
+    const hosts = known.map((one) => (one.family === family ? one.address : `::ffff:${one.address}`));
+    return `ipv${family}:${hosts.map((host) => formatAddress({ host, port: parsed.port })).join()}`;
   }
 
   #start(host: string): Promise<Addresses> {

@@ -74,7 +74,6 @@ test('through a tunnel to a follower, a write does not reach a restored copy at 
   const nodes = await startTrio();
   const [copy, follower] = nodes;
   for (const node of nodes) afterThisTest(() => node.stop());
-  follower.status.address = 'far:2';
   copy.status.incarnation++;
   copy.on('transferLeader', () => TransferLeaderResponse.create());
   const client = createClient({ endpoints: [follower.address] });
@@ -84,6 +83,8 @@ test('through a tunnel to a follower, a write does not reach a restored copy at 
   expect(copy.requests('transferLeader')).toEqual([]);
 
   follower.status.incarnation++;
-  await client.transferLeader(2);
-  expect(copy.requests('transferLeader')).toHaveLength(1);
+  const asked = copy.requests('getStatus').length;
+  await Promise.all(Array.from({ length: 100 }, () => client.transferLeader(2)));
+  expect(copy.requests('transferLeader')).toHaveLength(100);
+  expect(copy.requests('getStatus').length - asked).toBeLessThan(50);
 });

@@ -55,7 +55,7 @@ test('a channel gets known addresses only while DNS is in trouble', async () => 
   expect(['db1:7400', 'db2:7400', 'db3:7400', '10.0.0.4:7400'].map((one) => lookup.targetFor(one))).toEqual([
     'ipv4:10.0.0.1:7400,10.0.0.2:7400',
     'ipv6:[fd00::2]:7400',
-    'db3:7400',
+    'ipv6:[::ffff:10.0.0.3]:7400,[fd00::3]:7400',
     '10.0.0.4:7400',
   ]);
 });

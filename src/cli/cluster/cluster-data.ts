@@ -145,7 +145,7 @@ export function toProgressData(peer: PeerProgress, leader: NodeStatus) {
     snapshotStillMs: peer.snapshotStillMs ?? null,
     /** How long it has answered heartbeats but acknowledged no entry, if that is five election timeouts or more. */
     stalledMs: peer.stalledMs ?? null,
-    /** Whether it lacks an entry that is older than five election timeouts. */
+    /** Whether it lacks an entry that is older than five election timeouts, or than the leader's term. */
     farBehind: peer.farBehind ?? false,
   };
 }

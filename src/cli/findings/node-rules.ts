@@ -246,11 +246,12 @@ function replicationProblem(
   if (state === 'probe' && earlier?.state === 'probe' && earlier.match === match) {
     return { id: 'probe', severity: 'warning', what: 'is still being probed for its last matching entry' };
   }
-  if (lag === null) return undefined;
   if (progress.farBehind && progress.recentActive) {
-    return { id: 'far-behind', severity: 'warning', what: `lags ${lag} entries, and more than five election timeouts` };
+    const what =
+      lag === null ? 'has acknowledged no entry of this leader yet' : `has not caught up: it lags ${lag} entries`;
+    return { id: 'far-behind', severity: 'warning', what };
   }
-  if (lag <= maxLag) return undefined;
+  if (lag === null || lag <= maxLag) return undefined;
   return typeof earlier?.lag === 'number' && lag >= earlier.lag
     ? { id: 'lag', severity: 'warning', what: `lags ${lag} entries and is not catching up` }
     : { id: 'lag', severity: 'note', what: `lags ${lag} entries (${state})` };

@@ -17,6 +17,7 @@ import {
   probe,
   refreshMembers,
   requireOneCluster,
+  share,
   survey,
 } from './survey.js';
 
@@ -224,7 +225,8 @@ class Call<Result> implements UnansweredChange {
 
   /** A restored copy has the id of the cluster, so only its status tells it from the cluster behind the endpoints. */
   async #confirm(address: string): Promise<void> {
-    const found = await probe(this.context, address, this.context.dialDeadline(this.#deadlineMs), this.context.signal);
+    const ask = (limitMs: number) => Promise.all([probe(this.context.root, address, limitMs)]);
+    const [found] = (await share(this.context, this.#deadlineMs, address, ask)) as [Probe];
     if (!isAnswer(found)) throw found.error;
     if (!found.isForeign) return;
     // A short retry finds out if the endpoints were restored too.

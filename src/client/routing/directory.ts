@@ -1,4 +1,4 @@
-import { isEndpoint, normalizeAddress } from '../../base/address.js';
+import { isEndpoint, isLocalAddress, normalizeAddress } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Settings } from './options.js';
@@ -40,7 +40,7 @@ export class Directory {
   #incarnation = 0;
   /** The endpoints that had a leader in their last answer. */
   readonly #ledEndpoints = new Set<string>();
-  /** Whether an endpoint differs from the address that its node advertises, as a tunnel does. */
+  /** Whether an endpoint may be a tunnel: it is on this machine, or its node advertises another address. */
   #hasTunnel = false;
   /** The addresses whose last status was of the client's cluster. */
   readonly #confirmed = new Set<string>();
@@ -127,7 +127,7 @@ export class Directory {
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (this.#endpoints.includes(address)) {
       if (status.leader !== 0) this.#ledEndpoints.add(address);
-      this.#hasTunnel ||= status.address !== address;
+      this.#hasTunnel ||= status.address !== address || isLocalAddress(address);
     } else if (status.incarnation > this.#incarnation && this.#ledEndpoints.size > 0) {
       // The endpoints may be tunnels, while a restored copy listens at the advertised addresses.
       return false;

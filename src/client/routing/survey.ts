@@ -68,21 +68,26 @@ export async function survey(
 const sharedSurveys = new WeakMap<ClientContext, Map<string, Promise<readonly Probe[]>>>();
 
 /**
- * Surveys for at most one dial timeout. Calls with the same `goal` and enough time left share one survey, so that
- * thousands of retrying calls do not slow an election down.
+ * Asks for at most one dial timeout. Calls with the same `goal` and enough time left share the answers, so that
+ * thousands of waiting calls do not flood the nodes.
  */
-export function sharedSurvey(
+export function share(
   context: ClientContext,
   deadlineMs: number,
   goal: string,
-  isEnough: IsEnough,
+  ask: (deadlineMs: number) => Promise<readonly Probe[]>,
 ): Promise<readonly Probe[]> {
   const limitMs = context.dialDeadline();
-  if (deadlineMs < limitMs) return survey(context, deadlineMs, isEnough);
+  if (deadlineMs < limitMs) return ask(deadlineMs);
   const running = sharedSurveys.get(context.root) ?? new Map<string, Promise<readonly Probe[]>>();
-  const shared = running.get(goal) ?? survey(context, limitMs, isEnough).finally(() => running.delete(goal));
+  const shared = running.get(goal) ?? ask(limitMs).finally(() => running.delete(goal));
   sharedSurveys.set(context.root, running.set(goal, shared));
   return shared;
+}
+
+/** A survey that calls with the same `goal` share. */
+export function sharedSurvey(context: ClientContext, deadlineMs: number, goal: string, isEnough: IsEnough) {
+  return share(context, deadlineMs, goal, (limitMs) => survey(context, limitMs, isEnough));
 }
 
 /** Surveys until a node names the leader. */

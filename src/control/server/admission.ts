@@ -60,7 +60,9 @@ interface AdmissionOptions {
 export class Admission {
   /** Open calls of clients and admins, oldest first. */
   readonly #calls = new RenewedMap<Call, Call>();
+  /** Open calls of strangers, on unauthenticated and on authenticated connections. */
   readonly #strangers = new FairShare<Call>();
+  readonly #logins = new FairShare<Call>();
   /** Created once: refusing a call must be much cheaper than serving it. */
   readonly #errors: Record<'tooMany' | 'tooFast' | 'memoryFull' | 'tooSlow', RaftctlError>;
   #sweeper: NodeJS.Timeout | undefined;
@@ -85,7 +87,7 @@ export class Admission {
   }
 
   get openCalls(): number {
-    return this.#calls.size + this.#strangers.size;
+    return this.#calls.size + this.#strangers.size + this.#logins.size;
   }
 
   /** Counts a new call as open, or refuses it and returns false. */
@@ -140,8 +142,8 @@ export class Admission {
 
   /** Stops counting a call. */
   release(call: Call): void {
-    if (call.rank === 'stranger') this.#strangers.delete(call);
-    else this.#calls.delete(call);
+    if (call.rank !== 'stranger') this.#calls.delete(call);
+    else for (const calls of [this.#strangers, this.#logins]) calls.delete(call);
   }
 
   /** Closes the connection of a call. */
@@ -178,15 +180,16 @@ export class Admission {
 
   /** At the limit an old call is evicted, so that the health check of a load balancer is always answered. */
   #addStranger(call: Call): void {
-    const isAuthenticated = ({ caller }: Call) => this.options.strangerBytes(caller.from) === undefined;
-    const callsMax = isAuthenticated(call) ? this.limits.loginsMax : this.limits.strangerCallsMax;
-    const oldest = this.#strangers.size < callsMax ? undefined : this.#strangers.next();
+    const isAuthenticated = this.options.strangerBytes(call.caller.from) === undefined;
+    const calls = isAuthenticated ? this.#logins : this.#strangers;
+    const oldest =
+      calls.size < this.limits[isAuthenticated ? 'loginsMax' : 'strangerCallsMax'] ? undefined : calls.next();
     if (oldest !== undefined) {
       this.release(oldest);
-      if (isAuthenticated(oldest)) oldest.fail(this.#errors.tooSlow);
+      if (isAuthenticated) oldest.fail(this.#errors.tooSlow);
       else this.disconnect(oldest, 'too many unauthenticated calls are open');
     }
-    this.#strangers.add(call, hostOf(call.caller.from));
+    calls.add(call, hostOf(call.caller.from));
   }
 
   /**
@@ -227,7 +230,8 @@ export class Admission {
     const { limits } = this;
     const isFull = this.#checkMemory();
     this.#isMemoryFull = isFull;
-    for (const call of this.#strangers) this.#expire(call, limits.strangerRequestMs, limits.shortUnreadMs);
+    for (const call of [...this.#strangers, ...this.#logins])
+      this.#expire(call, limits.strangerRequestMs, limits.shortUnreadMs);
     let arrivals = 0;
     for (const call of this.#calls.values()) {
       this.#expire(call, limits.requestMs, isFull ? limits.shortUnreadMs : limits.unreadMs);
@@ -259,7 +263,7 @@ export class Admission {
   }
 
   #unaryCalls(): number {
-    return [...this.#calls.values(), ...this.#strangers].filter((call) => call.hasOneResponse).length;
+    return [...this.#calls.values(), ...this.#strangers, ...this.#logins].filter((call) => call.hasOneResponse).length;
   }
 
   #expire(call: Call, requestMs: number, unreadMs: number): void {

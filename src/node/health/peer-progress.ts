@@ -69,9 +69,12 @@ export class PeerProgresses {
     return stalledElections * this.options.config.electionTicks;
   }
 
-  /** Whether a peer lacks an entry that is several election timeouts old. A count of entries would ignore their size. */
+  /**
+   * Whether a peer has gone too long without an entry: for several election timeouts, or under a new leader for at least
+   * one. A count of entries would ignore their size.
+   */
   isFarBehind(id: number): boolean {
-    if (id === this.options.id || this.lastIndexes.length < this.stalledTicks) return false;
+    if (id === this.options.id || this.lastIndexes.length < this.options.config.electionTicks) return false;
     return (this.samples.get(id)?.lastMatch ?? Infinity) < this.lastIndexes[0]!;
   }
 
@@ -81,7 +84,7 @@ export class PeerProgresses {
   }
 
   describe(progresses: readonly ProgressStatus[]): PeerProgress[] {
-    const { clock, config, store } = this.options;
+    const { id, clock, config, store } = this.options;
     const now = clock();
     return progresses.map((progress) => {
       const sample = this.samples.get(progress.id);
@@ -104,7 +107,8 @@ export class PeerProgresses {
         snapshotBytesTotal: transfer?.total ?? 0,
         snapshotStillMs: transfer && Math.round(now - transfer.movedAtMs),
         stalledMs: sample && sample.stillTicks >= this.stalledTicks ? sample.stillTicks * config.tickMs : undefined,
-        farBehind: this.isFarBehind(progress.id) || undefined,
+        // Under a new leader too: a script may be about to stop the old one.
+        farBehind: (progress.id !== id && progress.matched < (this.lastIndexes[0] ?? 1)) || undefined,
       };
     });
   }
