@@ -9,6 +9,7 @@ interface Status {
   readonly drained?: boolean | undefined;
   readonly log?: { readonly commit: number; readonly applied: number } | undefined;
   readonly diskStalledMs?: number | undefined;
+  readonly applyStalled?: boolean | undefined;
   readonly receivesSnapshot?: boolean | undefined;
   readonly clusterCommit?: number | undefined;
   readonly lost?: LostEntries | undefined;
@@ -32,6 +33,6 @@ export function whyNotReady(status: Status): string[] {
     ...(drained ? ['it is drained'] : []),
     ...(status.diskStalledMs ? ['its disk completes no flush'] : []),
     ...(status.receivesSnapshot ? ['it is receiving a snapshot'] : []),
-    ...(commit - applied > applyLagMax ? [`it has applied ${applied} of ${commit}`] : []),
+    ...(commit - applied > applyLagMax || status.applyStalled ? [`it has applied ${applied} of ${commit}`] : []),
   ];
 }

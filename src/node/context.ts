@@ -9,6 +9,7 @@ import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
 import { PeerProgresses, type SnapshotTransfer } from './health/peer-progress.js';
 import { QuorumWatch } from './health/quorum.js';
+import { StallWatch } from './health/stalls.js';
 import { RunningCalls, Workload } from './health/workload.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
@@ -38,8 +39,6 @@ export class NodeContext {
   supersededBy: number | undefined;
   /** While set, the node neither votes nor campaigns: its cluster may have been recovered without it. */
   abstains = false;
-  /** How long no flush has completed; undefined unless that is several election timeouts. */
-  diskStalledMs: number | undefined;
   /** The offer of the snapshot that is being received. */
   incomingSnapshot: Message | undefined;
   /** Set once the node knows that it has lost entries. */
@@ -50,6 +49,7 @@ export class NodeContext {
   readonly calls: RunningCalls;
   readonly workload: Workload;
   readonly space: SpaceWatch;
+  readonly stalls: StallWatch;
   readonly quorum: QuorumWatch = new QuorumWatch(this);
   readonly conditions = new Conditions();
   /** Snapshots being sent, by peer. */
@@ -69,7 +69,13 @@ export class NodeContext {
     this.calls = new RunningCalls(options.config.callsMax);
     this.workload = new Workload(options.clock, options.cpuMs, options.memoryBytes);
     this.space = new SpaceWatch(options);
+    this.stalls = new StallWatch(options);
     this.progresses = new PeerProgresses(options, this.snapshotTransfers);
+  }
+
+  /** The highest commit index that a connected peer reports. */
+  get clusterCommit(): number {
+    return Math.max(0, ...this.options.transport.links().map(({ commit = 0 }) => commit));
   }
 
   get isLeader(): boolean {

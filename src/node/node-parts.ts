@@ -11,7 +11,6 @@ import { StateHashing } from './calls/state-hashing.js';
 import { MembershipChanges } from './changes/changes.js';
 import { forbidsTransfer } from './changes/refusals.js';
 import { NodeContext } from './context.js';
-import { stalledElections } from './health/peer-progress.js';
 import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
@@ -152,6 +151,7 @@ export class NodeParts {
       beforeReady: () => this.reading.beginRound(),
       onTick: () => this.onTick(),
       isDiskFull: () => this.context.space.isFull,
+      onFlushed: (elapsedMs) => this.context.stalls.onFlushed(elapsedMs),
       isQuorumDistant: () => this.context.quorum.isDistant,
       apply: (entries) => {
         const mark = this.applier.apply(entries);
@@ -196,7 +196,7 @@ export class NodeParts {
     this.context.ticks++;
     this.context.quorum.invalidate();
     this.fencing.onTick();
-    this.watchFlushes();
+    this.context.stalls.onTick(this.driver.stalledTicks, this.context.applied.index, this.context.clusterCommit);
     if (this.context.space.refresh()) this.options.transport.announceIntent();
     // Record first: a leader with a full disk starts a transfer next, which blocks proposals.
     this.recording.onTick();
@@ -213,17 +213,6 @@ export class NodeParts {
   private pingImpatientPeers(): void {
     const { peerTimings, electionTimeoutMs, core } = this.context;
     if (peerTimings.some(({ tickMs, electionTicks }) => tickMs * electionTicks < electionTimeoutMs)) core.ping();
-  }
-
-  /** A leader with a hung disk still sends heartbeats, so no election would replace it. */
-  private watchFlushes(): void {
-    const { config, logger } = this.options;
-    const { stalledTicks } = this.driver;
-    const isStalled = stalledTicks >= stalledElections * config.electionTicks;
-    const wasStalled = this.context.diskStalledMs !== undefined;
-    if (isStalled && !wasStalled) logger.warn('the disk completes no flush: the node declines the leadership');
-    if (wasStalled && !isStalled) logger.info('the disk completes flushes again');
-    this.context.diskStalledMs = isStalled ? stalledTicks * config.tickMs : undefined;
   }
 
   private onSoftState(state: SoftState): void {

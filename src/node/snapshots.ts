@@ -146,7 +146,7 @@ export class Snapshots {
     const { conditions, options } = this.context;
     let isDone = false;
     const hangs = conditions
-      .until(() => isDone || this.context.diskStalledMs !== undefined)
+      .until(() => isDone || this.context.stalls.diskStalledMs !== undefined)
       .then(() => {
         const message = `the disk of node ${options.id} completes no flush`;
         throw new RaftctlError('E_DISK', message, { hint: 'save from another node: --from ID' });

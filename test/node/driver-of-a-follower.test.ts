@@ -26,6 +26,7 @@ class Follower {
       ...{
         beforeReady: nothing,
         onTick: nothing,
+        onFlushed: nothing,
         onSnapshotInstalled: nothing,
         sendSnapshot: nothing,
         onTimeoutNow: nothing,

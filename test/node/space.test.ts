@@ -136,6 +136,19 @@ describe('a cluster', () => {
     await cluster.until(() => whyNotReady(leader.node.status()).length === 0 || undefined);
   });
 
+  it('replaces a leader whose flushes each take longer than an election timeout', async () => {
+    const { leader } = await three();
+    const write = leader.store.write.bind(leader.store);
+    const { electionTimeoutMs } = leader.node.status();
+    const slow = vi.spyOn(leader.store, 'write').mockImplementation(async (batch) => {
+      await write(batch);
+      await new Promise<void>((resolve) => cluster.clock.later(resolve, 2 * electionTimeoutMs));
+    });
+    while (!leader.node.status().diskSlow) await put(leader, 'a');
+    await cluster.until(() => ![0, leader.id].includes(leader.node.status().leader) || undefined);
+    slow.mockRestore();
+  });
+
   it('has a follower that acknowledges nothing while its disk is full, and catches up afterwards', async () => {
     const { leader, others } = await three();
     const [filled, roomy] = others;

@@ -2,6 +2,7 @@ import { replaceCommand } from '../../base/peer-facts.js';
 import { formatBytes } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
+import { shellWord } from '../terminal/shell.js';
 import { formatDuration, formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules } from './finding.js';
 import { linkProblem } from './network-rules.js';
@@ -158,6 +159,21 @@ export const nodeRules = {
         explains: ['W_LAG', 'W_SILENT', 'W_STALLED'],
         checks: { storage: 'fail', replication: 'fail' },
         forMs,
+      };
+    }
+  },
+
+  *slowDisk({ view }) {
+    for (const { id, name, diskSlow, storage } of statusesOf(view)) {
+      if (!diskSlow) continue;
+      yield {
+        id: 'slow-disk',
+        code: 'W_SLOW_DISK',
+        severity: 'warning',
+        what: `each flush of ${name} takes longer than an election timeout: it leads only if no other voter can`,
+        next: [`on ${name}: raftctl check disk --dir ${shellWord(storage?.dataDir ?? 'DIR')}`],
+        nodes: [id],
+        checks: { storage: 'warn' },
       };
     }
   },

@@ -5,7 +5,7 @@ import { hostOf, isLoopback } from '../../base/address.js';
 import { whyNotReady } from '../../base/readiness.js';
 import { parseTimeout } from '../../control/server/call.js';
 import type { Dispatcher } from '../../control/server/dispatcher.js';
-import { Role } from '../../gen/raftctl/v1/cluster.js';
+import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { etcdVersion, lacksSpace } from '../admin-services.js';
 import type { EtcdContext } from '../context.js';
 import { HttpCall, sendError } from './http-call.js';
@@ -93,13 +93,18 @@ const pages: Record<string, (context: EtcdContext, query: URLSearchParams) => Pa
   '/health': ({ node }, query) => {
     const state = node.status();
     const isFull = lacksSpace(state) && !query.getAll('exclude').includes('NOSPACE');
-    const isCutOff = (state.leader === 0 || state.role === Role.NONE) && query.get('serializable') !== 'true';
-    const reason = isFull ? 'ALARM NOSPACE' : isCutOff ? 'RAFT NO LEADER' : '';
+    const reason = isFull ? 'ALARM NOSPACE' : query.get('serializable') === 'true' ? '' : whyReadsFail(state);
     return [reason === '' ? 200 : 503, JSON.stringify({ health: String(reason === ''), reason })];
   },
   '/livez': () => [200, 'ok\n'],
   '/readyz': ({ node }) => (whyNotReady(node.status()).length === 0 ? [200, 'ok\n'] : [503, 'not ready\n']),
 };
+
+/** In etcd's words; empty if a linearizable read should work. */
+function whyReadsFail({ leader, role, applyStalled }: NodeStatus): string {
+  if (leader === 0 || role === Role.NONE) return 'RAFT NO LEADER';
+  return applyStalled ? 'RANGE ERROR:etcdserver: request timed out' : '';
+}
 
 function pageAt(method: string | undefined, path: string, query: URLSearchParams, context: EtcdContext): Page {
   const page = Object.hasOwn(pages, path) ? pages[path] : undefined;

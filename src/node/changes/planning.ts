@@ -36,8 +36,12 @@ export function planningFacts(context: NodeContext, announcements: Announcements
       .filter(([peer]) => peer !== id)
       .map(([peer, progress]) => [peer, { match: knownMatch(progress), state: progress.state }]),
   );
-  // A learner that is behind has checks of its own.
-  const keepsUp = (peer: number) => !context.isVoter(peer) || !context.progresses.isFarBehind(peer);
+  const leaderForMs = context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs;
+  // A new leader has not heard from all voters yet. A learner that is behind has checks of its own.
+  const isLost = (peer: number) =>
+    leaderForMs > context.electionTimeoutMs &&
+    context.isVoter(peer) &&
+    context.progresses.isFarBehind(peer, context.matchOf(peer));
   return {
     confState,
     configIndex,
@@ -47,9 +51,9 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     preferredZone: context.preference.zone,
     isPinned: context.isPinned,
     distances: successionOf(context).distances,
-    leaderForMs: context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs,
+    leaderForMs,
     electionTimeoutMs: context.electionTimeoutMs,
-    live: new Set([...context.quorum.reachableIds()].filter(keepsUp)),
+    live: new Set([...context.quorum.reachableIds()].filter((peer) => !isLost(peer))),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,

@@ -2,6 +2,7 @@ import { type PeerProgress, ProgressState } from '../../gen/raftctl/v1/cluster.j
 import type { Raft } from '../../raft/raft.js';
 import type { ProgressStatus } from '../../raft/status.js';
 import type { NodeOptions } from '../options.js';
+import { stalledElections } from './stalls.js';
 
 type Position = Pick<ProgressStatus, 'matched' | 'nextIdx' | 'state'>;
 
@@ -15,9 +16,6 @@ interface Sample {
   lastMatch: number;
   stillTicks: number;
 }
-
-/** Election timeouts without progress after which a disk or a peer counts as stalled. */
-export const stalledElections = 5;
 
 const sampleEveryMs = 500;
 /** Weight of the newest sample. */
@@ -70,12 +68,11 @@ export class PeerProgresses {
   }
 
   /**
-   * Whether a peer has gone too long without an entry: for several election timeouts, or under a new leader for at least
-   * one. A count of entries would ignore their size.
+   * Whether a peer with this match index lacks an entry that is older than several election timeouts, or than this
+   * leadership. A count of entries would ignore their size.
    */
-  isFarBehind(id: number): boolean {
-    if (id === this.options.id || this.lastIndexes.length < this.options.config.electionTicks) return false;
-    return (this.samples.get(id)?.lastMatch ?? Infinity) < this.lastIndexes[0]!;
+  isFarBehind(id: number, match: number): boolean {
+    return id !== this.options.id && match < (this.lastIndexes[0] ?? 1);
   }
 
   clear(): void {
@@ -84,7 +81,7 @@ export class PeerProgresses {
   }
 
   describe(progresses: readonly ProgressStatus[]): PeerProgress[] {
-    const { id, clock, config, store } = this.options;
+    const { clock, config, store } = this.options;
     const now = clock();
     return progresses.map((progress) => {
       const sample = this.samples.get(progress.id);
@@ -107,8 +104,7 @@ export class PeerProgresses {
         snapshotBytesTotal: transfer?.total ?? 0,
         snapshotStillMs: transfer && Math.round(now - transfer.movedAtMs),
         stalledMs: sample && sample.stillTicks >= this.stalledTicks ? sample.stillTicks * config.tickMs : undefined,
-        // Under a new leader too: a script may be about to stop the old one.
-        farBehind: (progress.id !== id && progress.matched < (this.lastIndexes[0] ?? 1)) || undefined,
+        farBehind: this.isFarBehind(progress.id, progress.matched) || undefined,
       };
     });
   }

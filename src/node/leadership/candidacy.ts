@@ -14,7 +14,7 @@ const patienceElections = 4;
 const retryElections = 5;
 
 /**
- * Decides whether this node wants to lead. A node that is drained, has a hung disk, or has just stepped down campaigns
+ * Decides whether this node wants to lead. A node that is drained, has a bad disk, or has just stepped down campaigns
  * only as a last resort: it may be the only one with the newest entry. So does a node whose elections are paused, but
  * later, and only if a willing voter is there to take over.
  * Drain and pause survive a restart; the cooldown does not.
@@ -34,9 +34,10 @@ export class Candidacy {
   }
 
   private get isWilling(): boolean {
-    const { ticks, diskStalledMs } = this.context;
+    const { ticks, stalls } = this.context;
     const { drained, electionsPaused } = this.settings;
-    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && diskStalledMs === undefined;
+    const isDiskWell = stalls.diskStalledMs === undefined && !stalls.isDiskSlow;
+    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && isDiskWell;
   }
 
   /** The remaining cooldown. */
@@ -129,7 +130,7 @@ export class Candidacy {
     this.enforce();
   }
 
-  /** A leader with a low or hung disk, or a last resort, hands over once it can. Until then it serves reads. */
+  /** A leader with a low, slow or hung disk, or a last resort, hands over once it can. Until then it serves reads. */
   private maybeYield(): void {
     const { isLeader, stopping, ticks, options } = this.context;
     const reason = this.reasonToYield;
@@ -149,12 +150,13 @@ export class Candidacy {
   }
 
   private get reasonToYield(): string | undefined {
-    const { space, diskStalledMs, quorum, applied, options } = this.context;
-    if (diskStalledMs !== undefined) {
+    const { space, stalls, quorum, applied, options } = this.context;
+    if (stalls.diskStalledMs !== undefined) {
       // This node cannot store a vote. If the election needs it, handing over would also stop the reads.
       const others = new Set([...quorum.reachableIds()].filter((id) => id !== options.id));
       return tolerance(voterSets(applied.confState), others) === STOPPED ? undefined : 'the disk completes no flush';
     }
+    if (stalls.isDiskSlow) return 'each flush takes longer than an election timeout';
     if (space.isLow) return 'the disk is low on space';
     return this.isLastResort ? 'it led only because no other node could' : undefined;
   }

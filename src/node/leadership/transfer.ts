@@ -104,7 +104,10 @@ export function successionOf(
     live: context.quorum.reachableIds(),
     distances: distances.set(self, context.distances),
     preferredZone: context.preference.zone,
-    lag: (id) => (context.progresses.isFarBehind(id) ? Number.MAX_SAFE_INTEGER : lastIndex - context.matchOf(id)),
+    lag(id) {
+      const match = context.matchOf(id);
+      return context.progresses.isFarBehind(id, match) ? Number.MAX_SAFE_INTEGER : lastIndex - match;
+    },
     maxLag: config.maxLagEntries,
   };
 }
@@ -134,7 +137,8 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     throw new RaftctlError('E_REFUSED', message, { hint: `raftctl node show ${target}` });
   }
   if (link.declinesLeadership) {
-    const reasons = 'it is drained, its elections are paused, its disk is low or hung, or it has just stepped down';
+    const reasons =
+      'it is drained, its elections are paused, its disk is low, slow or hung, or it has just stepped down';
     const hint = `raftctl node undrain ${target}, or raftctl node election resume ${target}`;
     throw new RaftctlError('E_TARGET_DECLINES', `node ${target} does not want to lead: ${reasons}`, { hint });
   }

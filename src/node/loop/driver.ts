@@ -25,6 +25,8 @@ export interface DriverHooks {
   /** While true, appends from the leader are dropped as if the network had lost them. */
   isDiskFull(): boolean;
   isQuorumDistant(): boolean;
+  /** Entries or a vote have reached the disk. */
+  onFlushed(elapsedMs: number): void;
   /** Applies committed entries. The driver stores the returned mark with their writes. */
   apply(entries: readonly Entry[]): AppliedMark;
   onSnapshotInstalled(): void;
@@ -304,6 +306,7 @@ export class Driver {
       metrics.flushed(elapsedMs, entries.length, bytesOf(entries));
       workload.flushed(elapsedMs);
       if (unflushed !== undefined) {
+        this.options.hooks.onFlushed(elapsedMs);
         unflushed.flushed = true;
         this.release();
       }

@@ -1,0 +1,59 @@
+import type { NodeOptions } from '../options.js';
+
+/** Election timeouts without progress after which a disk, a peer or this node counts as stalled. */
+export const stalledElections = 5;
+/** Election timeouts for which a disk stays slow if it gets no further write. */
+const slowElections = 60;
+
+/**
+ * Notices that this node works badly although it answers. A leader with a hung or slow disk still sends heartbeats, so
+ * no election would replace it.
+ */
+export class StallWatch {
+  /** How long no flush has completed; undefined unless that is several election timeouts. */
+  diskStalledMs: number | undefined;
+  /** When the current run of slow flushes began, and when the last one ended. */
+  #slow: { readonly fromMs: number; readonly toMs: number } | undefined;
+  #applied = { index: 0, stillTicks: 0 };
+
+  constructor(private readonly options: Pick<NodeOptions, 'config' | 'clock' | 'logger'>) {}
+
+  /** Whether every flush of the last several election timeouts took longer than one. */
+  get isDiskSlow(): boolean {
+    if (this.#slow === undefined) return false;
+    const { fromMs, toMs } = this.#slow;
+    const electionMs = this.#electionMs;
+    return toMs - fromMs >= stalledElections * electionMs && this.options.clock() - toMs < slowElections * electionMs;
+  }
+
+  /** Whether the cluster has committed entries of which this node has applied none for several election timeouts. */
+  get isApplyStalled(): boolean {
+    return this.#applied.stillTicks >= stalledElections * this.options.config.electionTicks;
+  }
+
+  /** Records a flush of entries or of a vote. */
+  onFlushed(elapsedMs: number): void {
+    const toMs = this.options.clock();
+    const startedMs = toMs - elapsedMs;
+    const isInRun = this.#slow !== undefined && startedMs - this.#slow.toMs < stalledElections * this.#electionMs;
+    const fromMs = this.#slow && (isInRun || this.isDiskSlow) ? this.#slow.fromMs : startedMs;
+    this.#slow = elapsedMs < this.#electionMs ? undefined : { fromMs, toMs };
+  }
+
+  /** @param flushTicks since a write in flight last completed */
+  onTick(flushTicks: number, applied: number, clusterCommit: number): void {
+    const { config, logger } = this.options;
+    const isStalled = flushTicks >= stalledElections * config.electionTicks;
+    const wasStalled = this.diskStalledMs !== undefined;
+    if (isStalled && !wasStalled) logger.warn('the disk completes no flush: the node declines the leadership');
+    if (wasStalled && !isStalled) logger.info('the disk completes flushes again');
+    this.diskStalledMs = isStalled ? flushTicks * config.tickMs : undefined;
+
+    const isStill = applied === this.#applied.index && applied < clusterCommit;
+    this.#applied = { index: applied, stillTicks: isStill ? this.#applied.stillTicks + 1 : 0 };
+  }
+
+  get #electionMs(): number {
+    return this.options.config.electionTicks * this.options.config.tickMs;
+  }
+}

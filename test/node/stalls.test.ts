@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import { silentLogger } from '../../src/base/logger.js';
+import { StallWatch } from '../../src/node/health/stalls.js';
+import { defaultNodeConfig } from '../../src/node/options.js';
+
+/** The election timeout is one second. */
+function watched() {
+  let nowMs = 0;
+  const watch = new StallWatch({ config: defaultNodeConfig, clock: () => nowMs, logger: silentLogger });
+  const wait = (ms: number) => {
+    nowMs += ms;
+  };
+  const flush = (ms: number) => {
+    wait(ms);
+    watch.onFlushed(ms);
+    return watch.isDiskSlow;
+  };
+  return { watch, wait, flush };
+}
+
+test('a disk is slow after five seconds of slow flushes, until one is fast', () => {
+  const { flush } = watched();
+  expect([2000, 2000, 2000, 5, 2000].map(flush)).toEqual([false, false, true, false, false]);
+});
+
+test('two slow flushes that are far apart do not make a disk slow', () => {
+  const { wait, flush } = watched();
+  flush(2000);
+  wait(30_000);
+  expect(flush(2000)).toBe(false);
+});
+
+test('a slow disk without writes gets another chance after a minute', () => {
+  const { watch, wait, flush } = watched();
+  expect([4000, 4000].map(flush)).toEqual([false, true]);
+  wait(60_000);
+  expect(watch.isDiskSlow).toBe(false);
+});
+
+test('a node is stalled if it applies nothing of what the cluster has committed, however little that is', () => {
+  const { watch } = watched();
+  const after = (ticks: number, applied: number, commit: number) => {
+    for (let tick = 0; tick < ticks; tick++) watch.onTick(0, applied, commit);
+    return watch.isApplyStalled;
+  };
+  expect([after(100, 7, 7), after(49, 7, 8), after(1, 7, 8), after(1, 8, 9)]).toEqual([false, false, true, false]);
+});
