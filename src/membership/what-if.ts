@@ -1,6 +1,7 @@
 import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { EntryId } from '../gen/raftctl/v1/transport.js';
+import { ascending, except } from './target.js';
 import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
@@ -73,12 +74,18 @@ function possibleLeaders(situation: Situation): number[] {
   return liveVoters(situation).filter((id) => (id === leader || !declining.has(id)) && hasVotes(id, situation));
 }
 
-/** The losses of up to three voters that leave a majority, but stop writes because of broken links. */
+/** The losses that leave a majority, but stop writes because of broken links. For over nine voters, only small ones. */
 function dividingLosses(situation: Situation, tolerates: number): number[][] {
   const voters = liveVoters(situation);
-  if (!situation.brokenLinks?.some((pair) => pair.every((id) => voters.includes(id)))) return [];
-  const losses = [1, 2, 3].flatMap((size) => (size <= tolerates ? [...combinations(voters, size)] : []));
-  return losses.filter((lost) => possibleLeaders(without(situation, lost)).length === 0);
+  const broken = (situation.brokenLinks ?? []).filter((pair) => pair.every((id) => voters.includes(id))).flat();
+  if (broken.length === 0) return [];
+  // A possible leader without a broken link would lead any majority, so it must be among the lost.
+  const needed = except(possibleLeaders(situation), broken);
+  const sizes = (voters.length > 9 ? [0, 1] : [0, 1, 2, 3, 4]).filter((size) => needed.length + size <= tolerates);
+  return sizes
+    .flatMap((size) => [...combinations(except(voters, needed), size)])
+    .map((more) => ascending([...needed, ...more]))
+    .filter((lost) => possibleLeaders(without(situation, lost)).length === 0);
 }
 
 /** Whether a majority of each half is live, reaches the candidate, and `grants` its vote. */

@@ -228,10 +228,10 @@ export class NodeParts {
       this.reading.onLeaderChanged();
     }
     if (state.raftState === 'leader') {
+      if (before.raftState !== 'leader') context.progresses.reset(context.core.raft.raftLog.committed);
       context.leaderSinceMs ??= options.clock();
     } else if (before.raftState === 'leader') {
       context.leaderSinceMs = undefined;
-      this.context.progresses.clear();
       this.proposing.onLeadershipLost();
     }
   }

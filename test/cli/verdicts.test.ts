@@ -49,5 +49,5 @@ test('a voter with a low disk acknowledges entries, but takes no writes as a lea
 
 test('a hidden voter counts if the leader vouches for it, and not if the leader is hidden too', () => {
   expect(stoppable(hiding(steady(), 3))).toEqual([1, 2, 3]);
-  expect(toWhatIfData(hiding(steady(), 1, 3), { down: [2] }).verdict).toBe('writes-stop');
+  expect(() => toWhatIfData(hiding(steady(), 1, 3), { down: [2] })).toThrow('cannot tell');
 });

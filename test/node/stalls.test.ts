@@ -18,14 +18,14 @@ function watched() {
   return { watch, wait, flush };
 }
 
-test('a disk is slow after five seconds of slow flushes, until one is fast', () => {
+test('a disk is slow after a run of slow flushes, until one is fast', () => {
   const { flush } = watched();
   expect([2000, 2000, 2000, 5, 2000].map(flush)).toEqual([false, false, true, false, false]);
 });
 
-test('two slow flushes that are far apart do not make a disk slow', () => {
+test('single slow flushes do not make a disk slow, however long they take', () => {
   const { wait, flush } = watched();
-  flush(2000);
+  expect(flush(9000)).toBe(false);
   wait(30_000);
   expect(flush(2000)).toBe(false);
 });

@@ -115,20 +115,14 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
 
 /** `situationOf` for writes. They cannot count on a node that acknowledges no new entries, or on a leader without space. */
 export function writeSituationOf(view: ClusterView): Situation {
-  const { nodes, leader, ledBy } = view;
+  const { nodes, leader } = view;
   const idsOf = (test: (node: NodeView) => unknown) => nodes.filter(test).map(({ id }) => id);
   const spaceOf = ({ id, status }: NodeView) =>
     spaceNames[status?.space?.level ?? leader?.links.find((link) => link.id === id)?.space ?? 0];
   const isBehind = (id: number) => leader?.progress.some((peer) => peer.id === id && peer.farBehind);
-  // Without the status of the node or of its leader, nothing shows that it gets entries.
-  const isUnknown = ({ id, status }: NodeView) => !status && !leader && ledBy !== undefined && id !== ledBy.id;
   const unable = idsOf(
     (node) =>
-      spaceOf(node) === 'full' ||
-      node.status?.diskStalledMs ||
-      node.status?.receivesSnapshot ||
-      isBehind(node.id) ||
-      isUnknown(node),
+      spaceOf(node) === 'full' || node.status?.diskStalledMs || node.status?.receivesSnapshot || isBehind(node.id),
   );
   const low = idsOf((node) => spaceOf(node) === 'low');
   const now = without(situationOf(view), unable);

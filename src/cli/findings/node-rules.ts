@@ -180,13 +180,13 @@ export const nodeRules = {
 
   *outOfService({ members, data: { quorum } }) {
     for (const { id, name, role, drained, electionsPaused } of members) {
+      const effect = role === 'leader' ? 'leads only until another voter can' : 'does not lead';
       if (drained) {
-        const effect = role === 'leader' ? 'leads only until another voter can' : 'does not lead';
         const what = `${name} is drained: it ${effect}`;
         const next = [`raftctl node undrain ${id}`];
         yield { id: 'drained', code: 'W_DRAINED', severity: 'warning', what, next, nodes: [id] };
       } else if (electionsPaused) {
-        const what = `elections are paused on ${name}: it does not lead`;
+        const what = `elections are paused on ${name}: it ${effect}`;
         const next = [`raftctl node election resume ${id}`];
         const checks: Finding['checks'] = quorum.tolerates < quorum.toleratesNominal ? { quorum: 'warn' } : {};
         yield {

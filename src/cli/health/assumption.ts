@@ -2,7 +2,7 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
-import type { VoterSets } from '../../membership/tolerance.js';
+import { type VoterSets, voterSets } from '../../membership/tolerance.js';
 import { type Situation, without } from '../../membership/what-if.js';
 import { nameOf } from '../cluster/cluster-data.js';
 import { writeSituationOf } from '../cluster/configuration.js';
@@ -36,6 +36,7 @@ interface Phase {
 export function applyAssumption(view: ClusterView, assumption: Assumption): (Situation & Phase)[][] {
   const { down = [], zones = [], leaderLost, partition = [], addDead = 0, during } = assumption;
   requireNodes(view, [...down, ...partition.flat()]);
+  requireEvidence(view);
   if (leaderLost && !view.ledBy) throw view.absence ?? new RaftctlError('E_NO_LEADER', 'there is no leader to lose');
   const now = writeSituationOf(view);
   const lost = [
@@ -87,6 +88,19 @@ export function requireNodes(view: ClusterView, ids: readonly number[]): void {
   if (unknown === undefined) return;
   const message = `there is no node ${unknown}; there are ${known.join(', ')}`;
   throw new RaftctlError('E_NOT_FOUND', message, { hint: 'raftctl member list' });
+}
+
+/** @throws RaftctlError if neither the leader nor a running voter answers, so that the voter's progress is unknown */
+export function requireEvidence({ leader, ledBy, nodes, confState }: ClusterView): void {
+  if (leader !== undefined || ledBy === undefined) return;
+  const voters = voterSets(confState).flat();
+  const hidden = nodes.find(
+    ({ id, status, isRunning }) => isRunning && !status && id !== ledBy.id && voters.includes(id),
+  );
+  if (hidden === undefined) return;
+  throw new RaftctlError('E_UNHEALTHY', `cannot tell: neither the leader nor ${hidden.name} answers this client`, {
+    hint: 'give endpoints that include the leader: -e HOST:PORT,…',
+  });
 }
 
 function nodesIn(view: ClusterView, zone: string): number[] {

@@ -9,7 +9,7 @@ import { writeSituationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { type Assumption, applyAssumption, describeAssumption, requireNodes } from './assumption.js';
+import { type Assumption, applyAssumption, describeAssumption, requireEvidence, requireNodes } from './assumption.js';
 
 type WhatIfData = ReturnType<typeof toWhatIfData>;
 
@@ -140,6 +140,7 @@ function wrapLastColumn(heads: string[], rows: string[][], width: number): strin
  */
 export function toOkToStopData(view: ClusterView, ids: readonly number[], requireTolerance = 0) {
   requireNodes(view, ids);
+  requireEvidence(view);
   const now = writeSituationOf(view);
   const [before, after] = [toOutcomeData(now), toOutcomeData(without(now, ids))];
   const leader = view.ledBy?.id ?? 0;

@@ -37,11 +37,11 @@ export function planningFacts(context: NodeContext, announcements: Announcements
       .map(([peer, progress]) => [peer, { match: knownMatch(progress), state: progress.state }]),
   );
   const leaderForMs = context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs;
-  // A new leader has not heard from all voters yet. A learner that is behind has checks of its own.
+  // A new leader has not heard from all voters yet. A learner may be far behind, as long as it makes progress.
   const isLost = (peer: number) =>
-    leaderForMs > context.electionTimeoutMs &&
-    context.isVoter(peer) &&
-    context.progresses.isFarBehind(peer, context.matchOf(peer));
+    context.isVoter(peer)
+      ? leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
+      : context.progresses.stalledMs(peer) !== undefined;
   return {
     confState,
     configIndex,

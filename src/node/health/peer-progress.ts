@@ -30,8 +30,8 @@ const states = {
 /** The leader's view of each peer: the core's progress, plus its rate and when it was last caught up. */
 export class PeerProgresses {
   private readonly samples = new Map<number, Sample>();
-  /** The last index of the log at each recent tick, oldest first. */
-  private lastIndexes: number[] = [];
+  /** The last index of the log at each recent tick, oldest first. A new leader begins with its commit index. */
+  private lastIndexes = [1];
 
   constructor(
     private readonly options: NodeOptions,
@@ -72,12 +72,19 @@ export class PeerProgresses {
    * leadership. A count of entries would ignore their size.
    */
   isFarBehind(id: number, match: number): boolean {
-    return id !== this.options.id && match < (this.lastIndexes[0] ?? 1);
+    return id !== this.options.id && match < this.lastIndexes[0]!;
   }
 
-  clear(): void {
+  /** How long a peer has answered heartbeats but no append; undefined unless that is several election timeouts. */
+  stalledMs(id: number): number | undefined {
+    const ticks = this.samples.get(id)?.stillTicks ?? 0;
+    return ticks < this.stalledTicks ? undefined : ticks * this.options.config.tickMs;
+  }
+
+  /** Starts afresh, because this node has become the leader. */
+  reset(commit: number): void {
     this.samples.clear();
-    this.lastIndexes = [];
+    this.lastIndexes = [Math.max(1, commit)];
   }
 
   describe(progresses: readonly ProgressStatus[]): PeerProgress[] {
@@ -103,7 +110,7 @@ export class PeerProgresses {
         snapshotBytesSent: transfer?.sent ?? 0,
         snapshotBytesTotal: transfer?.total ?? 0,
         snapshotStillMs: transfer && Math.round(now - transfer.movedAtMs),
-        stalledMs: sample && sample.stillTicks >= this.stalledTicks ? sample.stillTicks * config.tickMs : undefined,
+        stalledMs: this.stalledMs(progress.id),
         farBehind: this.isFarBehind(progress.id, progress.matched) || undefined,
       };
     });

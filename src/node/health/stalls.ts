@@ -2,6 +2,8 @@ import type { NodeOptions } from '../options.js';
 
 /** Election timeouts without progress after which a disk, a peer or this node counts as stalled. */
 export const stalledElections = 5;
+/** Election timeouts for which slow flushes must continue after the first one. */
+const slowRunElections = 3;
 /** Election timeouts for which a disk stays slow if it gets no further write. */
 const slowElections = 60;
 
@@ -12,7 +14,7 @@ const slowElections = 60;
 export class StallWatch {
   /** How long no flush has completed; undefined unless that is several election timeouts. */
   diskStalledMs: number | undefined;
-  /** When the current run of slow flushes began, and when the last one ended. */
+  /** When the first and the last of the current run of slow flushes ended. */
   #slow: { readonly fromMs: number; readonly toMs: number } | undefined;
   #applied = { index: 0, stillTicks: 0 };
 
@@ -23,7 +25,7 @@ export class StallWatch {
     if (this.#slow === undefined) return false;
     const { fromMs, toMs } = this.#slow;
     const electionMs = this.#electionMs;
-    return toMs - fromMs >= stalledElections * electionMs && this.options.clock() - toMs < slowElections * electionMs;
+    return toMs - fromMs >= slowRunElections * electionMs && this.options.clock() - toMs < slowElections * electionMs;
   }
 
   /** Whether the cluster has committed entries of which this node has applied none for several election timeouts. */
@@ -36,7 +38,7 @@ export class StallWatch {
     const toMs = this.options.clock();
     const startedMs = toMs - elapsedMs;
     const isInRun = this.#slow !== undefined && startedMs - this.#slow.toMs < stalledElections * this.#electionMs;
-    const fromMs = this.#slow && (isInRun || this.isDiskSlow) ? this.#slow.fromMs : startedMs;
+    const fromMs = this.#slow && (isInRun || this.isDiskSlow) ? this.#slow.fromMs : toMs;
     this.#slow = elapsedMs < this.#electionMs ? undefined : { fromMs, toMs };
   }
 

@@ -105,11 +105,11 @@ export class Candidacy {
     const { electionElapsed, leaderId } = core.raft;
     // On a node that does not campaign, only a leader's message or a granted vote resets this counter.
     const elections = electionElapsed / options.config.electionTicks;
-    const isLeaderless = this.settings.electionsPaused
-      ? elections >= 2 * patienceElections && this.hasSuccessor
-      : elections >= patienceElections;
+    const { electionsPaused } = this.settings;
+    const isLeaderless = elections >= (electionsPaused ? 2 : 1) * patienceElections;
     const hasOtherLeader = leaderId !== 0 && leaderId !== options.id;
-    this.isLastResort = !this.isWilling && (isLeaderless || (this.isLastResort && !hasOtherLeader));
+    const isNeeded = !this.isWilling && (isLeaderless || (this.isLastResort && !hasOtherLeader));
+    this.isLastResort = isNeeded && (!electionsPaused || leaderId === options.id || this.hasSuccessor);
     this.enforce();
     this.maybeYield();
   }
