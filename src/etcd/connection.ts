@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import type { Method } from '../client/routing/connection.js';
-import { AuthService } from '../gen/etcdserverpb/etcd.js';
+import { AuthService, KVService, RangeRequest } from '../gen/etcdserverpb/etcd.js';
 import { Channel, type EtcdOptions } from './channel.js';
 import { orError } from './errors.js';
 import { refuseStrangers, type Survey, type SurveyedMember, survey } from './survey.js';
@@ -72,6 +72,17 @@ export class EtcdConnection {
   /** Sends a request to a URL. */
   callAt<Request, Response>(url: string, method: Method<Request, Response>, request: Request, timeoutMs: number) {
     return this.#loggedIn(async (token) => this.#channel(url).unary(method, request, timeoutMs, token));
+  }
+
+  /**
+   * Whether a voter completes a linearizable read in time. It then reaches a quorum, and has applied all that is
+   * committed. This needs no login, because etcd waits for both before it checks the permission.
+   */
+  async servesReads(url: string): Promise<boolean> {
+    const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
+    const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs, this.#token);
+    const result = await orError(read);
+    return !(result instanceof RaftctlError && result.code === 'E_CONN_TIMEOUT');
   }
 
   close(): void {

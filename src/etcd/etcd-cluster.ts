@@ -25,7 +25,7 @@ export class EtcdCluster {
   }
 
   async view(): Promise<ClusterView> {
-    return viewCluster(await this.#connection.survey(), this.#connection.options);
+    return viewCluster(await this.#connection.survey(), this.#connection);
   }
 
   async *watch(signal: AbortSignal): AsyncGenerator<ClusterSight> {

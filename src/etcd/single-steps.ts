@@ -1,10 +1,11 @@
 import { RaftctlError } from '../base/errors.js';
 import { shownId } from '../base/wide-ids.js';
+import type { ClusterView } from '../client/index.js';
 import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
 import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
 import { refuseStrangers } from './survey.js';
-import { toView, viewCluster } from './view.js';
+import { viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
 export class EtcdSteps {
@@ -13,16 +14,12 @@ export class EtcdSteps {
   async roster(): Promise<Roster> {
     const survey = await this.connection.survey();
     refuseStrangers(survey);
-    const { options } = this.connection;
     const { clusterId, members, leader } = survey;
     if (leader === undefined) {
       throw new RaftctlError('E_NO_LEADER', 'there is no leader', { retryable: true, hint: 'raftctl doctor' });
     }
-    // Only the metrics of its peers show whether a silent member runs, and whether a learner is connected.
-    const isUnsure = members.some(({ name, status, isLearner }) => name !== '' && (status === undefined || isLearner));
-    const { nodes } = isUnsure ? await viewCluster(survey, options) : toView(survey, [], options);
-    // A member that is cut off from its peers still answers clients, but has no leader.
-    const live = nodes.filter(({ status, isRunning }) => (status ? status.leader === leader.id : isRunning));
+    const view = await viewCluster(survey, this.connection);
+    const isStalled = (id: number) => view.nodes.some((node) => node.id === id && node.status?.applyStalled);
     const statuses = members.flatMap(({ status }) => status ?? []);
     const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
     return {
@@ -35,8 +32,8 @@ export class EtcdSteps {
         peerUrls,
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
-        isLive: live.some((node) => node.id === id),
-        lag: commit - (status?.raftIndex ?? commit),
+        isLive: isLive(id, view) && (isLearner || !isStalled(id)),
+        lag: isStalled(id) ? Infinity : commit - (status?.raftIndex ?? commit),
       })),
     };
   }
@@ -71,6 +68,15 @@ export class EtcdSteps {
       'initial-cluster-state': 'existing',
     };
   }
+}
+
+/** A member that is cut off still answers clients, but has no leader. For a silent one, the leader knows best. */
+function isLive(id: number, { nodes, leader, ledBy }: ClusterView): boolean {
+  const { status, isRunning } = nodes.find((node) => node.id === id)!;
+  if (status !== undefined) return status.leader === ledBy?.id;
+  if (leader === undefined) return isRunning;
+  const isCutOff = leader.links.some((link) => link.id === id && !link.connected);
+  return isRunning && !isCutOff && !leader.progress.some((peer) => peer.id === id && peer.farBehind);
 }
 
 const decimal = (id: string) => BigInt(`0x${id}`).toString();

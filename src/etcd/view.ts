@@ -6,11 +6,13 @@ import { cutHint, mayBeCutOff } from '../base/peer-facts.js';
 import { shownId, standInFor } from '../base/wide-ids.js';
 import { quorumShortage } from '../base/words.js';
 import type { ClusterView, NodeView } from '../client/index.js';
-import type { StatusResponse } from '../gen/etcdserverpb/etcd.js';
+import { MaintenanceService, type StatusResponse } from '../gen/etcdserverpb/etcd.js';
 import { ConfState } from '../gen/raft/v1/raft.js';
 import { NodeStatus, PeerProgress, ProgressState, Role } from '../gen/raftctl/v1/cluster.js';
 import { Member } from '../gen/raftctl/v1/member.js';
 import type { EtcdOptions } from './channel.js';
+import type { EtcdConnection } from './connection.js';
+import { orError } from './errors.js';
 import { fetchMetrics, type Metrics } from './metrics.js';
 import type { Survey, SurveyedMember } from './survey.js';
 
@@ -20,18 +22,36 @@ type Pages = readonly (Metrics | undefined)[];
 /** 1.5 s in all: etcd's heartbeat interval is 100 ms by default, and often 500 ms on slow networks. */
 const heartbeatWaitsMs = [150, 450, 900];
 
-/** Completes a survey with the metrics of the members. */
-export async function viewCluster(survey: Survey, options: EtcdOptions): Promise<ClusterView> {
+/** Completes a survey with the metrics of the members, and a test of whether each one keeps up. */
+export async function viewCluster(survey: Survey, connection: EtcdConnection): Promise<ClusterView> {
+  const { options } = connection;
   const fetchPages = () => Promise.all(survey.members.map(({ url }) => (url ? fetchMetrics(url, options) : undefined)));
   const pages = await fetchPages();
-  const frozen = await findFrozen(survey, pages, fetchPages);
+  const [frozen, stalled] = await Promise.all([
+    findFrozen(survey, pages, fetchPages),
+    Promise.all(survey.members.map(async (member) => ((await isStalled(member, survey, connection)) ? member.id : 0))),
+  ]);
   const linksOf = ({ links }: Metrics) =>
     links.map(({ id, connected }) => ({ id, connected: connected && !frozen.includes(id) }));
-  return toView(
-    survey,
-    pages.map((page) => page && { ...page, links: linksOf(page) }),
-    options,
-  );
+  const metrics = pages.map((page) => page && { ...page, links: linksOf(page) });
+  return toView(survey, metrics, options, stalled);
+}
+
+/**
+ * Whether a member names the leader, but does not get or apply its entries. Its status alone looks healthy then, as with
+ * a hung disk, a slow line or a fresh cut. A learner serves no reads, so it must reach the leader's index instead.
+ */
+async function isStalled({ url, status, isLearner }: SurveyedMember, { leader }: Survey, connection: EtcdConnection) {
+  if (url === undefined || status === undefined || standInFor(status.leader) !== leader?.id) return false;
+  if (!isLearner) return !(await connection.servesReads(url));
+  const commit = leader.status?.raftIndex ?? 0;
+  if (status.raftAppliedIndex >= commit) return false;
+  for (const waitMs of heartbeatWaitsMs) {
+    await sleep(waitMs);
+    const now = await orError(connection.callAt(url, MaintenanceService.status, {}, connection.options.dialTimeoutMs));
+    if (!(now instanceof RaftctlError) && now.raftAppliedIndex >= commit) return false;
+  }
+  return true;
 }
 
 /**
@@ -63,6 +83,7 @@ export function toView(
   survey: Survey,
   metrics: Pages,
   { endpoints, tls }: Pick<EtcdOptions, 'endpoints' | 'tls'>,
+  stalled: readonly number[] = [],
 ): ClusterView {
   const { clusterId, members, strangers } = survey;
   const ids = (learners: boolean) => members.filter(({ isLearner }) => isLearner === learners).map(({ id }) => id);
@@ -75,11 +96,18 @@ export function toView(
     // A voter that is cut off soon names no leader. A learner never campaigns, so it names its last one forever.
     const isCutOff = member.isLearner && leaderLinks.some(({ id, connected }) => id === member.id && !connected);
     const status = member.status && isCutOff ? { ...member.status, leader: '0' } : member.status;
-    return toNode({ ...member, status }, metrics[at], isSeen(member.id), clusterId);
+    const node = toNode({ ...member, status }, metrics[at], isSeen(member.id), clusterId);
+    return node.status && stalled.includes(node.id)
+      ? { ...node, status: { ...node.status, applyStalled: true } }
+      : node;
   });
   const leader = nodes.find(({ id, isRunning }) => id === survey.leader?.id && isRunning);
   const witness = leader?.status ?? nodes.find(({ status }) => status && status.leader === leader?.id)?.status;
   const ledBy = leader && { id: leader.id, term: witness?.hardState?.term ?? 0 };
+  // A stopping member closes its client port first, and can go on replicating for seconds. Writes cannot count on it.
+  const discoveryWorks = members.some(({ url }) => url !== undefined && !endpoints.includes(url));
+  const isStopping = ({ error, clientUrls = [] }: NodeView) =>
+    error?.code === 'E_CONN_REFUSED' && (discoveryWorks || clientUrls.some((url) => endpoints.includes(url)));
   const confState = ConfState.create({ voters: ids(false), learners: ids(true) });
   return {
     clusterId,
@@ -88,7 +116,10 @@ export function toView(
     configIndex: 0,
     confState,
     ledBy,
-    leader: leader?.status && { ...leader.status, progress: nodes.map((node) => progressOf(node, leader.id)) },
+    leader: leader?.status && {
+      ...leader.status,
+      progress: nodes.map((node) => progressOf(node, leader.id, isStopping(node))),
+    },
     nodes,
     absence: explainAbsence(
       nodes.filter(({ id }) => confState.voters.includes(id)),
@@ -140,14 +171,14 @@ function toStatus(own: StatusResponse, metrics: Metrics | undefined): NodeStatus
 }
 
 /** The leader does not publish its trackers, so they are made from what each member says. */
-function progressOf({ id, status, isRunning }: NodeView, leader: number): PeerProgress {
+function progressOf({ id, status, isRunning }: NodeView, leader: number, farBehind: boolean): PeerProgress {
   const recentActive = status === undefined ? isRunning : status.leader === leader;
   const state = recentActive ? ProgressState.REPLICATE : ProgressState.PROBE;
-  return PeerProgress.create({ id, state, match: status?.log?.commit, recentActive });
+  return PeerProgress.create({ id, state, match: status?.log?.commit, recentActive, farBehind });
 }
 
 /** The call `Alarm` needs a quorum. The status has the same alarms, as `memberID:123 alarm:NOSPACE`. */
-function alarmsOf(members: readonly SurveyedMember[]) {
+export function alarmsOf(members: readonly SurveyedMember[]) {
   const [newest] = members
     .flatMap(({ status }) => status ?? [])
     .sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);

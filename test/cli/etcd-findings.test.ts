@@ -12,6 +12,7 @@ interface Fault {
   readonly metrics?: Metrics | { certificateEndsMs: number };
   readonly leaderMetrics?: Metrics;
   readonly endpoints?: string[];
+  readonly isStalled?: boolean;
 }
 
 /** The findings about three members, of which infra3 has the fault. The ids differ only in their lowest bits. */
@@ -37,9 +38,8 @@ function findingsWith(fault: Fault): string[] {
     ...(n === 3 && fault.member),
   }));
   const metrics = [fault.leaderMetrics, undefined, { ...parseMetrics(''), ...fault.metrics }];
-  const view = toView({ clusterId: 'c', members, leader: members[0], strangers: [], hasTwin: false }, metrics, {
-    endpoints: fault.endpoints ?? [],
-  });
+  const survey = { clusterId: 'c', members, leader: members[0], strangers: [], hasTwin: false };
+  const view = toView(survey, metrics, { endpoints: fault.endpoints ?? [] }, fault.isStalled ? [members[2]!.id] : []);
   return assess(view).causes.flatMap(({ severity, what, next }) =>
     severity === 'note' ? [] : `${what} -> ${next?.[0]}`,
   );
@@ -81,4 +81,16 @@ test.each<[string, Fault]>([
   ['is the peer URL of infra3 -> use http://h3:2379', { endpoints: ['http://h3:2380'] }],
 ])('the only finding is: %s', (text, fault) => {
   expect(findingsWith(fault)).toEqual([expect.stringContaining(text)]);
+});
+
+test('a voter that serves no read is stalled, and a learner that makes no progress is not ready', () => {
+  expect(findingsWith({ isStalled: true })).toEqual([expect.stringContaining('completes no linearizable read')]);
+  const learner = { member: { isLearner: true }, status: { raftAppliedIndex: 4980 } };
+  expect(findingsWith(learner)).toEqual([expect.stringContaining('can be promoted')]);
+  expect(findingsWith({ ...learner, isStalled: true })).toEqual([expect.stringContaining('lags 20 entries')]);
+});
+
+test('a broken link between two followers is found, even if only one of them has metrics', () => {
+  const metrics = { ...parseMetrics(''), links: [{ id: standInFor('18446744073709551612'), connected: false }] };
+  expect(findingsWith({ metrics })).toEqual([expect.stringContaining('do not hear each other')]);
 });

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { DoctorData } from '../../src/cli/health/doctor.js';
+import { EtcdConnection } from '../../src/etcd/connection.js';
 import { afterThisFile } from '../clean-up.js';
 import { onTerminal } from '../end-to-end/terminal.js';
 import { waitUntil } from '../wait-until.js';
@@ -96,6 +97,20 @@ describeWithEtcd('a healthy etcd cluster', () => {
       `${change} --dry-run --json >plan.json && raftctl what-if --during plan.json --down infra1`,
     );
     expect(run.stdout + run.stderr).toMatch(/promote infra4 +3\/4 +3 +yes/);
+  });
+});
+
+describeWithEtcd('an etcd cluster whose members freeze', () => {
+  test('lets no other one stop, and serves no reads without a quorum', async () => {
+    const etcd = await startEtcd();
+    const leader = await etcd.leader();
+    const [first, second] = await etcd.followers();
+    etcd.freeze(first!);
+    expect((await etcd.raftctl(['node', 'ok-to-stop', second!])).exitCode).toBe(5);
+    etcd.freeze(second!);
+    const connection = new EtcdConnection({ endpoints: [], timeoutMs: 500, dialTimeoutMs: 500, discover: false });
+    onTestFinished(() => connection.close());
+    expect(await connection.servesReads(etcd.member(leader).clientUrl)).toBe(false);
   });
 });
 

@@ -1,8 +1,8 @@
 import { counted, quorumShortage } from '../../base/words.js';
-import type { ClusterView } from '../../client/index.js';
+import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
-import { nodeLine, type Rules } from './finding.js';
+import { nodeLine, type Rules, votes } from './finding.js';
 
 /** Findings about the members of an etcd cluster, in the order in which they are best mended. */
 export const etcdMemberRules: Rules = {
@@ -153,7 +153,45 @@ export const etcdMemberRules: Rules = {
     }
   },
 
-  *progress({ members, maxLag, data: { log, leader } }) {
+  *stalled({ view }) {
+    for (const { id, name, applyStalled } of statusesOf(view)) {
+      if (!applyStalled || !votes(id, view)) continue;
+      yield {
+        id: 'stalled-node',
+        code: 'W_STALLED',
+        severity: 'acts-now',
+        what: `${name} follows the leader, but completes no linearizable read`,
+        next: [`check the disk of ${name}, and that the network to it passes large packets and is not full`],
+        nodes: [id],
+        explains: ['W_LAG'],
+        checks: { replication: 'fail' },
+      };
+    }
+  },
+
+  /** Links to the leader show as `otherLeader`. */
+  *brokenLinks({ view }) {
+    const followers = statusesOf(view).filter(({ id, leader }) => votes(id, view) && leader !== 0 && leader !== id);
+    const misses = (node: NodeStatus, peer: NodeStatus) =>
+      node.links.some((link) => link.id === peer.id && !link.connected);
+    for (const [at, node] of followers.entries()) {
+      const { id, name } = node;
+      for (const peer of followers.slice(at + 1)) {
+        if (!misses(node, peer) && !misses(peer, node)) continue;
+        yield {
+          id: 'broken-link',
+          code: 'W_LINK',
+          severity: 'acts-now',
+          what: `${name} and ${peer.name} do not hear each other`,
+          next: [`check the network between ${peerUrlsOf(id, view)} and ${peerUrlsOf(peer.id, view)}`],
+          nodes: [id, peer.id],
+          checks: { quorum: 'warn' },
+        };
+      }
+    }
+  },
+
+  *progress({ view, members, maxLag, data: { log, leader } }) {
     for (const { id, name, set, applied } of members) {
       if (applied === null || leader === null) continue;
       const finding = {
@@ -161,7 +199,8 @@ export const etcdMemberRules: Rules = {
         evidence: [`it has applied ${applied} of ${log.commit} entries`],
         nodes: [id],
       } as const;
-      if (log.commit - applied > maxLag) {
+      const isStalled = statusesOf(view).some((status) => status.id === id && status.applyStalled);
+      if (log.commit - applied > (isStalled ? 0 : maxLag)) {
         const what = `${name} lags ${log.commit - applied} entries`;
         const next = [`raftctl wait node=${id}:caught-up`];
         yield { ...finding, id: 'lag', code: 'W_LAG', what, next, checks: { replication: 'warn' } };

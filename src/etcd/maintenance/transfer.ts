@@ -6,6 +6,7 @@ import type { TransferLeaderResponse } from '../../gen/raftctl/v1/leader.js';
 import type { EtcdConnection } from '../connection.js';
 import { orError } from '../errors.js';
 import type { SurveyedMember } from '../survey.js';
+import { alarmsOf } from '../view.js';
 
 /**
  * Moves the leadership, by default to the most up-to-date voter.
@@ -22,7 +23,8 @@ export async function transferLeader(
   const from = leader?.id ?? 0;
   if (target === from) return { from, to: from, term: raftTerm, elapsedMs: 0, unchanged: true };
   const others = members.filter(({ id }) => id !== from);
-  const following = others.filter(({ status }) => status?.leader === wireId(from));
+  const corrupt = alarmsOf(members).flatMap(({ type, node }) => (type === 'CORRUPT' ? node : []));
+  const following = others.filter(({ id, status }) => status?.leader === wireId(from) && !corrupt.includes(id));
   const successor = target === undefined ? newestVoter(following) : others.find(({ id }) => id === target);
   if (successor === undefined) {
     throw target === undefined
@@ -30,6 +32,10 @@ export async function transferLeader(
       : new RaftctlError('E_NOT_FOUND', `there is no member ${target}`, { hint: 'raftctl member list' });
   }
   checkSuccessor(successor, raftIndex, maxLag);
+  if (corrupt.includes(successor.id)) {
+    const message = `${successor.name} has the alarm CORRUPT, and would send its data to other members`;
+    throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl doctor' });
+  }
 
   const { id: to, name } = successor;
   const startMs = performance.now();

@@ -12,7 +12,7 @@ export interface RosterMember {
   readonly clientUrls: readonly string[];
   readonly role: Role;
   readonly isLive: boolean;
-  /** In entries; 0 if it is not known. */
+  /** In entries; 0 if it is not known, and infinite if the member does not catch up. */
   readonly lag: number;
 }
 
