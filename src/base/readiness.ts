@@ -10,6 +10,7 @@ interface Status {
   readonly log?: { readonly commit: number; readonly applied: number } | undefined;
   readonly diskStalledMs?: number | undefined;
   readonly applyStalled?: boolean | undefined;
+  readonly catchingUp?: boolean | undefined;
   readonly receivesSnapshot?: boolean | undefined;
   readonly clusterCommit?: number | undefined;
   readonly lost?: LostEntries | undefined;
@@ -25,6 +26,7 @@ export function whyNotReady(status: Status): string[] {
   const { id, clusterId, leader, drained, log, lost } = status;
   const applied = log?.applied ?? 0;
   const commit = Math.max(log?.commit ?? 0, status.clusterCommit ?? 0);
+  const isBehind = commit - applied > applyLagMax || status.applyStalled || status.catchingUp;
   return [
     ...(clusterId === '' ? ['it belongs to no cluster yet'] : []),
     ...(clusterId !== '' && status.role === roleNone ? ['it is not a member'] : []),
@@ -33,6 +35,6 @@ export function whyNotReady(status: Status): string[] {
     ...(drained ? ['it is drained'] : []),
     ...(status.diskStalledMs ? ['its disk completes no flush'] : []),
     ...(status.receivesSnapshot ? ['it is receiving a snapshot'] : []),
-    ...(commit - applied > applyLagMax || status.applyStalled ? [`it has applied ${applied} of ${commit}`] : []),
+    ...(isBehind ? [`it has applied ${applied} of ${commit}`] : []),
   ];
 }

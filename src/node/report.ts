@@ -60,6 +60,7 @@ export function nodeStatus(context: NodeContext) {
     diskStalledMs: context.stalls.diskStalledMs,
     diskSlow: context.stalls.isDiskSlow || undefined,
     applyStalled: context.stalls.isApplyStalled || undefined,
+    catchingUp: context.stalls.isCatchingUp(context.applied.index, context.clusterCommit) || undefined,
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,
     certificateEndsMs: context.options.certificate?.endsMs,

@@ -49,5 +49,13 @@ test('a voter with a low disk acknowledges entries, but takes no writes as a lea
 
 test('a hidden voter counts if the leader vouches for it, and not if the leader is hidden too', () => {
   expect(stoppable(hiding(steady(), 3))).toEqual([1, 2, 3]);
-  expect(() => toWhatIfData(hiding(steady(), 1, 3), { down: [2] })).toThrow('cannot tell');
+  const blind = hiding(steady(), 1, 3);
+  expect(stoppable(blind)).toEqual([]);
+  expect(toWhatIfData(blind, {}).assume).toEqual([expect.stringContaining('n3 caught up')]);
+});
+
+test('while one voter is drained, no other may stop', () => {
+  const view = steady();
+  statusOf(view, 2).drained = true;
+  expect(stoppable(view)).toEqual([2]);
 });

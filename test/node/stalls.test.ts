@@ -45,3 +45,11 @@ test('a node is stalled if it applies nothing of what the cluster has committed,
   };
   expect([after(100, 7, 7), after(49, 7, 8), after(1, 7, 8), after(1, 8, 9)]).toEqual([false, false, true, false]);
 });
+
+test('a restarted node catches up until it has what was committed before, and not with every later write', () => {
+  const { watch } = watched();
+  watch.onTick(0, 16, 0);
+  expect(watch.isCatchingUp(16, 900)).toBe(true);
+  watch.onTick(0, 16, 900);
+  expect([899, 900].map((applied) => watch.isCatchingUp(applied, 950))).toEqual([true, false]);
+});

@@ -108,7 +108,7 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
     logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : [...matched, ...logs]),
     declining: new Set(nodes.filter(({ status }) => status?.electionsPaused).map(({ id }) => id)),
     brokenLinks: nodes.flatMap(({ id, status }) =>
-      (etcd ? [] : (status?.links ?? [])).filter(({ connected }) => !connected).map((link) => [id, link.id] as const),
+      (status?.links ?? []).filter(({ connected }) => !connected).map((link) => [id, link.id] as const),
     ),
   };
 }
@@ -122,7 +122,11 @@ export function writeSituationOf(view: ClusterView): Situation {
   const isBehind = (id: number) => leader?.progress.some((peer) => peer.id === id && peer.farBehind);
   const unable = idsOf(
     (node) =>
-      spaceOf(node) === 'full' || node.status?.diskStalledMs || node.status?.receivesSnapshot || isBehind(node.id),
+      spaceOf(node) === 'full' ||
+      node.status?.diskStalledMs ||
+      node.status?.applyStalled ||
+      node.status?.receivesSnapshot ||
+      isBehind(node.id),
   );
   const low = idsOf((node) => spaceOf(node) === 'low');
   const now = without(situationOf(view), unable);

@@ -36,7 +36,6 @@ interface Phase {
 export function applyAssumption(view: ClusterView, assumption: Assumption): (Situation & Phase)[][] {
   const { down = [], zones = [], leaderLost, partition = [], addDead = 0, during } = assumption;
   requireNodes(view, [...down, ...partition.flat()]);
-  requireEvidence(view);
   if (leaderLost && !view.ledBy) throw view.absence ?? new RaftctlError('E_NO_LEADER', 'there is no leader to lose');
   const now = writeSituationOf(view);
   const lost = [
@@ -90,17 +89,13 @@ export function requireNodes(view: ClusterView, ids: readonly number[]): void {
   throw new RaftctlError('E_NOT_FOUND', message, { hint: 'raftctl member list' });
 }
 
-/** @throws RaftctlError if neither the leader nor a running voter answers, so that the voter's progress is unknown */
-export function requireEvidence({ leader, ledBy, nodes, confState }: ClusterView): void {
-  if (leader !== undefined || ledBy === undefined) return;
+/** The names of the running voters whose progress is unknown, because neither they nor the leader answer. */
+export function uncheckedVoters(view: ClusterView): string[] {
+  const { leader, ledBy, nodes, confState } = view;
+  if (leader !== undefined || ledBy === undefined) return [];
   const voters = voterSets(confState).flat();
-  const hidden = nodes.find(
-    ({ id, status, isRunning }) => isRunning && !status && id !== ledBy.id && voters.includes(id),
-  );
-  if (hidden === undefined) return;
-  throw new RaftctlError('E_UNHEALTHY', `cannot tell: neither the leader nor ${hidden.name} answers this client`, {
-    hint: 'give endpoints that include the leader: -e HOST:PORT,…',
-  });
+  const hidden = nodes.filter(({ id, status, isRunning }) => isRunning && !status && voters.includes(id));
+  return hidden.flatMap(({ id, name }) => (id === ledBy.id ? [] : name));
 }
 
 function nodesIn(view: ClusterView, zone: string): number[] {
@@ -120,6 +115,10 @@ export function* describeAssumption(view: ClusterView, assumption: Assumption): 
   if (leaderLost && view.ledBy) yield `the leader ${nameOf(view.ledBy.id, view)} lost`;
   if (partition?.length) yield `partition ${partition.map((group) => `{${group}}`).join(' | ')}`;
   if (addDead) yield `${counted(addDead, 'dead voter')} added`;
+  for (const type of new Set(view.etcd?.alarms.map((alarm) => alarm.type)))
+    yield `the alarm ${type} cleared, which stops writes now`;
+  const unchecked = uncheckedVoters(view);
+  if (unchecked.length > 0) yield `${unchecked.join(', ')} caught up, which only the hidden leader could confirm`;
   if (during) yield 'during the planned change, with its new voters caught up';
 }
 

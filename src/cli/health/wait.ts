@@ -161,12 +161,16 @@ function isReady({ id, role, progress }: NodeData, { data, view }: Assessment): 
   return { met: progress?.state === 'replicate', detail: progress?.state ?? 'the leader does not answer this client' };
 }
 
-/** The target is the commit index at the start of the wait, because a busy log keeps growing. */
+/**
+ * The target is the leader's last index at the start of the wait, because a busy log keeps growing. Its commit index
+ * would be too low just after an election. The next leader may drop entries, so it sets a new target.
+ */
 function caughtUp(word: string): Check {
-  let target: number | undefined;
-  const check = onMember(word, (node) => (target === undefined ? noLeader : hasApplied([node], target)));
+  let target: { readonly index: number; readonly term: number } | undefined;
+  const check = onMember(word, (node) => (target === undefined ? noLeader : hasApplied([node], target.index)));
   return (cluster, client) => {
-    if (cluster.data.leader !== null) target ??= cluster.data.log.commit;
+    const { leader, log } = cluster.data;
+    if (leader !== null && leader.term !== target?.term) target = { index: log.last, term: leader.term };
     return check(cluster, client);
   };
 }

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
-import { STOPPED } from '../../membership/tolerance.js';
+import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
 import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
@@ -9,7 +9,7 @@ import { writeSituationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
-import { type Assumption, applyAssumption, describeAssumption, requireEvidence, requireNodes } from './assumption.js';
+import { type Assumption, applyAssumption, describeAssumption, requireNodes, uncheckedVoters } from './assumption.js';
 
 type WhatIfData = ReturnType<typeof toWhatIfData>;
 
@@ -140,7 +140,6 @@ function wrapLastColumn(heads: string[], rows: string[][], width: number): strin
  */
 export function toOkToStopData(view: ClusterView, ids: readonly number[], requireTolerance = 0) {
   requireNodes(view, ids);
-  requireEvidence(view);
   const now = writeSituationOf(view);
   const [before, after] = [toOutcomeData(now), toOutcomeData(without(now, ids))];
   const leader = view.ledBy?.id ?? 0;
@@ -148,9 +147,16 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   const margins = { toleratesNow: before.tolerates, toleratesThen: after.tolerates, movesLeader };
   const no = (reason: string) => ({ ok: false, reasons: [withNames(reason, view.nodes)], ...margins });
 
+  const unchecked = uncheckedVoters(view).join(', ');
+  if (unchecked !== '') return no(`cannot tell: this client reaches neither the leader nor ${unchecked}`);
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
   if (after.tolerates === null) return no(`without ${ids} there is no majority`);
+  // Another operator may be about to stop those.
+  const drained = statusesOf(view).flatMap(({ id, drained }) => (drained && !ids.includes(id) ? id : []));
+  if (tolerance(now.sets, without(now, [...ids, ...drained]).live) === STOPPED) {
+    return no(`a majority would need node ${drained[0]}, which is drained: raftctl node undrain ${drained[0]}`);
+  }
   if (!after.writes)
     return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
@@ -158,5 +164,6 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];
   const handOver = view.etcd ? 'raftctl leader transfer' : `raftctl node drain ${leader}`;
   if (movesLeader) reasons.push(withNames(`node ${leader} leads; hand over first: ${handOver}`, view.nodes));
+  if (view.etcd?.alarms.length) reasons.push('an alarm stops writes meanwhile: raftctl doctor');
   return { ok: true, reasons, ...margins };
 }

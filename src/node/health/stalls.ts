@@ -17,6 +17,8 @@ export class StallWatch {
   /** When the first and the last of the current run of slow flushes ended. */
   #slow: { readonly fromMs: number; readonly toMs: number } | undefined;
   #applied = { index: 0, stillTicks: 0 };
+  /** The cluster's commit index when this process first heard of one. */
+  #firstCommit: number | undefined;
 
   constructor(private readonly options: Pick<NodeOptions, 'config' | 'clock' | 'logger'>) {}
 
@@ -31,6 +33,11 @@ export class StallWatch {
   /** Whether the cluster has committed entries of which this node has applied none for several election timeouts. */
   get isApplyStalled(): boolean {
     return this.#applied.stillTicks >= stalledElections * this.options.config.electionTicks;
+  }
+
+  /** Whether this node still lacks entries that were committed before it started. */
+  isCatchingUp(applied: number, clusterCommit: number): boolean {
+    return applied < (this.#firstCommit ?? clusterCommit);
   }
 
   /** Records a flush of entries or of a vote. */
@@ -51,6 +58,7 @@ export class StallWatch {
     if (wasStalled && !isStalled) logger.info('the disk completes flushes again');
     this.diskStalledMs = isStalled ? flushTicks * config.tickMs : undefined;
 
+    if (clusterCommit > 0) this.#firstCommit ??= clusterCommit;
     const isStill = applied === this.#applied.index && applied < clusterCommit;
     this.#applied = { index: applied, stillTicks: isStill ? this.#applied.stillTicks + 1 : 0 };
   }

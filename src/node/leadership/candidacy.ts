@@ -169,9 +169,11 @@ export class Candidacy {
     if (isNew) await this.save({ [setting]: true });
     if (!this.context.isLeader) return;
     try {
-      await handOver(this.context, call);
+      // The successor may have paused its own elections in the middle of its campaign.
+      if ((await handOver(this.context, call)).to !== 0) return;
+      throw new RaftctlError('E_REFUSED', 'no other node has taken over', { hint: 'raftctl status' });
     } catch (thrown) {
-      if (!this.context.isLeader) return;
+      if (!this.context.isLeader && this.context.core.raft.leaderId !== 0) return;
       if (isNew) await this.save({ [setting]: false });
       throw thrown;
     }
