@@ -80,9 +80,11 @@ export class EtcdConnection {
    */
   async servesReads(url: string): Promise<boolean> {
     const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
-    const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs, this.#token);
+    const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs);
     const result = await orError(read);
-    return !(result instanceof RaftctlError && result.code === 'E_CONN_TIMEOUT');
+    return (
+      !(result instanceof RaftctlError) || result.code !== 'E_CONN_TIMEOUT' || /leader changed/.test(result.message)
+    );
   }
 
   close(): void {

@@ -32,7 +32,7 @@ export class EtcdSteps {
         peerUrls,
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
-        isLive: isLive(id, view) && (isLearner || !isStalled(id)),
+        isLive: isLive(id, view),
         lag: isStalled(id) ? Infinity : commit - (status?.raftIndex ?? commit),
       })),
     };
@@ -74,9 +74,7 @@ export class EtcdSteps {
 function isLive(id: number, { nodes, leader, ledBy }: ClusterView): boolean {
   const { status, isRunning } = nodes.find((node) => node.id === id)!;
   if (status !== undefined) return status.leader === ledBy?.id;
-  if (leader === undefined) return isRunning;
-  const isCutOff = leader.links.some((link) => link.id === id && !link.connected);
-  return isRunning && !isCutOff && !leader.progress.some((peer) => peer.id === id && peer.farBehind);
+  return isRunning && !leader?.links.some((link) => link.id === id && !link.connected);
 }
 
 const decimal = (id: string) => BigInt(`0x${id}`).toString();

@@ -43,6 +43,7 @@ export async function viewCluster(survey: Survey, connection: EtcdConnection): P
  */
 async function isStalled({ url, status, isLearner }: SurveyedMember, { leader }: Survey, connection: EtcdConnection) {
   if (url === undefined || status === undefined || standInFor(status.leader) !== leader?.id) return false;
+  if (leader.error?.code === 'E_CONN_REFUSED') return false;
   if (!isLearner) return !(await connection.servesReads(url));
   const commit = leader.status?.raftIndex ?? 0;
   if (status.raftAppliedIndex >= commit) return false;
@@ -92,12 +93,14 @@ export function toView(
   const isSeen = (id: number) =>
     links.length === 0 ? id === survey.leader?.id : links.some((link) => link.id === id && link.connected);
   const leaderLinks = metrics[members.findIndex(({ id }) => id === survey.leader?.id)]?.links ?? [];
+  // Without a leader no read completes, which says nothing about the members.
+  const hasLeader = survey.leader !== undefined && (survey.leader.status !== undefined || isSeen(survey.leader.id));
   const nodes = members.map((member, at) => {
     // A voter that is cut off soon names no leader. A learner never campaigns, so it names its last one forever.
     const isCutOff = member.isLearner && leaderLinks.some(({ id, connected }) => id === member.id && !connected);
     const status = member.status && isCutOff ? { ...member.status, leader: '0' } : member.status;
     const node = toNode({ ...member, status }, metrics[at], isSeen(member.id), clusterId);
-    return node.status && stalled.includes(node.id)
+    return node.status && hasLeader && stalled.includes(node.id)
       ? { ...node, status: { ...node.status, applyStalled: true } }
       : node;
   });

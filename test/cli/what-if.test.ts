@@ -131,13 +131,15 @@ describe('node ok-to-stop', () => {
   });
 
   test.each([
-    ['no if all possible successors have paused their elections', { electionsPaused: true }, false],
-    ['yes if they are only drained, because one then campaigns after all', { drained: true }, true],
-  ])('says %s', (_, settings, ok) => {
+    ['writes stop if they have paused their elections', { electionsPaused: true }, false],
+    ['writes continue if they are only drained, because one then campaigns', { drained: true }, true],
+  ])('says no for a leader without willing successors; %s', (_, settings, ok) => {
     const view = steady();
     const nodes = view.nodes.map((node) =>
       node.status && node.id !== 1 ? { ...node, status: { ...node.status, ...settings } } : node,
     );
-    expect(toOkToStopData({ ...view, nodes }, [1])).toMatchObject({ ok });
+    expect(toWhatIfData({ ...view, nodes }, { leaderLost: true }).verdict !== 'writes-stop').toBe(ok);
+    // Drained nodes may be stopped next.
+    expect(toOkToStopData({ ...view, nodes }, [1])).toMatchObject({ ok: false });
   });
 });

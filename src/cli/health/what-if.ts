@@ -5,8 +5,9 @@ import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
 import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
-import { writeSituationOf } from '../cluster/configuration.js';
+import { situationOf, writeSituationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
+import { votes } from '../findings/finding.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { type Assumption, applyAssumption, describeAssumption, requireNodes, uncheckedVoters } from './assumption.js';
@@ -151,10 +152,15 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   if (unchecked !== '') return no(`cannot tell: this client reaches neither the leader nor ${unchecked}`);
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
-  if (after.tolerates === null) return no(`without ${ids} there is no majority`);
+  const doubted = [...situationOf(view).live].filter((id) => votes(id, view) && !now.live.has(id));
+  const why = doubted.length === 0 ? '' : `; node ${doubted[0]} runs, but does not count: see raftctl status`;
+  if (after.tolerates === null) return no(`without ${ids} there is no majority${why}`);
   // Another operator may be about to stop those.
-  const drained = statusesOf(view).flatMap(({ id, drained }) => (drained && !ids.includes(id) ? id : []));
-  if (tolerance(now.sets, without(now, [...ids, ...drained]).live) === STOPPED) {
+  const drained = statusesOf(view).flatMap(({ id, drained }) =>
+    drained && votes(id, view) && !ids.includes(id) ? id : [],
+  );
+  const stopsVoter = ids.some((id) => votes(id, view));
+  if (stopsVoter && tolerance(now.sets, without(now, [...ids, ...drained]).live) === STOPPED) {
     return no(`a majority would need node ${drained[0]}, which is drained: raftctl node undrain ${drained[0]}`);
   }
   if (!after.writes)

@@ -3,7 +3,7 @@ import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { counted } from '../../base/words.js';
 import { STOPPED, tolerance } from '../tolerance.js';
-import { collide, type Goal, type GoalMember, type Roster } from './goal.js';
+import { collide, type Goal, type GoalMember, type Roster, type RosterMember } from './goal.js';
 import { expectedLive, type SingleStep, type StepFacts, safestOrder, weakestOf } from './order.js';
 
 export type StepPlan = ReturnType<typeof planSteps>;
@@ -45,6 +45,11 @@ export function planSteps(goal: Goal, roster: Roster) {
   };
 }
 
+/** A voter that does not catch up gives no quorum. A learner is not promoted until it has caught up. */
+function counts({ isLive, role, lag }: RosterMember): boolean {
+  return isLive && (role === 'learner' || lag < Infinity);
+}
+
 /** The search knows a member by its place in the goal, from 1. */
 function factsOf(goal: Goal, { members, leader, additionNeeds }: Roster): StepFacts {
   const ids = (test: (member: GoalMember) => boolean) => goal.flatMap((member, at) => (test(member) ? at + 1 : []));
@@ -55,7 +60,7 @@ function factsOf(goal: Goal, { members, leader, additionNeeds }: Roster): StepFa
   return {
     now: sets('now'),
     target: sets('after'),
-    live: new Set(ids(({ id }) => members.some((member) => member.id === id && member.isLive))),
+    live: new Set(ids(({ id }) => members.some((member) => member.id === id && counts(member)))),
     leader: ids(({ id }) => id === leader)[0] ?? 0,
     reuses: ids(({ id }) => id === null).flatMap((id) =>
       ids((old) => old.after === null && collide(old, goal[id - 1]!)).map((old) => ({ id, old })),

@@ -168,12 +168,15 @@ export class Candidacy {
     const isNew = !this.settings[setting];
     if (isNew) await this.save({ [setting]: true });
     if (!this.context.isLeader) return;
+    // The successor may pause its own elections during its campaign. Then no node would campaign again.
+    const isStranded = () =>
+      setting === 'electionsPaused' && this.context.core.raft.leaderId === 0 && this.context.quorum.isReachable;
     try {
-      // The successor may have paused its own elections in the middle of its campaign.
-      if ((await handOver(this.context, call)).to !== 0) return;
+      await handOver(this.context, call);
+      if (!isStranded()) return;
       throw new RaftctlError('E_REFUSED', 'no other node has taken over', { hint: 'raftctl status' });
     } catch (thrown) {
-      if (!this.context.isLeader && this.context.core.raft.leaderId !== 0) return;
+      if (!this.context.isLeader && !isStranded()) return;
       if (isNew) await this.save({ [setting]: false });
       throw thrown;
     }
