@@ -82,9 +82,9 @@ export class EtcdConnection {
     const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
     const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs);
     const result = await orError(read);
-    return (
-      !(result instanceof RaftctlError) || result.code !== 'E_CONN_TIMEOUT' || /leader changed/.test(result.message)
-    );
+    if (!(result instanceof RaftctlError) || result.code !== 'E_CONN_TIMEOUT') return true;
+    // An election ends the reads of healthy members too.
+    return result.message.includes('leader changed');
   }
 
   close(): void {

@@ -50,9 +50,12 @@ export interface PeerTls {
 /** The arguments of a grpc-js client that calls another node. */
 export function channelTo(address: string, tls: PeerTls | undefined): [string, ChannelCredentials, ChannelOptions] {
   const target = hostLookup.targetFor(address);
-  // Nodes connect to each other directly, even if the environment names an HTTP proxy or DNS has a service config.
-  const direct = { 'grpc.enable_http_proxy': 0, 'grpc.service_config_disable_resolution': 1 };
-  const options = { ...direct, 'grpc.default_authority': address };
+  const options = {
+    'grpc.default_authority': address,
+    // Nodes connect to each other directly, even if the environment names an HTTP proxy or DNS has a service config.
+    'grpc.enable_http_proxy': 0,
+    'grpc.service_config_disable_resolution': 1,
+  };
   if (tls === undefined) return [target, ChannelCredentials.createInsecure(), options];
   const host = hostOf(address);
   const credentials = ChannelCredentials.createFromSecureContext(tls.secureContext, {

@@ -115,10 +115,10 @@ export function* describeAssumption(view: ClusterView, assumption: Assumption): 
   if (leaderLost && view.ledBy) yield `the leader ${nameOf(view.ledBy.id, view)} lost`;
   if (partition?.length) yield `partition ${partition.map((group) => `{${group}}`).join(' | ')}`;
   if (addDead) yield `${counted(addDead, 'dead voter')} added`;
-  for (const type of new Set(view.etcd?.alarms.map((alarm) => alarm.type)))
-    yield `the alarm ${type} cleared, which stops writes now`;
+  const alarms = new Set(view.etcd?.alarms.map(({ type }) => type));
+  for (const type of alarms) yield `the alarm ${type} cleared (until then, writes fail)`;
   const unchecked = uncheckedVoters(view);
-  if (unchecked.length > 0) yield `${unchecked.join(', ')} caught up, which only the hidden leader could confirm`;
+  if (unchecked.length > 0) yield `${unchecked.join(', ')} caught up (not checked: the leader does not answer)`;
   if (during) yield 'during the planned change, with its new voters caught up';
 }
 

@@ -152,17 +152,10 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   if (unchecked !== '') return no(`cannot tell: this client reaches neither the leader nor ${unchecked}`);
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
-  const doubted = [...situationOf(view).live].filter((id) => votes(id, view) && !now.live.has(id));
-  const why = doubted.length === 0 ? '' : `; node ${doubted[0]} runs, but does not count: see raftctl status`;
-  if (after.tolerates === null) return no(`without ${ids} there is no majority${why}`);
-  // Another operator may be about to stop those.
-  const drained = statusesOf(view).flatMap(({ id, drained }) =>
-    drained && votes(id, view) && !ids.includes(id) ? id : [],
-  );
-  const stopsVoter = ids.some((id) => votes(id, view));
-  if (stopsVoter && tolerance(now.sets, without(now, [...ids, ...drained]).live) === STOPPED) {
-    return no(`a majority would need node ${drained[0]}, which is drained: raftctl node undrain ${drained[0]}`);
-  }
+  if (after.tolerates === null) return no(`without ${ids} there is no majority${whyUncounted(view, now)}`);
+  const drained = neededDrained(view, now, ids);
+  if (drained !== undefined)
+    return no(`a majority needs node ${drained}, which is drained: raftctl node undrain ${drained}`);
   if (!after.writes)
     return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
@@ -172,4 +165,18 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   if (movesLeader) reasons.push(withNames(`node ${leader} leads; hand over first: ${handOver}`, view.nodes));
   if (view.etcd?.alarms.length) reasons.push('an alarm stops writes meanwhile: raftctl doctor');
   return { ok: true, reasons, ...margins };
+}
+
+/** Names a voter that looks live, but that writes cannot count on. Empty if there is none. */
+function whyUncounted(view: ClusterView, { live }: Situation): string {
+  const uncounted = [...situationOf(view).live].find((id) => votes(id, view) && !live.has(id));
+  return uncounted === undefined ? '' : `; node ${uncounted} runs, but does not count: see raftctl status`;
+}
+
+/** A drained voter that the remaining majority would need. Another operator may be about to stop it. */
+function neededDrained(view: ClusterView, now: Situation, ids: readonly number[]): number | undefined {
+  if (!ids.some((id) => votes(id, view))) return undefined;
+  const others = statusesOf(view).filter(({ id }) => votes(id, view) && !ids.includes(id));
+  const drained = others.filter((status) => status.drained).map(({ id }) => id);
+  return tolerance(now.sets, without(now, [...ids, ...drained]).live) === STOPPED ? drained[0] : undefined;
 }

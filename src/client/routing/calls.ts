@@ -14,10 +14,9 @@ import {
   namedLeader,
   newestFirst,
   type Probe,
-  probe,
   refreshMembers,
   requireOneCluster,
-  share,
+  sharedProbe,
   survey,
 } from './survey.js';
 
@@ -225,8 +224,7 @@ class Call<Result> implements UnansweredChange {
 
   /** A restored copy has the id of the cluster, so only its status tells it from the cluster behind the endpoints. */
   async #confirm(address: string): Promise<void> {
-    const ask = (limitMs: number) => Promise.all([probe(this.context.root, address, limitMs)]);
-    const [found] = (await share(this.context, this.#deadlineMs, address, ask)) as [Probe];
+    const found = await sharedProbe(this.context, this.#deadlineMs, address);
     if (!isAnswer(found)) throw found.error;
     if (!found.isForeign) return;
     // A short retry finds out if the endpoints were restored too.

@@ -71,7 +71,7 @@ const sharedSurveys = new WeakMap<ClientContext, Map<string, Promise<readonly Pr
  * Asks for at most one dial timeout. Calls with the same `goal` and enough time left share the answers, so that
  * thousands of waiting calls do not flood the nodes.
  */
-export function share(
+function share(
   context: ClientContext,
   deadlineMs: number,
   goal: string,
@@ -88,6 +88,12 @@ export function share(
 /** A survey that calls with the same `goal` share. */
 export function sharedSurvey(context: ClientContext, deadlineMs: number, goal: string, isEnough: IsEnough) {
   return share(context, deadlineMs, goal, (limitMs) => survey(context, limitMs, isEnough));
+}
+
+/** A probe that concurrent calls share. No caller's signal cancels it. */
+export async function sharedProbe(context: ClientContext, deadlineMs: number, address: string): Promise<Probe> {
+  const ask = async (limitMs: number) => [await probe(context.root, address, limitMs)];
+  return (await share(context, deadlineMs, address, ask))[0]!;
 }
 
 /** Surveys until a node names the leader. */

@@ -38,7 +38,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
   );
   const leaderForMs = context.leaderSinceMs === undefined ? 0 : clock() - context.leaderSinceMs;
   // A new leader has not heard from all voters yet. A learner may be far behind, as long as it makes progress.
-  const isLost = (peer: number) =>
+  const fallsBehind = (peer: number) =>
     context.isVoter(peer)
       ? leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
       : context.progresses.stalledMs(peer) !== undefined;
@@ -53,7 +53,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     distances: successionOf(context).distances,
     leaderForMs,
     electionTimeoutMs: context.electionTimeoutMs,
-    live: new Set([...context.quorum.reachableIds()].filter((peer) => !isLost(peer))),
+    live: new Set([...context.quorum.reachableIds()].filter((peer) => !fallsBehind(peer))),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,
