@@ -70,7 +70,7 @@ export class EtcdSteps {
   }
 }
 
-/** A member that is cut off still answers clients, but has no leader. For a silent one, the leader knows best. */
+/** A member that is cut off still answers clients, but has no leader. A silent one is judged by its peers' links. */
 function isLive(id: number, { nodes, leader, ledBy }: ClusterView): boolean {
   const { status, isRunning } = nodes.find((node) => node.id === id)!;
   if (status !== undefined) return status.leader === ledBy?.id;

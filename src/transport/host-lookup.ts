@@ -52,11 +52,11 @@ export class HostLookup {
     return addresses;
   }
 
-  /** The target of a grpc-js channel. That resolves names itself, so it gets known addresses while DNS is in trouble. */
+  /** The target for a grpc-js channel: the address itself, or its known IP addresses while DNS is in trouble. */
   targetFor(address: string): string {
     const parsed = parseAddress(address);
     if (parsed === undefined || isIP(parsed.host) !== 0) return address;
-    // If the channel fails, the next one profits from this lookup.
+    // This refreshes the known addresses for the next channel.
     this.addressesOf(parsed.host).catch(() => undefined);
     const known = this.#known.get(parsed.host);
     if (known === undefined || performance.now() >= this.#troubleEndsMs) return address;

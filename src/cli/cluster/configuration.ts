@@ -113,7 +113,7 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
   };
 }
 
-/** `situationOf` for writes. They cannot count on a node that acknowledges no new entries, or on a leader without space. */
+/** `situationOf` for writes. Nodes that do not keep up are left out, and nodes with a low disk cannot lead. */
 export function writeSituationOf(view: ClusterView): Situation {
   const { nodes, leader } = view;
   const idsOf = (test: (node: NodeView) => unknown) => nodes.filter(test).map(({ id }) => id);

@@ -169,7 +169,7 @@ export const etcdMemberRules: Rules = {
     }
   },
 
-  /** Links to the leader show as `otherLeader`. */
+  /** Links between followers. `otherLeader` reports a broken link to the leader. */
   *brokenLinks({ view }) {
     const followers = statusesOf(view).filter(({ id, leader }) => votes(id, view) && leader !== 0 && leader !== id);
     const misses = (node: NodeStatus, peer: NodeStatus) =>

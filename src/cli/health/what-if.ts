@@ -167,7 +167,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   return { ok: true, reasons, ...margins };
 }
 
-/** Names a voter that looks live, but that writes cannot count on. Empty if there is none. */
+/** Names a live voter that does not count for writes. Empty if all of them count. */
 function whyUncounted(view: ClusterView, { live }: Situation): string {
   const uncounted = [...situationOf(view).live].find((id) => votes(id, view) && !live.has(id));
   return uncounted === undefined ? '' : `; node ${uncounted} runs, but does not count: see raftctl status`;

@@ -77,7 +77,7 @@ export class Directory {
     return this.#addressOf.get(id);
   }
 
-  /** Whether to ask this address for its status before a call. Behind a tunnel, it may mean another machine. */
+  /** Whether to ask this address for its status before a call. Through a tunnel, it may lead to another cluster. */
   isDoubtful(address: string): boolean {
     return this.#hasTunnel && !this.#confirmed.has(address) && !this.#endpoints.includes(address);
   }

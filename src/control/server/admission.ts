@@ -16,7 +16,7 @@ export const defaultAdmissionLimits = {
   adminCalls: 256,
   /** Open calls of strangers. They do not count against the others. */
   strangerCallsMax: 128,
-  /** The same for calls on an authenticated connection. etcd's Go client logs in again for each stream that it opens. */
+  /** Open logins and health checks on authenticated connections. etcd's Go client logs in for each stream. */
   loginsMax: 2048,
   /** Time for a request to arrive. */
   requestMs: 30_000,
