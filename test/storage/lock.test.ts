@@ -1,4 +1,5 @@
 import { type ChildProcess, fork, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +24,8 @@ process.on('message', async (dataDir) => {
 });`;
 
 function startTaker(): ChildProcess {
-  const path = join(transpiledSources(), 'taker.js');
+  // Rewriting one file would empty it while an earlier child loads it.
+  const path = join(transpiledSources(), `taker-${randomUUID()}.js`);
   writeFileSync(path, taker);
   const child = fork(path);
   afterThisTest(() => child.kill('SIGKILL'));
