@@ -73,6 +73,11 @@ export class Dispatcher {
   readonly #entries = new Map<string, Entry>();
   readonly #readTurns: ReadTurns;
   readonly #quietLog: QuietLog;
+  /**
+   * V8 fixes the layout of a class after its first few instances. If a full garbage collection has just freed them all,
+   * every later call and HTTP/2 stream becomes a slow hash table, so the first call is kept.
+   */
+  #firstCall: Call | undefined;
 
   constructor(
     private readonly server: Server,
@@ -154,6 +159,7 @@ export class Dispatcher {
         found: (bytes: number) => this.#readTurns.found(call, bytes),
       };
       const call: Call = new Call(stream, respond, caller, rank, permits, observe, statusOf);
+      this.#firstCall ??= call;
       if (!admission.admit(call)) return;
       const refusal = denial ?? (isStatus ? undefined : this.#wrongCluster(stream));
       if (refusal === undefined) serve(call, respond);

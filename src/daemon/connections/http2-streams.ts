@@ -58,5 +58,6 @@ function refuseCompressed(this: ServerHttp2Stream, chunk: Buffer): void {
  * there too. Removing them raises the rate of writes by a tenth on Node 20.
  */
 function releaseCall(this: ServerHttp2Stream): void {
-  this.removeAllListeners();
+  // Otherwise Node emits this event once for each listener.
+  this.removeAllListeners('removeListener').removeAllListeners();
 }
