@@ -20,8 +20,8 @@ type StopSignal = keyof typeof signalExit;
 const mallocThresholdBytes = 8 * 1024 * 1024;
 
 /**
- * Holds one entry of the `process.nextTick` queue for the life of the process. If a full garbage collection finds none,
- * as on an idle node, V8 drops their layout and builds every later entry several times more slowly.
+ * Keeps one entry of the `process.nextTick` queue alive. If a garbage collection frees them all, as on an idle node, V8
+ * creates every later entry several times more slowly.
  */
 const keptTicks: object[] = [];
 

@@ -34,6 +34,7 @@ test('keeps the fast layout of calls if a garbage collection follows each of the
     { getStatus },
     {
       getStatus: unary('reads', (_, call) => {
+        // The first call is never freed, so the test must not wait for that.
         if (layouts.length > 0) latest = new WeakRef(call);
         layouts.push(isFast(call));
         return GetStatusResponse.create();

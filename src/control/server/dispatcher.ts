@@ -74,8 +74,8 @@ export class Dispatcher {
   readonly #readTurns: ReadTurns;
   readonly #quietLog: QuietLog;
   /**
-   * V8 fixes the layout of a class after its first few instances. If a full garbage collection has just freed them all,
-   * every later call and HTTP/2 stream becomes a slow hash table, so the first call is kept.
+   * Keeps one call alive, because V8 chooses the layout of a class from its first few instances. If a garbage
+   * collection frees them all, every later call and HTTP/2 stream becomes a slow hash table.
    */
   #firstCall: Call | undefined;
 

@@ -58,6 +58,6 @@ function refuseCompressed(this: ServerHttp2Stream, chunk: Buffer): void {
  * there too. Removing them raises the rate of writes by a tenth on Node 20.
  */
 function releaseCall(this: ServerHttp2Stream): void {
-  // Otherwise Node emits this event once for each listener.
+  // The first step is for speed: without it, Node emits `removeListener` for each listener.
   this.removeAllListeners('removeListener').removeAllListeners();
 }
