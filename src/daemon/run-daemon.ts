@@ -1,4 +1,3 @@
-import { executionAsyncResource } from 'node:async_hooks';
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { deferred } from '../base/deferred.js';
@@ -19,12 +18,6 @@ type StopSignal = keyof typeof signalExit;
  */
 const mallocThresholdBytes = 8 * 1024 * 1024;
 
-/**
- * Keeps one entry of the `process.nextTick` queue alive. If a garbage collection frees them all, as on an idle node, V8
- * creates every later entry several times more slowly.
- */
-const keptTicks: object[] = [];
-
 /** Buffer for the one line on stdout. */
 const lineBytesMax = 1024;
 
@@ -37,7 +30,6 @@ const lingerMs = 5000;
  * @throws RaftctlError if the node cannot start or fails
  */
 export async function runDaemon(options: DaemonOptions): Promise<void> {
-  process.nextTick(() => keptTicks.push(executionAsyncResource()));
   // All files are private, including those that libraries create.
   process.umask(0o077);
   process.on('unhandledRejection', onUnhandledRejection);
