@@ -9,7 +9,8 @@ import {
 import { encodeConfChange, intoV2 } from './conf-change.js';
 import { completeConfig, type RawNodeOptions } from './config.js';
 import { copyArgument, copyMessage } from './copies.js';
-import { hup } from './election.js';
+import { INVALID_ID } from './counts.js';
+import { becomeFollower, hup } from './election.js';
 import { FatalRaftError, ProposalDroppedError, RaftError } from './errors.js';
 import { forgetLeader, forwardTransfer, requestSnapshot } from './follower.js';
 import { Knobs } from './knobs.js';
@@ -206,6 +207,11 @@ export class RawNode {
   /** Aborts the leadership transfer in progress, if any. */
   abortLeaderTransfer(): void {
     abortTransfer(this.#raft);
+  }
+
+  /** Makes a leader a follower of its term, as a lost quorum does (Thesis §6.2). Other nodes ignore it. */
+  stepDown(): void {
+    if (this.#raft.role === 'leader') becomeFollower(this.#raft, this.#raft.term, INVALID_ID);
   }
 
   /** Makes a follower forget its leader, so that it may vote at once. Ignored with lease-based reads. */

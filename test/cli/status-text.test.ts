@@ -129,6 +129,7 @@ describe('what status warns of', () => {
   test.each([
     ['a drained node', withStatus(2, { drained: true }), 'W_DRAINED', 'n2 is drained: it does not lead.'],
     ['a drained leader', withStatus(1, { drained: true }), 'W_DRAINED', 'n1 is drained: it leads only until another'],
+    ['a cooldown', withStatus(3, { cooldownMs: 90_000 }), 'W_ELECTIONS_PAUSED', 'n3 has stepped down: for another'],
     ['paused elections', withStatus(3, { electionsPaused: true }), 'W_ELECTIONS_PAUSED', 'elections are paused on n3'],
     ['a clock', withStatus(3, {}, { clockAheadMs: -700 }), 'W_CLOCK', 'n3 is 700ms behind the leader’s.'],
     [

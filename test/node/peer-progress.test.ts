@@ -1,7 +1,9 @@
 import { afterEach, expect, test } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { defaultNodeConfig } from '../../src/node/options.js';
 import { put } from './calls.js';
 import { change, lead, sets } from './changes/changes.js';
+import { tickMs } from './cluster-clock.js';
 import { MemoryCluster } from './memory-cluster.js';
 
 let cluster: MemoryCluster;
@@ -31,4 +33,32 @@ test('a voter that gets heartbeats but no entries is stalled, and a change does 
   cluster.network.heal();
   await cluster.untilCaughtUp(leader, 3);
   await cluster.until(() => stalled().length === 0 || undefined);
+});
+
+test('a leader whose entries reach no quorum resigns, and leads again only on request', async () => {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  const { node } = await lead(cluster, 1);
+  cluster.network.lose(MessageType.APPEND, 2, 3);
+  await expect(put(cluster.at(1), 'lost')).rejects.toMatchObject({ code: 'E_OUTCOME_UNKNOWN' });
+  await cluster.until(() => node.status().leader > 1 || undefined);
+  cluster.network.heal();
+  const successor = await cluster.leader();
+  await put(successor, 'kept');
+  await cluster.untilCaughtUp(successor, 1);
+  await expect(successor.node.transferLeader(1, undefined)).rejects.toMatchObject({ code: 'E_TARGET_DECLINES' });
+
+  await node.setElections(false);
+  await put(await lead(cluster, 1), 'repaired');
+});
+
+test('such a leader stays if the others cannot elect one of themselves, so that reads continue', async () => {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  const leader = await lead(cluster, 1);
+  cluster.network.cut(2, 3);
+  cluster.network.lose(MessageType.APPEND, 2, 3);
+  const written = put(leader, 'late');
+  const isLong = ({ stalledMs = 0 }) => stalledMs > 40 * defaultNodeConfig.electionTicks * tickMs;
+  await Promise.race([written, cluster.until(() => leader.node.status().progress.find(isLong))]);
+  cluster.network.heal();
+  await written;
 });

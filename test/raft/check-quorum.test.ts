@@ -19,6 +19,14 @@ function led(settings = {}): Network {
   return network;
 }
 
+test('a leader that is told to step down follows in its term, and a follower keeps its leader', () => {
+  const network = led();
+  const { term } = network.node(1).raft;
+  for (const id of [1, 2]) network.node(id).stepDown();
+  expect(network.node(1).raft).toMatchObject({ role: 'follower', term, vote: 1, leaderId: 0 });
+  expect(network.node(2).raft.leaderId).toBe(1);
+});
+
 describe('a leader with check-quorum', () => {
   test('keeps leading with a majority, and does not count learners or non-members', () => {
     const network = Network.of({ voters: [1, 2, 3], learners: [4, 5] }, checkQuorum);

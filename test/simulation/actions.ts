@@ -35,6 +35,7 @@ export const NORMAL_ACTIONS: readonly (readonly [weight: number, action: Action]
   [5, campaign],
   [1, requestSnapshot],
   [1, forgetLeader],
+  [1, stepDown],
 ];
 
 /** Faults and their repairs, with their relative frequency. */
@@ -126,6 +127,10 @@ function requestSnapshot(world: World): string | undefined {
 
 function forgetLeader(world: World): string | undefined {
   return onOne(world, 'forget leader', (node) => node.input((raw) => raw.forgetLeader()));
+}
+
+function stepDown(world: World): string | undefined {
+  return onOne(world, 'step down', (node) => node.input((raw) => raw.stepDown()));
 }
 
 function readIndex(world: World): string | undefined {

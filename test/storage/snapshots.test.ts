@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import type { SnapshotSource, StateRecord } from '../../src/node/ports.js';
 import { openEnvironment } from '../../src/storage/database/environment.js';
 import type { LmdbStore } from '../../src/storage/index.js';
-import { HOLD_MS_MAX, SNAPSHOT_CHUNK_BYTES } from '../../src/storage/limits.js';
+import { HOLD_MS_MAX, SNAPSHOT_CHUNK_BYTES, SNAPSHOTS_KEPT } from '../../src/storage/limits.js';
 import {
   apply,
   bootstrappedStore,
@@ -61,6 +61,20 @@ describe('taking', () => {
     expect(file.length).toBe(info.bytes);
     expect(file.includes('before')).toBe(true);
     expect(file.includes('behind')).toBe(false);
+  });
+
+  test('a new snapshot stays readable if the oldest file cannot be removed', async () => {
+    const store = await storeAt(9);
+    const takeAt = (index: number) =>
+      apply(store, index, 1, { at: String(index) }).then(() => store.snapshots.create());
+    await store.write({ entries: run(10, 9 + SNAPSHOTS_KEPT + 1, 1) });
+    for (let index = 10; index < 10 + SNAPSHOTS_KEPT; index++) await takeAt(index);
+    // Removing a file fails if a folder has taken its place.
+    const oldest = join(store.status().dataDir, 'snapshots', '10-1.snap');
+    rmSync(oldest);
+    mkdirSync(oldest);
+    await expect(takeAt(10 + SNAPSHOTS_KEPT)).rejects.toMatchObject({ code: 'E_DISK' });
+    expect(await readAll(store.snapshots.open(10 + SNAPSHOTS_KEPT))).not.toHaveLength(0);
   });
 
   /** Starts a snapshot of several chunks, and runs `meanwhile` to its end before the second chunk is read. */

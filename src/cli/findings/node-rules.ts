@@ -179,7 +179,7 @@ export const nodeRules = {
   },
 
   *outOfService({ members, data: { quorum } }) {
-    for (const { id, name, role, drained, electionsPaused } of members) {
+    for (const { id, name, role, drained, electionsPaused, cooldownMs } of members) {
       const effect = role === 'leader' ? 'leads only until another voter can' : 'does not lead';
       if (drained) {
         const what = `${name} is drained: it ${effect}`;
@@ -198,6 +198,10 @@ export const nodeRules = {
           nodes: [id],
           checks,
         };
+      } else if (cooldownMs) {
+        const what = `${name} has stepped down: for another ${formatDuration(cooldownMs)} it ${effect}`;
+        const next = [`raftctl node election resume ${id}`];
+        yield { id: 'cooldown', code: 'W_ELECTIONS_PAUSED', severity: 'warning', what, next, nodes: [id] };
       }
     }
   },

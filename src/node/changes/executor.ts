@@ -161,14 +161,14 @@ class ChangeRun {
     else if (step.for !== 'leave') this.reportProgress(record, step, isForNodes);
   }
 
-  /** For `--promote-when voter-down`: the reason to promote now, if a voter has been down long enough. */
+  /** For `--promote-when voter-down`: the reason to promote now, if a voter has been down or stalled long enough. */
   private voterDownReason({ request, from, to }: ChangeRecord): string | undefined {
     const { when, voterDownMs = 0 } = request?.promotion ?? {};
     if (when !== PromoteWhen.VOTER_DOWN) return undefined;
     const reachable = this.context.quorum.reachableIds();
     const now = this.context.options.clock();
     for (const id of watchedVoters(from, to)) {
-      if (reachable.has(id)) this.downSinceMs.delete(id);
+      if (reachable.has(id) && this.context.progresses.stalledMs(id) === undefined) this.downSinceMs.delete(id);
       else if (!this.downSinceMs.has(id)) this.downSinceMs.set(id, now);
     }
     const [id, sinceMs] = [...this.downSinceMs].find(([, since]) => now - since >= voterDownMs) ?? [];

@@ -5,13 +5,17 @@ import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../..
 import { STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
-import type { NodeSettings, NodeSwitches } from '../ports.js';
-import { handOver } from './transfer.js';
+import type { LinkStatus, NodeSettings, NodeSwitches } from '../ports.js';
+import { handOver, whyDeclines } from './transfer.js';
 
 /** Election timeouts without a leader after which an unwilling node campaigns anyway. */
 const patienceElections = 4;
 /** Election timeouts between automatic attempts to hand over. */
 const retryElections = 5;
+/** Election timeouts for which no quorum takes an entry, until the leader resigns. Long enough for a slow line. */
+const resignElections = 30;
+/** Election timeouts for which that node then does not campaign, because its network is probably still broken. */
+const resignedElections = 3600;
 
 /**
  * Decides whether this node wants to lead. A node that is drained, has a bad disk, or has just stepped down campaigns
@@ -112,6 +116,7 @@ export class Candidacy {
     this.isLastResort = isNeeded && (!electionsPaused || leaderId === options.id || this.hasSuccessor);
     this.enforce();
     this.maybeYield();
+    this.maybeResign();
   }
 
   /** Tells the core and the peers whether this node campaigns. Must be called before a new core gets input. */
@@ -142,11 +147,34 @@ export class Candidacy {
     );
   }
 
-  /** Whether another voter is connected, wants to lead, and has space. */
+  /**
+   * With a wrong MTU, a leader's heartbeats arrive and its entries do not. No peer would campaign, and none can catch up
+   * for a transfer. So the leader resigns, if the others can elect one of themselves.
+   */
+  private maybeResign(): void {
+    const { leaderSinceMs, core, progresses, quorum, applied, options, electionTimeoutMs } = this.context;
+    // In the turn of its election, a node still has the progresses of an earlier term.
+    if (leaderSinceMs === undefined) return;
+    const hasQuorum = (ids: number[]) => tolerance(voterSets(applied.confState), new Set(ids)) !== STOPPED;
+    const takesEntries = (id: number) => (progresses.stalledMs(id) ?? 0) < resignElections * electionTimeoutMs;
+    if (hasQuorum([...quorum.reachableIds()].filter(takesEntries))) return;
+    const fit = this.fitPeers.map(({ id }) => id);
+    const votesFor = ({ id, distances = [] }: LinkStatus) =>
+      fit.filter((other) => other === id || distances.some((peer) => peer.id === other));
+    if (!this.fitPeers.some((peer) => hasQuorum(votesFor(peer)))) return;
+    options.logger.warn('resigned: no quorum takes entries from this node; check the MTU of its network');
+    core.stepDown();
+    this.coolDown(resignedElections * electionTimeoutMs);
+  }
+
+  /** The peers that are connected, want to lead, and have space. */
+  private get fitPeers(): LinkStatus[] {
+    const links = this.context.options.transport.links();
+    return links.filter((link) => link.connected && !link.declinesLeadership && link.space === SpaceLevel.AMPLE);
+  }
+
   private get hasSuccessor(): boolean {
-    const { applied, options } = this.context;
-    const voters = options.transport.links().filter(({ id }) => applied.confState.voters.includes(id));
-    return voters.some((link) => link.connected && !link.declinesLeadership && link.space === SpaceLevel.AMPLE);
+    return this.fitPeers.some(({ id }) => this.context.applied.confState.voters.includes(id));
   }
 
   private get reasonToYield(): string | undefined {
@@ -192,8 +220,8 @@ export class Candidacy {
       throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl member add HOST:PORT --voter' });
     }
     throw new RaftctlError('E_REFUSED', `no other voter wants to lead: without node ${self}, writes would stop`, {
-      facts: others.map((id) => `node ${id} is drained, has paused elections, is low on disk, or just stepped down`),
-      hint: `raftctl node undrain ${others[0]}, or raftctl node election resume ${others[0]}`,
+      facts: others.map((id) => `node ${id}: ${whyDeclines(context, id).reason}`),
+      hint: whyDeclines(context, others[0]!).hint,
     });
   }
 

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { nameOrDefault } from '../../base/words.js';
+import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { rankSuccessors, type Succession } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -137,16 +138,26 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     throw new RaftctlError('E_REFUSED', message, { hint: `raftctl node show ${target}` });
   }
   if (link.declinesLeadership) {
-    const reasons =
-      'it is drained, its elections are paused, its disk is low, slow or hung, or it has just stepped down';
-    const hint = `raftctl node undrain ${target}, or raftctl node election resume ${target}`;
-    throw new RaftctlError('E_TARGET_DECLINES', `node ${target} does not want to lead: ${reasons}`, { hint });
+    const { reason, hint } = whyDeclines(context, target);
+    throw new RaftctlError('E_TARGET_DECLINES', `node ${target} does not want to lead: ${reason}`, { hint });
   }
   const lag = raftLog.lastIndex() - context.matchOf(target);
   if (lag > maxLag) {
     const message = `node ${target} lags ${lag} entries behind, more than ${maxLag}`;
     throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
   }
+}
+
+/** Why a peer declines the leadership, as far as its link tells, and what would change that. */
+export function whyDeclines(context: NodeContext, id: number): { reason: string; hint: string } {
+  const space = context.linkTo(id)?.space;
+  if (space === SpaceLevel.LOW || space === SpaceLevel.FULL) {
+    return { reason: 'its disk is low on space', hint: `free some space there; raftctl node show ${id}` };
+  }
+  return {
+    reason: 'it is drained, its elections are paused, its disk is slow or hung, or it has stepped down',
+    hint: `raftctl node undrain ${id}, or raftctl node election resume ${id}`,
+  };
 }
 
 /** Waits for a condition, but no longer than a transfer may take. */

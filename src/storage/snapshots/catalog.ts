@@ -72,6 +72,8 @@ export class SnapshotCatalog {
       await syncPath(this.folder);
       const replaced = this.#entries.find((entry) => entry.path === path);
       this.#insert(path, handle, info);
+      // The list owns the handle now, even if an old file cannot be removed.
+      handle = undefined;
       if (replaced !== undefined) await this.#forget(replaced);
       await this.#prune();
       return info;

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { MessageType } from '../../../src/gen/raft/v1/raft.js';
 import { EventType, HistoryEvent } from '../../../src/gen/raftctl/v1/history.js';
 import {
   type ChangeMembersRequest,
@@ -7,6 +8,7 @@ import {
   ChangeResult,
   PromoteWhen,
 } from '../../../src/gen/raftctl/v1/member.js';
+import { put } from '../calls.js';
 import { MemoryCluster } from '../memory-cluster.js';
 import { begin, ended, lead, peers, request, sets, shape } from './changes.js';
 
@@ -97,6 +99,17 @@ describe('a change that waits to be promoted', () => {
     const id = events[0]?.changeId ?? '';
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE, promotionRequested: true });
     expect(shape(await cluster.leader())).toBe('1234///');
+  });
+
+  it('takes a voter that acknowledges no entries for down', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await cluster.start(4);
+    const leader = await lead(cluster, 1);
+    const events = await follow({ voters: sets(1, 2, 4), peers: peers(4), promotion: whenDown });
+    cluster.network.lose(MessageType.APPEND, 3);
+    await put(leader, 'a');
+    expect(await ended(cluster, events[0]?.changeId ?? '')).toMatchObject({ result: ChangeResult.DONE });
+    expect(shape(leader)).toBe('124///');
   });
 
   it('waits for the replaced voter to be down, and ignores the others', async () => {
