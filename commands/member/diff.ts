@@ -30,7 +30,11 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
     const spec = await readSpec(this.flags.file);
     const client = await this.adapter();
     const members = await client.listMembers();
-    const diff = diffMembers(toMemberListData(members, await client.view()), spec, members.clusterId);
+    const list = toMemberListData(members, await client.view());
+    const diff = diffMembers(list, spec, members.clusterId);
+    if (list.phase === 'joint') {
+      this.caution({ code: 'W_JOINT', message: 'the configuration is joint: the file is compared with its target' });
+    }
     // Scripts run these commands, so they must name the same cluster.
     const commands = diff.commands.map((line) => `${line} ${typedConnection(this.raw)}`.trimEnd());
     const data: MemberDiffData = { ...diff, commands };

@@ -5,7 +5,7 @@ import { ClusterService, MaintenanceService } from '../gen/etcdserverpb/etcd.js'
 import type { Roster, RosterMember } from '../membership/single-steps/goal.js';
 import type { EtcdConnection } from './connection.js';
 import { refuseStrangers } from './survey.js';
-import { viewCluster } from './view.js';
+import { corruptIds, viewCluster } from './view.js';
 
 /** etcd's membership calls. The interface `SingleSteps` of the command line describes the methods. */
 export class EtcdSteps {
@@ -20,8 +20,14 @@ export class EtcdSteps {
     }
     const view = await viewCluster(survey, this.connection);
     const isStalled = (id: number) => view.nodes.some((node) => node.id === id && node.status?.applyStalled);
+    const corrupt = corruptIds(members);
     const statuses = members.flatMap(({ status }) => status ?? []);
     const commit = Math.max(...statuses.map(({ raftIndex }) => raftIndex));
+    const lagOf = (id: number, index = commit) => {
+      if (isStalled(id)) return Infinity;
+      // A corrupt member still votes, but is the last choice for a leader.
+      return corrupt.includes(id) ? Number.MAX_SAFE_INTEGER : commit - index;
+    };
     return {
       clusterId,
       leader: String(shownId(leader.id)),
@@ -33,7 +39,7 @@ export class EtcdSteps {
         clientUrls,
         role: isLearner ? 'learner' : 'voter',
         isLive: isLive(id, view),
-        lag: isStalled(id) ? Infinity : commit - (status?.raftIndex ?? commit),
+        lag: lagOf(id, status?.raftIndex),
       })),
     };
   }

@@ -180,8 +180,13 @@ function progressOf({ id, status, isRunning }: NodeView, leader: number, farBehi
   return PeerProgress.create({ id, state, match: status?.log?.commit, recentActive, farBehind });
 }
 
+/** The members with the alarm CORRUPT. */
+export function corruptIds(members: readonly SurveyedMember[]): number[] {
+  return alarmsOf(members).flatMap(({ type, node }) => (type === 'CORRUPT' ? node : []));
+}
+
 /** The call `Alarm` needs a quorum. The status has the same alarms, as `memberID:123 alarm:NOSPACE`. */
-export function alarmsOf(members: readonly SurveyedMember[]) {
+function alarmsOf(members: readonly SurveyedMember[]) {
   const [newest] = members
     .flatMap(({ status }) => status ?? [])
     .sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);

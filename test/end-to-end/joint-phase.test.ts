@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ClusterStatus, Progress } from './documents.js';
 import { ProcessCluster } from './process-cluster.js';
@@ -20,6 +21,11 @@ describe('the joint phase of a change', () => {
     const progress = await cluster.succeed<Progress>(['progress']);
     expect(progress.config).toMatchObject(joint);
     expect(progress.peers.map(({ id }) => id)).toEqual(expect.arrayContaining([2, 3, 4]));
+
+    const file = join(cluster.folder, 'members.yaml');
+    await cluster.succeed(['member', 'export', file]);
+    const { json } = await cluster.run(['member', 'diff', '-f', file]);
+    expect(json).toMatchObject({ data: { same: true }, warnings: [{ code: 'W_JOINT' }] });
 
     const second = await cluster.run(['member', 'change', '--yes', '--voters', '1,2,3']);
     expect([9, 10]).toContain(second.exitCode);

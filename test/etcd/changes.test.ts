@@ -245,6 +245,16 @@ describeWithEtcd('changes of the members of etcd', () => {
     await expectMembers(etcd, ['infra1', 'new']);
   });
 
+  it.concurrent('does not make a member with the alarm CORRUPT the leader', async (test) => {
+    const { etcd, member } = await setUp(test);
+    const [leader, [corrupt = '', sound]] = [await etcd.leader(), await etcd.followers()];
+    const { id } = (await etcd.memberList()).find(({ name }) => name === corrupt)!;
+    const body = JSON.stringify({ action: 'ACTIVATE', alarm: 'CORRUPT', memberID: BigInt(`0x${id}`).toString() });
+    await fetch(`${etcd.member(leader).clientUrl}/v3/maintenance/alarm`, { method: 'POST', body });
+    expect((await etcd.raftctl(['leader', 'transfer', corrupt, '--yes'])).stderr).toContain('has the alarm CORRUPT');
+    expect((await member(`remove ${leader} --yes`)).stderr).toContain(`moving the leadership to ${sound}`);
+  });
+
   it.concurrent('gives a script the flags of a new voter that it does not wait for', async (test) => {
     const { member, peerUrl } = await setUp(test);
     const { stdout } = await member(`add new=${peerUrl} --voter --yes --no-wait --json`, 8);

@@ -60,6 +60,14 @@ describe('a node whose elections are paused', () => {
     expect(await leader.node.transferLeader(paused, undefined)).toMatchObject({ to: paused });
   });
 
+  it('is not the last one that campaigns, even if all nodes are paused at the same moment', async () => {
+    const { leader, others } = await three();
+    const nodes = [leader.id, ...others].map((id) => cluster.at(id).node);
+    await Promise.allSettled(nodes.map((node) => node.setElections(true)));
+    expect(nodes.filter((node) => node.status().electionsPaused).length).toBeLessThan(3);
+    await cluster.onLeader((now) => put(now, 'a'));
+  });
+
   it('hands over first if it is the leader', async () => {
     const { leader } = await three();
     const { leader: now } = await leader.node.setElections(true);

@@ -114,14 +114,15 @@ interface DescribedMember {
   readonly priority: number | null;
 }
 
-/** Compares the members with a file. @throws RaftctlError E_WRONG_CLUSTER */
+/** Compares the members with a file. A joint configuration counts as its target. @throws RaftctlError E_WRONG_CLUSTER */
 export function diffMembers(list: MemberListData, spec: MemberSpec, clusterId: string): MemberDiffData {
   if (spec.clusterId !== undefined && spec.clusterId !== clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the file describes another cluster', {
       facts: [`described ${spec.clusterId}`, `this one  ${clusterId}`],
     });
   }
-  const now = new Map(list.members.map((member) => [shownId(member.id), describedNow(member)]));
+  const staying = list.members.filter(({ set }) => set !== 'voter(out)');
+  const now = new Map(staying.map((member) => [shownId(member.id), describedNow(member)]));
   const wanted = new Map<SpecId, DescribedMember>();
   for (const set of ['voter', 'learner'] as const) {
     for (const member of spec[`${set}s`].map((listed) => fitted(listed, list.members))) {

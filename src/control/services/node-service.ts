@@ -21,7 +21,9 @@ export function nodeService(
   diagnostics: () => GetDiagnosticsResponse,
 ): Handlers<NodeServiceService> {
   const begin = (call: Call, verb: string, nodeId: number, setting: keyof typeof switchStates, isOn: boolean) => {
-    const [before, after] = [node.status()[setting], isOn].map((value) => switchStates[setting][value ? 1 : 0]);
+    const status = node.status();
+    const [state, after] = [status[setting], isOn].map((value) => switchStates[setting][value ? 1 : 0]);
+    const before = state === 'electable' && status.cooldownMs ? 'in cooldown' : state;
     const target = `node ${nodeId} ${before === after ? `already ${after}` : `${before} -> ${after}`}`;
     // E_PENDING: the node is drained, but the caller did not wait for the calls in flight.
     trail.record(call, { verb, target, outcome: (result) => (result === 'E_PENDING' ? { result: 'ok' } : {}) });

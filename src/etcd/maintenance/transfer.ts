@@ -6,7 +6,7 @@ import type { TransferLeaderResponse } from '../../gen/raftctl/v1/leader.js';
 import type { EtcdConnection } from '../connection.js';
 import { orError } from '../errors.js';
 import type { SurveyedMember } from '../survey.js';
-import { alarmsOf } from '../view.js';
+import { corruptIds } from '../view.js';
 
 /**
  * Moves the leadership, by default to the most up-to-date voter.
@@ -23,7 +23,7 @@ export async function transferLeader(
   const from = leader?.id ?? 0;
   if (target === from) return { from, to: from, term: raftTerm, elapsedMs: 0, unchanged: true };
   const others = members.filter(({ id }) => id !== from);
-  const corrupt = alarmsOf(members).flatMap(({ type, node }) => (type === 'CORRUPT' ? node : []));
+  const corrupt = corruptIds(members);
   const following = others.filter(({ id, status }) => status?.leader === wireId(from) && !corrupt.includes(id));
   const successor = target === undefined ? newestVoter(following) : others.find(({ id }) => id === target);
   if (successor === undefined) {

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import type { Adapter } from '../../src/cli/command/adapter.js';
+import { assess } from '../../src/cli/findings/assess.js';
+import { parseCondition } from '../../src/cli/health/wait.js';
+import { steady } from './views.js';
+
+/** A cluster whose leader has committed up to 2000, and whose node 2 has applied up to `applied`. */
+function clusterAt({ term, last, applied }: { term: number; last: number; applied: number }) {
+  const view = steady();
+  const [leader, follower] = view.nodes.map(({ status }) => status!);
+  leader!.log = { ...leader!.log!, last };
+  leader!.hardState = { ...leader!.hardState!, term };
+  follower!.log = { ...follower!.log!, applied };
+  return assess({ ...view, ledBy: { id: 1, term } });
+}
+
+function caughtUp() {
+  const { check } = parseCondition('node=2:caught-up');
+  return async (state: Parameters<typeof clusterAt>[0]) => (await check(clusterAt(state), {} as Adapter)).met;
+}
+
+test('a node has caught up when it has applied the log of the start of the wait, although the log grows', async () => {
+  const isMet = caughtUp();
+  // A new leader does not know yet that its last entries are committed.
+  expect(await isMet({ term: 7, last: 2500, applied: 2000 })).toBe(false);
+  expect(await isMet({ term: 7, last: 3000, applied: 2500 })).toBe(true);
+});
+
+test('a new leader that drops entries lowers the target', async () => {
+  const isMet = caughtUp();
+  expect(await isMet({ term: 7, last: 2500, applied: 2000 })).toBe(false);
+  expect(await isMet({ term: 8, last: 2001, applied: 2001 })).toBe(true);
+});
