@@ -3,8 +3,8 @@
 import { majority } from '../base/majority.js';
 import { counted } from '../base/words.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
-import { idsIn } from './placement/distances.js';
-import { preferredVoters, successor } from './placement/successors.js';
+import { idsIn, isSplit } from './placement/distances.js';
+import { expected, preferredVoters, successor } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
 import { quorumSets, STOPPED, voterSets } from './tolerance.js';
@@ -36,7 +36,7 @@ export function evenVoters({ now, target }: CheckInput): Verdict {
   return warn(`${count} voters tolerate ${counted(lost, 'failure')}, the same as ${count - 1}`);
 }
 
-/** Whether a majority of the new voters is live and caught up. New nodes count, as the change waits for them. */
+/** Whether a majority of the new voters is live, caught up and linked. New nodes count, as the change waits for them. */
 export function incomingQuorumLive(input: CheckInput): Verdict {
   const { facts, target, awaited } = input;
   const isCaughtUp = (id: number) => facts.live.has(id) && (lagOf(facts, id) ?? 0) <= maxLagOf(input);
@@ -47,7 +47,9 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   const counts = `the new voters ${braces(target.voters)} need ${needed}, ${ready.length} are live and caught up`;
   const notes = [...missing, ...(awaited.length > 0 ? [`${listIds(awaited)} to be waited for`] : [])];
   const message = notes.length === 0 ? counts : `${counts}: ${notes.join(', ')}`;
-  return ready.length >= needed ? ok(message) : fail(message);
+  if (ready.length < needed) return fail(message);
+  const cannotElect = `${message}, but they do not reach each other, and could not elect a leader`;
+  return isSplit(expected(input), target.voters) ? fail(cannotElect) : ok(message);
 }
 
 export function outgoingQuorumLive({ facts }: CheckInput): Verdict {

@@ -12,8 +12,11 @@ export type NextStep = Readonly<
   | HandOver
 >;
 
-/** `majority`: there are no new voters, but too few of the remaining ones are reachable. */
-type WaitReason = 'catching-up' | 'majority' | 'acknowledgements' | 'leave' | 'promotion';
+/**
+ * `majority`: there are no new voters, but too few of the remaining ones are reachable.
+ * `links`: the voters of the target do not reach each other.
+ */
+type WaitReason = 'catching-up' | 'majority' | 'links' | 'acknowledgements' | 'leave' | 'promotion';
 
 /** A leadership transfer to one of the candidates. The new leader continues the change. */
 type HandOver = { kind: 'hand-over'; phase: ChangePhase; text: string; candidates: readonly number[] };
@@ -31,6 +34,8 @@ export interface ChangeSituation {
   isAcknowledged(): boolean;
   /** Whether the new voters have caught up or, once the target is reached, the spares. */
   isCaughtUp(): boolean;
+  /** Whether these voters answer the leader, but do not reach each other. */
+  isSplit(voters: readonly number[]): boolean;
 }
 
 /** Attempts to transfer to the requested successor, then again to any voter. After that the leader skips it. */
@@ -96,10 +101,15 @@ function goForward(situation: ChangeSituation): NextStep {
     return { kind: 'wait', for: waitsFor, phase: ChangePhase.CATCHING_UP, text };
   }
   if (isHeld) return waitForPromotion(record, changes.catchUp);
+  const voters = record.to?.voters ?? [];
+  if (situation.isSplit(voters)) return waitForLinks(voters, ChangePhase.CATCHING_UP);
   if (changes.joint) return propose(ChangePhase.ENTERING_JOINT, changes.final, 'entering the joint configuration');
-  return (
-    handOver(situation, record.to?.voters ?? []) ?? propose(ChangePhase.CHANGING, changes.final, 'one simple change')
-  );
+  return handOver(situation, voters) ?? propose(ChangePhase.CHANGING, changes.final, 'one simple change');
+}
+
+/** Without the present leader, these voters would have none, and no change could help them. */
+function waitForLinks(voters: readonly number[], phase: ChangePhase): NextStep {
+  return { kind: 'wait', for: 'links', phase, text: `waiting until the voters ${braces(voters)} reach each other` };
 }
 
 function propose(phase: ChangePhase, change: ConfChangeV2, text: string): NextStep {
@@ -120,6 +130,7 @@ function leave(situation: ChangeSituation): NextStep {
     return { kind: 'wait', for: 'leave', phase: record.phase, text: 'joint until it is left' };
   }
   if (!situation.isAcknowledged()) return waitForBoth(situation);
+  if (situation.isSplit(confState.voters)) return waitForLinks(confState.voters, record.phase);
   const transfer = handOver(situation, confState.voters);
   // The phase tells the next leader that the operator has asked to leave.
   if (transfer !== undefined) return isAskedFor ? { ...transfer, phase: ChangePhase.LEAVING_JOINT } : transfer;

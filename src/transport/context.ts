@@ -36,6 +36,8 @@ export interface TransportContext extends GrpcTransportOptions {
   freeSeeds(): readonly string[];
   /** The connected members that advertise another address than the member list has. */
   movedPeers(): readonly PeerAddress[];
+  /** A peer has connected or disconnected. The others learn it at once, because they choose leaders by it. */
+  onLinksChanged(): void;
   /** A peer reports a moved member. The address is only a hint: the hello verifies it. */
   onPeerMoved(moved: PeerAddress): void;
 }

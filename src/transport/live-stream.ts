@@ -4,6 +4,7 @@ import { type Message, MessageType } from '../gen/raft/v1/raft.js';
 import { type EntryId, type PeerHello, PeerLane, type PeerPing } from '../gen/raftctl/v1/transport.js';
 import { BulkStream } from './bulk-stream.js';
 import type { TransportContext } from './context.js';
+import { DialProbe } from './dial-probe.js';
 import type { Frame } from './frame-codec.js';
 import type { Lane, PeerQueue } from './peer-queue.js';
 import type { PeerStream } from './peer-stream.js';
@@ -15,6 +16,8 @@ interface Owner {
   readonly queue: PeerQueue;
   /** The address that it dialled; undefined if the peer dialled. */
   readonly address: string | undefined;
+  /** The most likely address of the peer; undefined if it is not a member. */
+  memberAddress(): string | undefined;
   /** The peer has this entry on disk, and knows that it is committed. */
   onCommitted(entry: EntryId): void;
   flush(): void;
@@ -30,6 +33,7 @@ export class LiveStream {
   lastPing: PeerPing | undefined;
   /** Undefined if the peer is of an older version. Appends then use the control stream. */
   readonly bulk: BulkStream | undefined;
+  readonly probe: DialProbe;
   /** Set if the peer has ended the control stream, but its last appends are still arriving. */
   private endReason: string | undefined;
   private readonly timer: NodeJS.Timeout;
@@ -47,6 +51,7 @@ export class LiveStream {
   ) {
     this.lastSeenAt = context.clock();
     this.timer = setInterval(() => this.onInterval(), context.config.pingIntervalMs);
+    this.probe = new DialProbe(hello.from, stream.dialled, context);
     if (hello.lane === PeerLane.CONTROL) {
       this.bulk = new BulkStream(hello, owner.address, context, {
         deliver: (messages) => this.deliver(messages),
@@ -87,11 +92,13 @@ export class LiveStream {
 
   async end(): Promise<void> {
     clearInterval(this.timer);
+    this.probe.close();
     await Promise.all([this.stream.end(), this.bulk?.end()]);
   }
 
   abort(reason: string): void {
     clearInterval(this.timer);
+    this.probe.close();
     this.stream.abort(status.ABORTED, reason);
     this.bulk?.abort(reason);
   }
@@ -111,6 +118,8 @@ export class LiveStream {
     } else {
       this.ping();
       this.bulk?.maintain();
+      const address = this.owner.memberAddress();
+      if (address !== undefined && this.stream.isOpen) this.probe.onInterval(address);
     }
   }
 

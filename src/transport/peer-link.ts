@@ -161,6 +161,7 @@ export class PeerLink {
       address: this.addresses.listed ?? '',
       connected: this.isLive,
       error: live ? '' : (this.error ?? (this.inUse ? 'dialled, no answer yet' : 'not dialled yet')),
+      dialError: live?.probe.error,
       isUntried: !live && this.error === undefined,
       lastSeenMs: latest && this.context.clock() - latest.lastSeenAt,
       abilities: latest && (latest.hello.abilities ?? { features: [], certificateNames: [] }),
@@ -264,12 +265,15 @@ export class PeerLink {
     const live = new LiveStream(stream, hello, this.context, {
       queue: this.queue,
       address,
+      memberAddress: () => (this.isMember ? this.addresses.present : undefined),
       onCommitted: (entry) => {
         this.peerCommit = { ...entry, instance: hello.instance };
       },
       flush: () => this.flush(),
       onClosed: (reason) => {
-        if (this.isLive && this.latest === live) this.onFailure(reason);
+        if (!this.isLive || this.latest !== live) return;
+        this.onFailure(reason);
+        this.context.onLinksChanged();
       },
     });
     this.state = { kind: 'live', live, address };
@@ -280,6 +284,7 @@ export class PeerLink {
     stream.resume();
     live.bulk?.maintain();
     this.flush();
+    this.context.onLinksChanged();
   }
 
   /** Drops the queue, because Raft resends anything that is still needed. */

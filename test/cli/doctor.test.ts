@@ -282,6 +282,14 @@ describe('between nodes', () => {
     expect(toHealthData(assessment).checks.find(({ id }) => id === 'quorum')).toMatchObject({ code: 'W_LINK' });
   });
 
+  test('a node that only dials out is a warning, and degrades the cluster while it leads', () => {
+    const undialable = (id: number) => saying(steady(), 2, { links: [link(id, { dialError: 'no answer' })] });
+    expect(ids(undialable(3))).toEqual([['undialable', 'warning']]);
+    expect(assess(undialable(3), { now }).health).toBe('healthy');
+    expect(ids(undialable(1))).toEqual([['undialable', 'acts-now']]);
+    expect(assess(undialable(1), { now }).health).toBe('degraded');
+  });
+
   test('a cut between a follower and a learner is only a warning', () => {
     const view = saying(steady(), 2, { links: [link(4, { connected: false })] });
     expect(ids(view)).toEqual([['broken-link', 'warning']]);

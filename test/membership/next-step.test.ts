@@ -52,6 +52,7 @@ class Journey {
       failedHandOvers: this.failedHandOvers,
       isAcknowledged: () => this.isAcknowledged ?? this.isReady,
       isCaughtUp: () => this.isReady,
+      isSplit: () => false,
     };
   }
 

@@ -68,6 +68,29 @@ export const networkRules: Rules = {
     }
   },
 
+  /** Raft works over one stream from either side, so only writes through followers and snapshots suffer. */
+  *undialable({ view, members }) {
+    for (const { id, name, address, progress } of members) {
+      const failures = dialFailures(id, view);
+      if (failures.length === 0) continue;
+      const leads = id === view.ledBy?.id;
+      const needsSnapshot = progress?.needsSnapshot || progress?.state === 'snapshot';
+      const isStuck = needsSnapshot && failures.some(({ from }) => from.id === view.ledBy?.id);
+      const names = failures.map(({ from }) => nameOf(from.id, view)).join(', ');
+      const effect = leads ? 'writes that they pass on to it fail' : 'it cannot get a snapshot from them';
+      yield {
+        id: 'undialable',
+        code: 'W_LINK',
+        severity: leads || isStuck ? 'acts-now' : 'warning',
+        what: `${name} takes no new connection from ${names}: ${effect}`,
+        evidence: failures.map(({ from, error }) => `${nameOf(from.id, view)} to ${name}: ${error}`),
+        next: [`let every node connect to ${address}`, ...(leads ? ['until then: raftctl leader step-down'] : [])],
+        checks: leads ? { leader: 'warn' } : {},
+        nodes: [id],
+      };
+    }
+  },
+
   /** A cut between two regions may hide a node from this client too. Then only one end of each link is known. */
   *linksToHiddenNodes({ view, members }) {
     const nodes = statusesOf(view).filter((status) => members.some(({ id }) => id === status.id) && !status.lost);
@@ -117,6 +140,14 @@ export const networkRules: Rules = {
     }
   },
 };
+
+/** The nodes that are connected to node `id`, but cannot open another connection to it. */
+function dialFailures(id: number, view: ClusterView) {
+  return statusesOf(view).flatMap((from) => {
+    const error = from.links.find((link) => link.id === id)?.dialError;
+    return error === undefined ? [] : { from, error };
+  });
+}
 
 /** A node that hears a peer: the leader or, if that is hidden too, any other. */
 function witnessOf(peer: NodeData, nodes: readonly NodeStatus[], view: ClusterView): string | undefined {

@@ -105,8 +105,10 @@ function seenFromHere(to: number, { nodes }: ClusterView) {
 
 function seenBy(from: number, to: number, { nodes }: ClusterView) {
   const status = nodes.find(({ id }) => id === from)?.status;
-  const { connected = false, rttMs, error } = status?.links.find(({ id }) => id === to) ?? {};
-  return status === undefined ? [] : [{ by: from, connected, rttMs, error: error || 'not connected' }];
+  if (status === undefined) return [];
+  const { connected = false, rttMs, error, dialError } = status.links.find(({ id }) => id === to) ?? {};
+  const reason = dialError === undefined ? error || 'not connected' : `${status.name} cannot connect: ${dialError}`;
+  return [{ by: from, connected: connected && dialError === undefined, rttMs, error: reason }];
 }
 
 /** The error to exit with, unless the network is good enough. */

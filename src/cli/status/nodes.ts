@@ -43,8 +43,9 @@ function toNodeDetailData(status: NodeStatus, log: GetLogInfoResponse | undefine
     /** Without mapped files. */
     memoryBytes: status.load?.memoryBytes ?? null,
     snapshots: status.snapshots.map(toSnapshotData),
-    links: status.links.map(({ id, address, connected, lastSeenMs = null, rttMs = null, error }) => {
-      return { id, address, connected, lastSeenMs, rttMs, error: error || null };
+    links: status.links.map(({ id, address, connected, lastSeenMs = null, rttMs = null, error, dialError }) => {
+      const problem = dialError === undefined ? error : `a new connection fails: ${dialError}`;
+      return { id, address, connected, lastSeenMs, rttMs, error: problem || null };
     }),
   };
 }

@@ -17,10 +17,22 @@ interface Led {
   readonly voters: readonly number[];
 }
 
-/** False if a node reports that it is not connected to a majority of `voters`. */
-export function reachesMajority({ distances }: Topology, { leader, voters }: Led): boolean {
+/** The voters to which a node reports no connection. Empty if it has not reported. */
+export function unreached({ distances }: Topology, { leader, voters }: Led): number[] {
   const peers = distances.get(leader)?.map(({ id }) => id) ?? voters;
-  return voters.filter((id) => id === leader || peers.includes(id)).length >= majority(voters.length);
+  return voters.filter((id) => id !== leader && !peers.includes(id));
+}
+
+/** False if a node reports that it is not connected to a majority of `voters`. */
+export function reachesMajority(topology: Topology, led: Led): boolean {
+  return led.voters.length - unreached(topology, led).length >= majority(led.voters.length);
+}
+
+/** Whether a majority of `voters` is live, but none of them reaches a majority. They could not elect a leader. */
+export function isSplit(topology: Topology, voters: readonly number[]): boolean {
+  const live = voters.filter((id) => topology.live.has(id));
+  const canLead = (leader: number) => reachesMajority(topology, { leader, voters });
+  return live.length >= majority(voters.length) && !live.some(canLead);
 }
 
 /** The round trip from a leader to its nearest majority. Infinite if too few round trips are known. */

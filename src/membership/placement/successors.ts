@@ -1,7 +1,7 @@
 import type { PlanLatency } from '../../gen/raftctl/v1/member.js';
 import type { CheckInput } from '../check-input.js';
 import { lagOf } from '../planning-facts.js';
-import { commitMs, idsIn, reachesMajority, type Topology, writeLatency } from './distances.js';
+import { commitMs, idsIn, reachesMajority, type Topology, unreached, writeLatency } from './distances.js';
 
 /** The input for the choice of a leader. */
 export interface Succession extends Topology {
@@ -12,14 +12,22 @@ export interface Succession extends Topology {
   /** The number of entries that a node lacks. */
   lag(id: number): number;
   readonly maxLag: number;
+  /** The nodes that the present leader cannot dial. */
+  readonly undialable?: readonly number[];
+}
+
+/** How many live voters would lose service under this leader. They need its stream, and dial it to pass on writes. */
+export function countCutOff(facts: Succession, leader: number): number {
+  const voters = facts.voters.filter((id) => facts.live.has(id));
+  return facts.undialable?.includes(leader) ? voters.length : unreached(facts, { leader, voters }).length;
 }
 
 /** Smaller differences between round trips are noise. */
 const noiseMs = 5;
 
 /**
- * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, in the preferred zone,
- * highest priority, nearest majority, least lag, lowest id.
+ * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest voters cut off, in
+ * the preferred zone, highest priority, nearest majority, least lag, lowest id.
  */
 export function rankSuccessors(facts: Succession, candidates: readonly number[]): number[] {
   const { voters, members } = facts;
@@ -29,6 +37,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
     .map((id, at) => ({
       id,
       unfit: Number(facts.lag(id) > facts.maxLag || !reachesMajority(facts, { leader: id, voters })),
+      cutOff: countCutOff(facts, id),
       outside: Number(!preferred.includes(id)),
       priority: members.find((member) => member.id === id)?.priority ?? 0,
       faster: commits.filter((ms) => ms + noiseMs < commits[at]!).length,
@@ -37,6 +46,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
     .sort(
       (a, b) =>
         a.unfit - b.unfit ||
+        a.cutOff - b.cutOff ||
         a.outside - b.outside ||
         b.priority - a.priority ||
         a.faster - b.faster ||
@@ -83,7 +93,7 @@ function rankTarget(input: CheckInput): number[] {
 }
 
 /** The cluster once the new voters have connected and caught up. */
-function expected({ facts, target, awaited }: CheckInput): Succession {
+export function expected({ facts, target, awaited }: CheckInput): Succession {
   const kept = facts.members.filter(({ id }) => !target.members.some((member) => member.id === id));
   const joined = awaited.map((id) => ({ id }));
   return {

@@ -8,6 +8,7 @@ import {
 } from '../../gen/raftctl/v1/member.js';
 import {
   isBeyondAbort,
+  isSplit,
   isTarget,
   lacksRoundTrips,
   type NextStep,
@@ -75,6 +76,8 @@ class ChangeRun {
   private awaited = 0;
   private isHandingOver = false;
   private waitingSinceMs: number | undefined;
+  /** Since when the voters of the target have not reached each other. */
+  private splitSinceMs: number | undefined;
   private measuringSinceMs: number | undefined;
   private reportedAtMs = Number.NEGATIVE_INFINITY;
   /** When each watched voter lost its link. A new leader starts again, so it promotes late rather than needlessly. */
@@ -104,7 +107,10 @@ class ChangeRun {
       failedHandOvers: this.handOvers.failed,
       isAcknowledged: () => isAcknowledged(quorumAcks(this.context)),
       isCaughtUp: () => this.watch(record).poll().behind.length === 0,
+      isSplit: (voters) => isSplit(successionOf(this.context), voters),
     });
+    const isForLinks = step.kind === 'wait' && step.for === 'links';
+    this.splitSinceMs = isForLinks ? (this.splitSinceMs ?? options.clock()) : undefined;
     if (step.kind === 'end') this.end(step.result, step.errorCode, step.text);
     else if (step.kind === 'wait') this.wait(record, step);
     else if (step.kind === 'propose') this.proposeConfiguration(record, step);
@@ -149,7 +155,7 @@ class ChangeRun {
       if (this.propose({ $case: 'requestPromotion', value: { ...this.stamp(), text, reason: '', by: '' } })) return;
     }
     const isForNodes = step.for === 'catching-up' || step.for === 'majority';
-    const failure = isForNodes ? this.watch(record).failure() : undefined;
+    const failure = isForNodes ? this.watch(record).failure() : this.splitFailure(record);
     if (failure !== undefined) {
       this.end(ChangeResult.FAILED, 'E_CHANGE_FAILED', failure);
       return;
@@ -159,6 +165,14 @@ class ChangeRun {
     if (step.for === 'majority' && options.clock() - this.waitingSinceMs < electionTimeoutMs) return;
     if (record.phase !== step.phase) this.enterPhase(record, step);
     else if (step.for !== 'leave') this.reportProgress(record, step, isForNodes);
+  }
+
+  /** A joint configuration cannot fail: it waits for a repair or an abort. */
+  private splitFailure({ request }: ChangeRecord): string | undefined {
+    const { isJoint, options } = this.context;
+    const { stallMs = options.config.catchUpStallMs } = request ?? {};
+    if (isJoint || this.splitSinceMs === undefined || options.clock() - this.splitSinceMs <= stallMs) return undefined;
+    return 'the new voters do not reach each other; the voters stay as they are';
   }
 
   /** For `--promote-when voter-down`: the reason to promote now, if a voter has been down or stalled long enough. */

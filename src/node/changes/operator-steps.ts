@@ -10,7 +10,7 @@ import {
   type PromoteChangeRequest,
   type PromoteChangeResponse,
 } from '../../gen/raftctl/v1/member.js';
-import { settledSets, waitsForPromotion } from '../../membership/index.js';
+import { isBeyondAbort, settledSets, waitsForPromotion } from '../../membership/index.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { CallOptions, Configuration } from '../api.js';
 import type { Proposing } from '../calls/proposing.js';
@@ -51,6 +51,7 @@ export class OperatorSteps {
     if (!isRunning(record)) throw tooLate(record);
     const value = { ...request, id: record.id, atMs: context.options.wallClock() };
     if (!canPropose) {
+      if (isBeyondAbort(record, context.applied.confState)) throw tooLate(record);
       if (!record.abortRequested) this.executor.notedAbort = value;
       const { change = record, abortObstacle } = situationOf(context, record, records.stillMs);
       const text = `node ${context.options.id} will abort it if it becomes the leader: ${abortObstacle}`;

@@ -7,9 +7,10 @@ import {
   GetChangeResponse,
   type QuorumAcks,
 } from '../../gen/raftctl/v1/member.js';
-import { isBeyondAbort } from '../../membership/index.js';
+import { isBeyondAbort, isSplit } from '../../membership/index.js';
 import { braces } from '../../membership/words.js';
 import type { NodeContext } from '../context.js';
+import { successionOf } from '../leadership/transfer.js';
 import { isRunning } from '../state/change-records.js';
 import type { CatchUpWatch } from './catch-up.js';
 
@@ -25,7 +26,7 @@ export function situationOf(context: NodeContext, record: ChangeRecord, stillMs:
   const nodes = isCatchingUp ? watch?.poll() : undefined;
   const absent = unconnected(context, nodes?.behind);
   const hasLeader = context.core.raft.leaderId !== 0;
-  const isMissing = quorums.some(isBroken) || absent.length > 0;
+  const isMissing = quorums.some(isBroken) || absent.length > 0 || hasSplitTarget(context, record);
   const stuck = (isMissing && stillMs > context.electionTimeoutMs) || (context.isJoint && !hasLeader);
   const obstacle = abortObstacle(context, record, quorums);
   return {
@@ -71,6 +72,10 @@ function unconnected(context: NodeContext, nodes: readonly CatchUp[] = []): numb
   return nodes.map(({ id }) => id).filter((id) => !context.linkTo(id)?.connected);
 }
 
+function hasSplitTarget(context: NodeContext, { to, abortRequested }: ChangeRecord): boolean {
+  return context.isLeader && !abortRequested && isSplit(successionOf(context), to?.voters ?? []);
+}
+
 function isBroken({ voters, needed, missing }: QuorumAcks): boolean {
   return voters.length - missing.length < needed;
 }
@@ -98,6 +103,7 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     return `bring back ${which}${describe(missing)}: the ${half} need ${needed} of ${braces(voters)}`;
   });
   if (absent.length > 0) advice.push(`start ${describe(absent)}, which the change needs as a voter`);
+  if (hasSplitTarget(context, record)) advice.push('let the new voters reach each other: raftctl check net');
   if (quorums.some(isBroken)) {
     if (context.isJoint) advice.push('if they are lost for good, as a last resort: raftctl recover --help');
     return advice;

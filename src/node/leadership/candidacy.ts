@@ -2,11 +2,12 @@ import { deferred } from '../../base/deferred.js';
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import type { DrainResponse, SetElectionsResponse, UndrainResponse } from '../../gen/raftctl/v1/node.js';
-import { STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
+import { STOPPED, tolerance, unreached, voterSets } from '../../membership/index.js';
+import { except } from '../../membership/target.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { LinkStatus, NodeSettings, NodeSwitches } from '../ports.js';
-import { handOver, whyDeclines } from './transfer.js';
+import { handOver, successionOf, whyDeclines } from './transfer.js';
 
 /** Election timeouts without a leader after which an unwilling node campaigns anyway. */
 const patienceElections = 4;
@@ -159,9 +160,8 @@ export class Candidacy {
     const takesEntries = (id: number) => (progresses.stalledMs(id) ?? 0) < resignElections * electionTimeoutMs;
     if (hasQuorum([...quorum.reachableIds()].filter(takesEntries))) return;
     const fit = this.fitPeers.map(({ id }) => id);
-    const votesFor = ({ id, distances = [] }: LinkStatus) =>
-      fit.filter((other) => other === id || distances.some((peer) => peer.id === other));
-    if (!this.fitPeers.some((peer) => hasQuorum(votesFor(peer)))) return;
+    const facts = successionOf(this.context);
+    if (!fit.some((leader) => hasQuorum(except(fit, unreached(facts, { leader, voters: fit }))))) return;
     options.logger.warn('resigned: no quorum takes entries from this node; check the MTU of its network');
     core.stepDown();
     this.coolDown(resignedElections * electionTimeoutMs);

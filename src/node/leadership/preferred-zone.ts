@@ -1,6 +1,6 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
-import { idsIn, reachesMajority } from '../../membership/index.js';
+import { countCutOff, idsIn } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
@@ -94,7 +94,7 @@ export class PreferredZone {
     return context.hasAppliedOwnTerm && context.core.raft.leadTransferee === 0 && !this.isChanging();
   }
 
-  /** The voters of the zone that answer, want to lead, reach a majority, and have the log up to `index`. */
+  /** The voters of the zone that answer, want to lead, reach all live voters, and have the log up to `index`. */
   private healthyVoters(index: number): number[] {
     const { context } = this;
     const facts = successionOf(context);
@@ -103,7 +103,7 @@ export class PreferredZone {
       const { connected, declinesLeadership, lastSeenMs = 0 } = context.linkTo(id) ?? {};
       if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
         return false;
-      return context.matchOf(id) >= index && reachesMajority(facts, { leader: id, voters });
+      return context.matchOf(id) >= index && countCutOff(facts, id) === 0;
     });
   }
 

@@ -1,7 +1,8 @@
 import { RaftctlError } from '../../base/errors.js';
 import { nameOrDefault } from '../../base/words.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
-import { rankSuccessors, type Succession } from '../../membership/index.js';
+import { rankSuccessors, reachesMajority, type Succession, unreached, voterSets } from '../../membership/index.js';
+import { nounWithIds } from '../../membership/words.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { LinkStatus } from '../ports.js';
@@ -18,13 +19,18 @@ export async function transferLeadership(
   context: NodeContext,
   target: number,
   maxLag = context.options.config.maxLagEntries,
-  { signal }: CallOptions = {},
+  call: CallOptions = {},
 ): Promise<TransferResult> {
   const { core, options } = context;
   context.requireLeader();
   const startedMs = options.clock();
   const chosen = target === 0 ? bestSuccessor(context) : target;
   if (chosen === options.id) return { ...resultOf(context, startedMs), unchanged: true };
+  // A node that has just started connects to its peers in a moment.
+  if (missingLinks(context, chosen).length > 0) {
+    await waitBriefly(context, () => missingLinks(context, chosen).length === 0, call);
+    context.requireLeader();
+  }
   checkTarget(context, chosen, maxLag);
   const oldTerm = core.raft.term;
   const isExpired = context.electionTimer(patienceElections);
@@ -41,7 +47,7 @@ export async function transferLeadership(
     if (hasFailed || isExpired()) throw failure();
     return undefined;
   };
-  return context.conditions.until(probe, { signal, onAbort: failure });
+  return context.conditions.until(probe, { signal: call.signal, onAbort: failure });
 }
 
 /**
@@ -110,10 +116,11 @@ export function successionOf(
       return context.progresses.isFarBehind(id, match) ? Number.MAX_SAFE_INTEGER : lastIndex - match;
     },
     maxLag: config.maxLagEntries,
+    undialable: transport.links().flatMap(({ id, dialError }) => (dialError === undefined ? [] : id)),
   };
 }
 
-/** Throws unless `target` is a connected, willing voter that has caught up, and no other transfer is running. */
+/** Throws unless `target` is a willing voter that has caught up and reaches a majority, and no transfer is running. */
 export function checkTarget(context: NodeContext, target: number, maxLag: number): void {
   const { voters, learners } = context.applied.confState;
   if (learners.includes(target)) {
@@ -141,11 +148,23 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     const { reason, hint } = whyDeclines(context, target);
     throw new RaftctlError('E_TARGET_DECLINES', `node ${target} does not want to lead: ${reason}`, { hint });
   }
+  const missing = missingLinks(context, target);
+  if (missing.length > 0) {
+    const message = `node ${target} could not win an election: it does not reach ${nounWithIds('node', missing)}`;
+    throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
+  }
   const lag = raftLog.lastIndex() - context.matchOf(target);
   if (lag > maxLag) {
     const message = `node ${target} lags ${lag} entries behind, more than ${maxLag}`;
     throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
   }
+}
+
+/** The voters that `leader` does not reach, if it has no majority without them. Otherwise empty. */
+function missingLinks(context: NodeContext, leader: number): number[] {
+  const facts = successionOf(context);
+  const voters = voterSets(context.applied.confState).find((voters) => !reachesMajority(facts, { leader, voters }));
+  return voters === undefined ? [] : unreached(facts, { leader, voters });
 }
 
 /** Why a peer declines the leadership, as far as its link tells, and what would change that. */

@@ -16,7 +16,7 @@ const update = (id: number, to: Partial<UpdateMemberRequest>) =>
   cluster.onLeader(({ node }) => node.updateMember(UpdateMemberRequest.fromPartial({ id, ...to })));
 
 describe('a change completes', () => {
-  it('if a noted abort comes too late', async () => {
+  it('if an abort comes too late, which a node without a leader says at once', async () => {
     cluster = await MemoryCluster.bootstrapped([1]);
     await cluster.start(2);
     const leader = await cluster.leader();
@@ -28,7 +28,7 @@ describe('a change completes', () => {
     const wanted = { voters: sets(1, 2), acceptRisks: ['learner-ready', 'incoming-quorum-live'] };
     const id = await begin(leader, wanted);
     await cluster.until(() => (shape(leader) === '12///' && leader.node.status().leader === 0) || undefined);
-    expect(await leader.node.abortChange({ id, reason: '', by: '' })).toMatchObject({ notedOnly: true });
+    await expect(leader.node.abortChange({ id, reason: '', by: '' })).rejects.toThrow('can no longer be aborted');
     const back = await cluster.start(2);
     await back.node.setElections(true);
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE, abortRequested: false });

@@ -1,0 +1,73 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { ChangePhase, ChangeResult } from '../../../src/gen/raftctl/v1/member.js';
+import { put } from '../calls.js';
+import { MemoryCluster } from '../memory-cluster.js';
+import { begin, change, ended, lead, peers, sets, shape } from './changes.js';
+
+let cluster: MemoryCluster;
+afterEach(() => cluster.close());
+
+describe('a move to voters that do not reach each other', () => {
+  const move = { voters: sets(4, 5), peers: peers(4, 5) };
+
+  async function withNewNodes() {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await Promise.all([cluster.start(4), cluster.start(5)]);
+    return lead(cluster, 1);
+  }
+
+  it('is refused if they are members already', async () => {
+    const leader = await withNewNodes();
+    cluster.network.cut(2, 3);
+    await expect(change(leader, { voters: sets(2, 3) })).rejects.toMatchObject({
+      code: 'E_REFUSED',
+      facts: [expect.stringContaining('they do not reach each other')],
+    });
+  });
+
+  it('fails before their promotion if they are new, and the old voters keep working', async () => {
+    const leader = await withNewNodes();
+    cluster.network.cut(4, 5);
+    const id = await begin(leader, { ...move, stallMs: 2000 });
+    expect(await ended(cluster, id)).toMatchObject({
+      result: ChangeResult.FAILED,
+      text: expect.stringContaining('do not reach each other'),
+    });
+    expect(shape(leader)).toBe('123//45/');
+    await put(leader, 'a');
+  });
+
+  it('stays joint if their link breaks later, and ends after the repair', async () => {
+    const leader = await withNewNodes();
+    const id = await begin(leader, { ...move, explicitLeave: true }, ChangePhase.JOINT);
+    cluster.network.cut(4, 5);
+    const left = leader.node.leaveJoint(id).catch(() => {});
+    await cluster.until(() => leader.node.getChange(id).stuck || undefined);
+    expect(leader.node.getChange(id).advice).toContain('let the new voters reach each other: raftctl check net');
+    await put(leader, 'a');
+    expect(shape(leader)).toBe('45/123//');
+
+    cluster.network.heal();
+    await left;
+    expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE });
+  });
+});
+
+describe('a hand-over among five voters', () => {
+  it('chooses a voter that reaches all others', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4, 5]);
+    const leader = await lead(cluster, 1);
+    await Promise.all([2, 3, 4, 5].map((id) => cluster.untilCaughtUp(leader, id)));
+    cluster.network.cut(2, 3);
+    expect([4, 5]).toContain((await leader.node.drain()).leader);
+  });
+
+  it('to a voter that reaches only the leader is refused without an election', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4, 5]);
+    const { node } = await lead(cluster, 1);
+    const { hardState } = node.status();
+    for (const id of [2, 3, 4]) cluster.network.cut(id, 5);
+    await expect(node.transferLeader(5, undefined)).rejects.toThrow('it does not reach nodes 2,3,4');
+    expect(node.status()).toMatchObject({ leader: 1, hardState: { term: hardState?.term } });
+  });
+});

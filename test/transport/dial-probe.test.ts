@@ -1,0 +1,29 @@
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { Nodes } from './network.js';
+
+const nodes = new Nodes();
+afterEach(() => nodes.stop());
+
+test('a node reports that it cannot dial a peer that has connected to it, until the address works', async () => {
+  const [inside, outside] = [await nodes.make(1).start(), await nodes.make(2).start()];
+  let isForwarding = false;
+  const router = createServer((socket) => {
+    socket.on('error', () => {});
+    if (!isForwarding) return socket.resetAndDestroy();
+    const onward = connect(inside.port, '127.0.0.1').on('error', () => {});
+    return socket.pipe(onward).pipe(socket);
+  });
+  onTestFinished(() => void router.close());
+  await once(router.listen(0, '127.0.0.1'), 'listening');
+  const address = `127.0.0.1:${(router.address() as { port: number }).port}`;
+  for (const { transport } of [inside, outside]) transport.setPeers([{ ...inside.member, address }, outside.member]);
+
+  await outside.until(() => outside.link(1).dialError !== undefined);
+  expect(outside.link(1).connected).toBe(true);
+  expect(inside.link(2).dialError).toBeUndefined();
+
+  isForwarding = true;
+  await outside.until(() => outside.link(1).connected && outside.link(1).dialError === undefined);
+});
