@@ -162,6 +162,19 @@ test('a progress notice does not overtake events (etcd#15220)', async () => {
   expect(await client.read()).toEqual(['0: a@4', '-1: progress 4']);
 });
 
+test.each([
+  ['a read of the history is full', { laggingReadBytes: 1 }, 'small'],
+  ['a response is full', { laggingReadBytes: Infinity }, 'x'.repeat(600_000)],
+])('a client may resume after the header of any events, also if %s', async (_, limits, value) => {
+  const [store, client] = open(limits);
+  for (let count = 0; count < 4; count++) store.write(put('a', value));
+  await client.watch('a', '', { startRevision: '1' });
+  await vi.waitUntil(() => client.responses.flatMap(({ events }) => events).length === 4);
+  const withEvents = client.responses.slice(1);
+  expect(withEvents.length).toBeGreaterThan(1);
+  for (const { header, events } of withEvents) expect(header?.revision).toBe(events.at(-1)?.kv?.modRevision);
+});
+
 test('a starved stream holds no events and loses none, and others do not wait for it (etcd#17529)', async () => {
   const [store, slow] = open({ streamUnsentBytesMax: 1 });
   const fast = new Client(store);
@@ -340,7 +353,8 @@ test.each([1, 2, 3, 4, 5, 6])(
     do await nextTurn();
     while (store.hub.laggingStreams > 0);
 
-    const revisions = client.responses.map(({ header }) => header!.revision);
+    // Events carry the position of their own watch instead, which is checked below.
+    const revisions = client.responses.flatMap(({ header, events }) => (events.length > 0 ? [] : header!.revision));
     expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
     for (const watch of watches) {
       const history = Array.from(
@@ -353,7 +367,8 @@ test.each([1, 2, 3, 4, 5, 6])(
         if (watchId === '-1') complete = Math.max(complete, header!.revision);
         if (watchId !== watch.watchId) continue;
         if (!created) expect(events[0]?.kv?.modRevision).toBeGreaterThan(complete);
-        complete = events.at(-1)?.kv?.modRevision ?? 0;
+        complete = created ? 0 : header!.revision;
+        expect(events.at(-1)?.kv?.modRevision ?? 0).toBeLessThanOrEqual(complete);
         seen.push(...events);
       }
       expect(seen.map(showEvent)).toEqual(history.filter(({ kv }) => inRange(watch, kv.key)).map(showEvent));

@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import { Duplex } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { TLSSocket } from 'node:tls';
@@ -131,8 +131,12 @@ export class HttpCall extends Duplex {
     else {
       const { code, details: message } = this.#failure;
       response.statusCode = httpStatuses[code] ?? 500;
-      // The last two fields are for clients that are older than etcd 3.6.
-      const error = { code, message, grpc_code: code, http_code: response.statusCode };
+      const beforeEtcd36 = {
+        grpc_code: code,
+        http_code: response.statusCode,
+        http_status: STATUS_CODES[response.statusCode],
+      };
+      const error = { code, message, ...beforeEtcd36 };
       response.end(`${JSON.stringify({ error })}\n`);
     }
     done();

@@ -26,8 +26,11 @@ export interface Watch extends KeySpan {
   readonly stream: Subscriber;
   /** The watch needs no revision below this one. A live watch has also had all up to the hub's revision. */
   next: number;
-  /** Sends those of the events that the watch wants. Returns the first revision that did not fit, if any. */
-  send(events: readonly SharedEvent[]): number | undefined;
+  /**
+   * Sends those of the events that the watch wants. Returns the first revision that did not fit, if any.
+   * @param upTo the last revision that was read for them
+   */
+  send(events: readonly SharedEvent[], upTo: number): number | undefined;
   /** Must remove the watch. */
   onCompacted(compacted: number): void;
 }
@@ -223,7 +226,7 @@ export class WatchHub {
       const first = events[0]?.stored.revision;
       for (const watch of watches) {
         if (watch.next < from || watch.next > batch.to) continue;
-        const next = isLate || watch.stream.isBlocked ? first : watch.send(events);
+        const next = isLate || watch.stream.isBlocked ? first : watch.send(events, batch.to);
         if (next !== undefined) unserved.set(watch, next);
         isLate ||= performance.now() >= untilMs;
       }

@@ -97,8 +97,8 @@ class WatchStream implements Subscriber {
   }
 
   /** Resolves when the response has left, or the call has ended. */
-  respond(fields: Partial<WatchResponse>): Promise<void> {
-    const response = { ...emptyResponse, header: this.context.header(this.hub.revision), ...fields };
+  respond(fields: Partial<WatchResponse>, revision = this.hub.revision): Promise<void> {
+    const response = { ...emptyResponse, header: this.context.header(revision), ...fields };
     const bytes = response.events.reduce((sum, event) => sum + eventBytes(event), responseOverheadBytes);
     const release = () => {
       this.#isStalled = false;
@@ -217,26 +217,27 @@ class KeyWatch implements Watch {
     return this.next > this.stream.hub.revision + 1;
   }
 
-  send(candidates: readonly SharedEvent[]): number | undefined {
+  send(candidates: readonly SharedEvent[], upTo: number): number | undefined {
     const events: Event[] = [];
     let bytes = 0;
     for (const candidate of candidates) {
       if (!this.#accepts(candidate)) continue;
       const { revision, event: plain } = candidate.stored;
       if (bytes >= responseBytes && revision !== events.at(-1)?.kv?.modRevision) {
-        this.#respond(events);
+        this.#respond(events, revision - 1);
         return revision;
       }
       const event = this.#wants.prevKv ? candidate.withPrev : plain;
       events.push(event);
       bytes += eventBytes(event);
       if (bytes <= KV_ANSWER_BYTES_MAX) continue;
-      this.#respond(events.filter(({ kv }) => kv?.modRevision !== revision));
+      const earlier = events.filter(({ kv }) => kv?.modRevision !== revision);
+      this.#respond(earlier, revision - 1);
       const cancelReason = `raftctl: the events of revision ${revision} are too large (hint: watch without prev_kv)`;
       void this.stream.cancel(this.watchId, { cancelReason });
       return undefined;
     }
-    this.#respond(events);
+    this.#respond(events, upTo);
     return undefined;
   }
 
@@ -257,12 +258,13 @@ class KeyWatch implements Watch {
     return revision >= this.next && contains(this, key) && (event.type === Event_EventType.PUT ? puts : deletes);
   }
 
-  #respond(all: Event[]): void {
+  /** The header names the revision up to which the watch is complete, because some clients resume after that one. */
+  #respond(all: Event[], upTo: number): void {
     if (all.length === 0) return;
     this.#isIdle = false;
     const parts = this.#wants.fragment ? fragmentsOf(all, responseBytes) : [all];
     for (const events of parts) {
-      void this.stream.respond({ watchId: this.watchId, events, fragment: events !== parts.at(-1) });
+      void this.stream.respond({ watchId: this.watchId, events, fragment: events !== parts.at(-1) }, upTo);
     }
   }
 }
