@@ -53,8 +53,9 @@ export function runChecks(input: CheckInput): PlanCheck[] {
   });
 }
 
-/** A node with an empty log must not be promoted, whatever the request accepts. */
+/** Whatever the request accepts, a node with an empty log is not promoted, and the new voters must reach each other. */
 function isFinal(id: string, input: CheckInput): boolean {
+  if (id === 'incoming-quorum-live') return cluster.splitsVoters(input);
   return id === 'learner-ready' && cluster.promotesEmptyNode(input);
 }
 

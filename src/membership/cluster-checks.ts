@@ -49,7 +49,12 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   const message = notes.length === 0 ? counts : `${counts}: ${notes.join(', ')}`;
   if (ready.length < needed) return fail(message);
   const cannotElect = `${message}, but they do not reach each other, and could not elect a leader`;
-  return isSplit(expected(input), target.voters) ? fail(cannotElect) : ok(message);
+  return splitsVoters(input) ? fail(cannotElect) : ok(message);
+}
+
+/** Whether the voters of the target answer the leader, but do not reach each other. */
+export function splitsVoters(input: CheckInput): boolean {
+  return isSplit(expected(input), input.target.voters);
 }
 
 export function outgoingQuorumLive({ facts }: CheckInput): Verdict {

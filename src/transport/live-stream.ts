@@ -16,7 +16,7 @@ interface Owner {
   readonly queue: PeerQueue;
   /** The address that it dialled; undefined if the peer dialled. */
   readonly address: string | undefined;
-  /** The most likely address of the peer; undefined if it is not a member. */
+  /** The address of the peer; undefined if it is not a member, or advertises another one. */
   memberAddress(): string | undefined;
   /** The peer has this entry on disk, and knows that it is committed. */
   onCommitted(entry: EntryId): void;

@@ -265,7 +265,7 @@ export class PeerLink {
     const live = new LiveStream(stream, hello, this.context, {
       queue: this.queue,
       address,
-      memberAddress: () => (this.isMember ? this.addresses.present : undefined),
+      memberAddress: () => (this.addresses.elsewhere === undefined ? this.addresses.listed : undefined),
       onCommitted: (entry) => {
         this.peerCommit = { ...entry, instance: hello.instance };
       },

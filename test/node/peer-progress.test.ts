@@ -9,6 +9,8 @@ import { MemoryCluster } from './memory-cluster.js';
 let cluster: MemoryCluster;
 afterEach(() => cluster.close());
 
+const isStalledForLong = ({ stalledMs = 0 }) => stalledMs > 40 * defaultNodeConfig.electionTicks * tickMs;
+
 test('a new leader reports no match index for a member until it responds', async () => {
   cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
   const before = await cluster.leader();
@@ -57,8 +59,22 @@ test('such a leader stays if the others cannot elect one of themselves, so that 
   cluster.network.cut(2, 3);
   cluster.network.lose(MessageType.APPEND, 2, 3);
   const written = put(leader, 'late');
-  const isLong = ({ stalledMs = 0 }) => stalledMs > 40 * defaultNodeConfig.electionTicks * tickMs;
-  await Promise.race([written, cluster.until(() => leader.node.status().progress.find(isLong))]);
+  await Promise.race([written, cluster.until(() => leader.node.status().progress.find(isStalledForLong))]);
+  cluster.network.heal();
+  await written;
+});
+
+test('a leader stays if its followers were unfit during a long stall, and recover', async () => {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  const leader = await lead(cluster, 1);
+  const followers = [2, 3].map((id) => cluster.at(id).node);
+  // To the leader, a drained follower looks like one with a full disk.
+  for (const node of followers) await node.drain();
+  cluster.network.lose(MessageType.APPEND, 2, 3);
+  const written = put(leader, 'late');
+  await cluster.until(() => leader.node.status().progress.find(isStalledForLong));
+  for (const node of followers) await node.undrain();
+  await cluster.turns(1, 20);
   cluster.network.heal();
   await written;
 });

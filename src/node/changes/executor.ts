@@ -204,7 +204,8 @@ class ChangeRun {
       const text = isForNodes ? `waiting for ${nodes.join(', ')}` : step.text;
       this.events.publishProgress(record, { text, catchUp: all });
     } else {
-      this.events.publishProgress(record, { text: step.text, quorums: quorumAcks(this.context) });
+      const quorums = step.for === 'links' ? [] : quorumAcks(this.context);
+      this.events.publishProgress(record, { text: step.text, quorums });
     }
   }
 

@@ -13,8 +13,8 @@ import { handOver, successionOf, whyDeclines } from './transfer.js';
 const patienceElections = 4;
 /** Election timeouts between automatic attempts to hand over. */
 const retryElections = 5;
-/** Election timeouts for which no quorum takes an entry, until the leader resigns. Long enough for a slow line. */
-const resignElections = 30;
+/** Election timeouts for which a quorum stays stalled until its leader resigns. Long enough for a slow line. */
+const resignElections = 25;
 /** Election timeouts for which that node then does not campaign, because its network is probably still broken. */
 const resignedElections = 3600;
 
@@ -27,6 +27,7 @@ const resignedElections = 3600;
 export class Candidacy {
   private cooldownEndTick = 0;
   private nextYieldTick = 0;
+  private blockingTicks = 0;
   /** Set while the node campaigns or leads unwillingly, because no other node was elected. */
   private isLastResort = false;
   /** Serializes writes of the settings. */
@@ -153,18 +154,23 @@ export class Candidacy {
    * for a transfer. So the leader resigns, if the others can elect one of themselves.
    */
   private maybeResign(): void {
-    const { leaderSinceMs, core, progresses, quorum, applied, options, electionTimeoutMs } = this.context;
-    // In the turn of its election, a node still has the progresses of an earlier term.
-    if (leaderSinceMs === undefined) return;
-    const hasQuorum = (ids: number[]) => tolerance(voterSets(applied.confState), new Set(ids)) !== STOPPED;
-    const takesEntries = (id: number) => (progresses.stalledMs(id) ?? 0) < resignElections * electionTimeoutMs;
-    if (hasQuorum([...quorum.reachableIds()].filter(takesEntries))) return;
-    const fit = this.fitPeers.map(({ id }) => id);
-    const facts = successionOf(this.context);
-    if (!fit.some((leader) => hasQuorum(except(fit, unreached(facts, { leader, voters: fit }))))) return;
+    const { core, options, electionTimeoutMs } = this.context;
+    this.blockingTicks = this.isBlocking ? this.blockingTicks + 1 : 0;
+    if (this.blockingTicks < resignElections * options.config.electionTicks) return;
     options.logger.warn('resigned: no quorum takes entries from this node; check the MTU of its network');
     core.stepDown();
     this.coolDown(resignedElections * electionTimeoutMs);
+  }
+
+  /** Whether this node leads a stalled quorum, which could elect another leader. */
+  private get isBlocking(): boolean {
+    const { isLeader, progresses, quorum, applied } = this.context;
+    if (!isLeader) return false;
+    const hasQuorum = (ids: number[]) => tolerance(voterSets(applied.confState), new Set(ids)) !== STOPPED;
+    if (hasQuorum([...quorum.reachableIds()].filter((id) => progresses.stalledMs(id) === undefined))) return false;
+    const fit = this.fitPeers.map(({ id }) => id);
+    const facts = successionOf(this.context);
+    return fit.some((leader) => hasQuorum(except(fit, unreached(facts, { leader, voters: fit }))));
   }
 
   /** The peers that are connected, want to lead, and have space. */

@@ -4,7 +4,7 @@ import { countCutOff, idsIn } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
-import { bestSuccessor, checkTarget, successionOf, transferLeadership } from './transfer.js';
+import { bestSuccessor, checkTarget, successionOf, transferLeadership, waitForLinks } from './transfer.js';
 
 /** Election timeouts for which a voter must be healthy before the leadership returns to it. */
 const healthyElections = 10;
@@ -50,6 +50,13 @@ export class PreferredZone {
   /** An operator's transfer. A named target outside the zone is pinned for its term. Throws as `transferLeadership`. */
   async transfer(target: number, maxLag: number | undefined, call?: CallOptions): Promise<TransferResult> {
     const { context } = this;
+    context.requireLeader();
+    await waitForLinks(context, target === 0 ? undefined : [target]);
+    const dialError = context.linkTo(target)?.dialError;
+    if (dialError !== undefined) {
+      const message = `node ${target} takes no new connection (${dialError}): writes that others pass on to it would fail`;
+      throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
+    }
     if (target !== 0 && this.isOutside(target)) {
       context.requireLeader();
       const stays = target === context.options.id;

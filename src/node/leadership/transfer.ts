@@ -19,18 +19,13 @@ export async function transferLeadership(
   context: NodeContext,
   target: number,
   maxLag = context.options.config.maxLagEntries,
-  call: CallOptions = {},
+  { signal }: CallOptions = {},
 ): Promise<TransferResult> {
   const { core, options } = context;
   context.requireLeader();
   const startedMs = options.clock();
   const chosen = target === 0 ? bestSuccessor(context) : target;
   if (chosen === options.id) return { ...resultOf(context, startedMs), unchanged: true };
-  // A node that has just started connects to its peers in a moment.
-  if (missingLinks(context, chosen).length > 0) {
-    await waitBriefly(context, () => missingLinks(context, chosen).length === 0, call);
-    context.requireLeader();
-  }
   checkTarget(context, chosen, maxLag);
   const oldTerm = core.raft.term;
   const isExpired = context.electionTimer(patienceElections);
@@ -47,7 +42,7 @@ export async function transferLeadership(
     if (hasFailed || isExpired()) throw failure();
     return undefined;
   };
-  return context.conditions.until(probe, { signal: call.signal, onAbort: failure });
+  return context.conditions.until(probe, { signal, onAbort: failure });
 }
 
 /**
@@ -62,6 +57,7 @@ export async function handOver(context: NodeContext, call: CallOptions = {}): Pr
   const { term } = core.raft;
   const stillLeads = () => context.isLeader && core.raft.term === term;
   await waitBriefly(context, () => core.raft.leadTransferee === 0 || !stillLeads(), call);
+  await waitForLinks(context);
   const failures: string[] = [];
   for (const target of successors(context)) {
     if (!stillLeads()) break;
@@ -158,6 +154,16 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     const message = `node ${target} lags ${lag} entries behind, more than ${maxLag}`;
     throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
   }
+}
+
+/**
+ * Waits up to an election timeout until one of the candidates reaches a majority. A node that has just started connects
+ * to its peers in a moment.
+ */
+export async function waitForLinks(context: NodeContext, candidates = successors(context)): Promise<void> {
+  const isExpired = context.electionTimer(1);
+  const isLinked = (id: number) => missingLinks(context, id).length === 0;
+  await context.conditions.until(() => candidates.length === 0 || candidates.some(isLinked) || isExpired());
 }
 
 /** The voters that `leader` does not reach, if it has no majority without them. Otherwise empty. */

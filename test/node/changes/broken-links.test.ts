@@ -16,10 +16,10 @@ describe('a move to voters that do not reach each other', () => {
     return lead(cluster, 1);
   }
 
-  it('is refused if they are members already', async () => {
+  it('is refused if they are members already, even if the risk is accepted', async () => {
     const leader = await withNewNodes();
     cluster.network.cut(2, 3);
-    await expect(change(leader, { voters: sets(2, 3) })).rejects.toMatchObject({
+    await expect(change(leader, { voters: sets(2, 3), acceptRisks: ['incoming-quorum-live'] })).rejects.toMatchObject({
       code: 'E_REFUSED',
       facts: [expect.stringContaining('they do not reach each other')],
     });
