@@ -225,6 +225,13 @@ describe('single nodes', () => {
     ]);
   });
 
+  test('a node that only the leader does not hear: another voter could lead all', () => {
+    const progress = (steady().leader?.progress ?? []).map((peer) => ({ ...peer, recentActive: peer.id !== 3 }));
+    const cut = saying(steady(), 1, { progress, links: [link(3, { connected: false })] });
+    const view = saying(cut, 2, { links: [1, 3, 4].map((id) => link(id)) });
+    expect(examined(view).findings[0]?.next).toContain('until the link is repaired: raftctl leader transfer 2');
+  });
+
   test('a node of another cluster or incarnation at a member’s address', () => {
     const at = { address: '10.0.0.3:7400', id: 3 };
     expect(ids({ ...steady(), strangers: [{ ...at, clusterId: 'ffff', incarnation: 1 }] })[0]?.[0]).toBe(

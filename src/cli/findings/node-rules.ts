@@ -4,7 +4,7 @@ import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatDuration, formatTime, orUnknown } from '../terminal/units.js';
-import { type Finding, nodeLine, type Rules } from './finding.js';
+import { type Finding, nodeLine, type Rules, votes } from './finding.js';
 import { linkProblem } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
@@ -64,7 +64,7 @@ export const nodeRules = {
           `last seen by the leader: ${orUnknown(node.lastSeenMs, formatDuration)}`,
           ...linkProblems(node.id, view),
         ],
-        next: ['raftctl check net', `raftctl node show ${node.id}`],
+        next: ['raftctl check net', `raftctl node show ${node.id}`, ...betterLeaderHint(node.id, view)],
         explains: ['W_LINK', 'W_LAG', 'W_NEEDS_SNAPSHOT'],
         nodes: [node.id],
         checks: { members: 'warn' },
@@ -235,6 +235,16 @@ export const nodeRules = {
     }
   },
 } satisfies Rules;
+
+/** If the leader does not hear node `id`, the transfer to a voter that hears all nodes. */
+function betterLeaderHint(id: number, view: ClusterView): string[] {
+  const statuses = statusesOf(view);
+  const hearsAll = (node: NodeStatus) =>
+    statuses.every((peer) => peer === node || node.links.some((link) => link.id === peer.id && link.connected));
+  if (view.etcd || view.leader === undefined || linkProblem(view.leader, { id }) === undefined) return [];
+  const better = statuses.find((node) => node.id !== view.ledBy?.id && votes(node.id, view) && hearsAll(node));
+  return better === undefined ? [] : [`until the link is repaired: raftctl leader transfer ${better.id}`];
+}
 
 /** The broken links from and to one node. */
 function* linkProblems(id: number, view: ClusterView): Iterable<string> {

@@ -167,9 +167,10 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   return { ok: true, reasons, ...margins };
 }
 
-/** Names a live voter that does not count for writes. Empty if all of them count. */
+/** Names a running voter that does not count for writes. Empty if all of them count. */
 function whyUncounted(view: ClusterView, { live }: Situation): string {
-  const uncounted = [...situationOf(view).live].find((id) => votes(id, view) && !live.has(id));
+  const running = [...situationOf(view).live, ...statusesOf(view).map(({ id }) => id)];
+  const uncounted = running.find((id) => votes(id, view) && !live.has(id));
   return uncounted === undefined ? '' : `; node ${uncounted} runs, but does not count: see raftctl status`;
 }
 
