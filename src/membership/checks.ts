@@ -53,7 +53,7 @@ export function runChecks(input: CheckInput): PlanCheck[] {
   });
 }
 
-/** Whatever the request accepts, a node with an empty log is not promoted, and the new voters must reach each other. */
+/** Two risks cannot be accepted: a new voter with an empty log, and new voters that do not reach each other. */
 function isFinal(id: string, input: CheckInput): boolean {
   if (id === 'incoming-quorum-live') return cluster.splitsVoters(input);
   return id === 'learner-ready' && cluster.promotesEmptyNode(input);

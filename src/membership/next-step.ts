@@ -107,7 +107,7 @@ function goForward(situation: ChangeSituation): NextStep {
   return handOver(situation, voters) ?? propose(ChangePhase.CHANGING, changes.final, 'one simple change');
 }
 
-/** Without the present leader, these voters would have none, and no change could help them. */
+/** These voters could not elect a leader. Without a leader, no later change could repair that. */
 function waitForLinks(voters: readonly number[], phase: ChangePhase): NextStep {
   return { kind: 'wait', for: 'links', phase, text: `waiting until the voters ${braces(voters)} reach each other` };
 }

@@ -38,7 +38,8 @@ function replication(valueBytes: number): Scenario {
       // At these rates V8 needs half a minute to optimise the nodes, and this process too.
       await measureWrites(cluster, valueBytes, 30_000);
     },
-    measure: (cluster) => measureWrites(cluster, valueBytes, 5000),
+    // The writers move in waves, one per round trip. In a run of 5 s, one wave more or less would be 5 %.
+    measure: (cluster) => measureWrites(cluster, valueBytes, 20_000),
   };
 }
 
