@@ -53,22 +53,33 @@ export class KeyspaceReader implements StateView {
    */
   #verifyNeighbour(start: Uint8Array, side: 'before' | 'after'): void {
     const reverse = side === 'before';
-    const next = { start, reverse, exclusiveStart: reverse, limit: 1 };
+    const next = { start, reverse, limit: 1 };
     const known = this.#largeNeighbours;
     if (known.size > 0) {
       const [key] = [...this.table().keys(next, this.held)];
       if (key !== undefined && known.has(keyText(key))) {
-        checkOrder(start, key, reverse);
+        this.#checkNeighbour(start, key, reverse);
         return;
       }
     }
     for (const { key, value } of this.table().range(next, this.held)) {
       unseal(key, value);
-      checkOrder(start, key, reverse);
+      this.#checkNeighbour(start, key, reverse);
       if (value.length < LARGE_RECORD_BYTES) continue;
       if (known.size >= LARGE_NEIGHBOURS_MAX) known.clear();
       known.add(keyText(key));
     }
+  }
+
+  /** If a search misses the last key of a leaf, that key is its own neighbour. */
+  #checkNeighbour(start: Uint8Array, key: Uint8Array, reverse: boolean): void {
+    if (Buffer.compare(start, key) !== 0) {
+      checkOrder(start, key, reverse);
+      return;
+    }
+    const [found] = [...this.table().keys({ start, limit: 1 }, this.held)];
+    if (found === undefined || Buffer.compare(found, key) !== 0)
+      throw damagedRecord('state', key, 'a search misses it');
   }
 }
 
