@@ -236,7 +236,7 @@ export const nodeRules = {
   },
 } satisfies Rules;
 
-/** If the leader does not hear node `id`, the transfer to a voter that hears all nodes. */
+/** Suggests a transfer if the leader does not hear node `id`, and another voter hears all nodes. */
 function betterLeaderHint(id: number, view: ClusterView): string[] {
   const statuses = statusesOf(view);
   const hearsAll = (node: NodeStatus) =>

@@ -13,10 +13,10 @@ import { handOver, successionOf, whyDeclines } from './transfer.js';
 const patienceElections = 4;
 /** Election timeouts between automatic attempts to hand over. */
 const retryElections = 5;
-/** Election timeouts for which a quorum stays stalled until its leader resigns. Long enough for a slow line. */
+/** A leader resigns this many election timeouts after its quorum counts as stalled. That is enough for a slow line. */
 const resignElections = 25;
-/** Election timeouts for which that node then does not campaign, because its network is probably still broken. */
-const resignedElections = 3600;
+/** The cooldown after that, in election timeouts. It is long, because the node's network is probably still broken. */
+const cooldownElections = 3600;
 
 /**
  * Decides whether this node wants to lead. A node that is drained, has a bad disk, or has just stepped down campaigns
@@ -159,10 +159,10 @@ export class Candidacy {
     if (this.blockingTicks < resignElections * options.config.electionTicks) return;
     options.logger.warn('resigned: no quorum takes entries from this node; check the MTU of its network');
     core.stepDown();
-    this.coolDown(resignedElections * electionTimeoutMs);
+    this.coolDown(cooldownElections * electionTimeoutMs);
   }
 
-  /** Whether this node leads a stalled quorum, which could elect another leader. */
+  /** Whether this leader's entries reach no quorum, although the other voters could elect a leader. */
   private get isBlocking(): boolean {
     const { isLeader, progresses, quorum, applied } = this.context;
     if (!isLeader) return false;

@@ -4,7 +4,7 @@ import { countCutOff, idsIn } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
-import { bestSuccessor, checkTarget, successionOf, transferLeadership, waitForLinks } from './transfer.js';
+import { bestSuccessor, checkTarget, successionOf, transferLeadership, untilLinked } from './transfer.js';
 
 /** Election timeouts for which a voter must be healthy before the leadership returns to it. */
 const healthyElections = 10;
@@ -51,7 +51,7 @@ export class PreferredZone {
   async transfer(target: number, maxLag: number | undefined, call?: CallOptions): Promise<TransferResult> {
     const { context } = this;
     context.requireLeader();
-    await waitForLinks(context, target === 0 ? undefined : [target]);
+    await untilLinked(context, target === 0 ? undefined : [target]);
     const dialError = context.linkTo(target)?.dialError;
     if (dialError !== undefined) {
       const message = `node ${target} takes no new connection (${dialError}): writes that others pass on to it would fail`;

@@ -57,7 +57,7 @@ export async function handOver(context: NodeContext, call: CallOptions = {}): Pr
   const { term } = core.raft;
   const stillLeads = () => context.isLeader && core.raft.term === term;
   await waitBriefly(context, () => core.raft.leadTransferee === 0 || !stillLeads(), call);
-  await waitForLinks(context);
+  await untilLinked(context);
   const failures: string[] = [];
   for (const target of successors(context)) {
     if (!stillLeads()) break;
@@ -160,7 +160,7 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
  * Waits up to an election timeout until one of the candidates reaches a majority. A node that has just started connects
  * to its peers in a moment.
  */
-export async function waitForLinks(context: NodeContext, candidates = successors(context)): Promise<void> {
+export async function untilLinked(context: NodeContext, candidates = successors(context)): Promise<void> {
   const isExpired = context.electionTimer(1);
   const isLinked = (id: number) => missingLinks(context, id).length === 0;
   await context.conditions.until(() => candidates.length === 0 || candidates.some(isLinked) || isExpired());

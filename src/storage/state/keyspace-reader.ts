@@ -71,7 +71,7 @@ export class KeyspaceReader implements StateView {
     }
   }
 
-  /** If a search misses the last key of a leaf, that key is its own neighbour. */
+  /** The backward search may return `start` itself. Then a forward search must find it too, or a page is damaged. */
   #checkNeighbour(start: Uint8Array, key: Uint8Array, reverse: boolean): void {
     if (Buffer.compare(start, key) !== 0) {
       checkOrder(start, key, reverse);
