@@ -258,6 +258,7 @@ class RunningDaemon implements Daemon {
       clock: monotonicClock,
       wallClock: Date.now,
       defer: (run) => setImmediate(run),
+      later: (run, delayMs) => setTimeout(run, delayMs),
       random: Math.random,
       logger,
       metrics: this.#prometheus ?? noMetrics,

@@ -153,6 +153,7 @@ export class NodeParts {
       isDiskFull: () => this.context.space.isFull,
       onFlushed: (elapsedMs) => this.context.stalls.onFlushed(elapsedMs),
       isQuorumDistant: () => this.context.quorum.isDistant,
+      hasWaiters: () => this.context.conditions.hasWaiters,
       apply: (entries) => {
         const mark = this.applier.apply(entries);
         for (const listener of this.appliedListeners) listener('entries');

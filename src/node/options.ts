@@ -32,6 +32,8 @@ export interface NodeOptions {
   readonly wallClock: () => number;
   /** Runs a function after pending I/O, like `setImmediate`. */
   readonly defer: (run: () => void) => void;
+  /** Runs a function after a delay, like `setTimeout`. */
+  readonly later: (run: () => void, delayMs: number) => void;
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;

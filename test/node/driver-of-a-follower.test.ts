@@ -10,6 +10,8 @@ import { entry, message, storageWith, testConfig } from '../raft/network.js';
 /** Node 2 of three, whose disk flushes when the test says so. Records its actions in order. */
 class Follower {
   readonly done: string[] = [];
+  hasWaiters = false;
+  private readonly timers: (() => void)[] = [];
   private readonly turns: (() => void)[] = [];
   private readonly flushes: (() => void)[] = [];
   private readonly storage = storageWith({ voters: [1, 2, 3] });
@@ -39,6 +41,7 @@ class Follower {
         afterTurn: nothing,
       },
       isQuorumDistant: () => false,
+      hasWaiters: () => this.hasWaiters,
       isDiskFull: () => false,
       toEntries: () => [],
       apply,
@@ -51,6 +54,7 @@ class Follower {
       clock: () => 0,
       workload: { flushed: nothing },
       defer: (turn) => this.turns.push(turn),
+      later: (run) => this.timers.push(run),
       transport: {
         send: (messages) => {
           for (const { msgType, index } of messages) {
@@ -97,8 +101,17 @@ class Follower {
     await this.settle();
   }
 
-  private async settle(): Promise<void> {
+  async endBatch(): Promise<void> {
+    this.timers.shift()?.();
+    await this.runTurns();
+  }
+
+  async settle(): Promise<void> {
     this.driver.schedule();
+    await this.runTurns();
+  }
+
+  private async runTurns(): Promise<void> {
     while (this.turns.length > 0) {
       this.turns.shift()?.();
       // Let flush callbacks run before the next turn.
@@ -131,6 +144,31 @@ it('a follower with a slow disk applies at the next tick, or at the next commit'
   await busy.receive(2, 1);
   await busy.receive(3, 2);
   expect(busy.done).toEqual(['acknowledged up to 1', 'applied up to 1']);
+});
+
+/** Has acknowledged five entries in quick succession, and knows that four are committed. */
+async function busyFollower() {
+  const follower = new Follower();
+  for (let index = 1; index <= 5; index++) {
+    await follower.receive(index, index - 1);
+    await follower.flush();
+  }
+  return { follower, applies: () => follower.done.filter((step) => step.startsWith('applied')) };
+}
+
+it('a busy follower acknowledges each entry, and applies them in batches', async () => {
+  const { follower, applies } = await busyFollower();
+  expect(follower.done.at(-1)).toBe('acknowledged up to 5');
+  expect(applies()).toEqual(['applied up to 1']);
+  await follower.endBatch();
+  expect(applies()).toEqual(['applied up to 1', 'applied up to 4']);
+});
+
+it('a call on a busy follower does not wait for the end of the batch', async () => {
+  const { follower, applies } = await busyFollower();
+  follower.hasWaiters = true;
+  await follower.settle();
+  expect(applies()).toEqual(['applied up to 1', 'applied up to 4']);
 });
 
 it('a follower applies a configuration change at once, because it cannot campaign before that', async () => {

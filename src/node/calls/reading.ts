@@ -65,6 +65,8 @@ export class Reading {
     if (isApplied()) return;
     context.requireRunning();
     const isExpired = context.electionTimer(appliedElections);
+    // The entry may be committed already, and wait for a batch.
+    context.wake();
     await context.conditions.untilOrAborted(() => isApplied() || isExpired(), call.signal);
     if (!isApplied()) throw new RaftctlError('E_CONN_TIMEOUT', `this node did not get entry ${index} in time`);
   }

@@ -19,6 +19,10 @@ const aborted = new Error('the wait was aborted');
 export class Conditions {
   private waiters: Waiter[] = [];
 
+  get hasWaiters(): boolean {
+    return this.waiters.length > 0;
+  }
+
   /** Calls `probe` now and at each check. Resolves with its first truthy value, or rejects with what it throws. */
   until<T>(probe: () => T | false | undefined, limits?: WaitLimits): Promise<T> {
     const { promise, resolve, reject } = deferred<T>();

@@ -7,6 +7,7 @@ import {
   type SnapshotMetadata,
 } from '../../gen/raft/v1/raft.js';
 import { CommitConflictError, FatalRaftError, LostEntriesError, RaftError } from '../../raft/errors.js';
+import { payloadSize } from '../../raft/messages.js';
 import type { SoftState } from '../../raft/raft.js';
 import type { ProposedEntry, RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
@@ -14,6 +15,7 @@ import type { Ready } from '../../raft/ready.js';
 import type { Workload } from '../health/workload.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark, LogStore, Transport } from '../ports.js';
+import { AppendBatcher } from './append-batcher.js';
 import { dropReason } from './core.js';
 import { Inbox, type QueuedProposal } from './inbox.js';
 
@@ -25,6 +27,8 @@ export interface DriverHooks {
   /** While true, appends from the leader are dropped as if the network had lost them. */
   isDiskFull(): boolean;
   isQuorumDistant(): boolean;
+  /** Whether a call may be waiting for this node to apply entries. */
+  hasWaiters(): boolean;
   /** Entries or a vote have reached the disk. */
   onFlushed(elapsedMs: number): void;
   /** Applies committed entries. The driver stores the returned mark with their writes. */
@@ -44,7 +48,7 @@ export interface DriverHooks {
   onFatal(reason: unknown): void;
 }
 
-interface DriverOptions extends Pick<NodeOptions, 'config' | 'clock' | 'logger' | 'metrics' | 'defer'> {
+interface DriverOptions extends Pick<NodeOptions, 'config' | 'clock' | 'logger' | 'metrics' | 'defer' | 'later'> {
   readonly store: Pick<LogStore, 'write'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly workload: Pick<Workload, 'flushed'>;
@@ -60,6 +64,8 @@ interface Unflushed {
 
 /** Keeps turns short. */
 const readysPerTurnMax = 16;
+/** The longest delay of work that no call waits for: appends to spare followers, and applying on followers. */
+const batchMs = 10;
 
 /**
  * The node's loop. A turn feeds the inbox to the core and handles each `Ready`: it sends the messages that need no
@@ -84,12 +90,16 @@ export class Driver {
   private broadcastIndex = 0;
   /** Ticks left of `announceCommits`. */
   private announceTicks = 0;
+  private readonly batcher: AppendBatcher;
+  /** Whether the timer of `beginBatch` is running. */
+  private isBatching = false;
 
   constructor(
     private core: RawNode,
     private readonly options: DriverOptions,
   ) {
     this.inbox = new Inbox(options.config);
+    this.batcher = new AppendBatcher(options.config.electionTicks);
   }
 
   /** Stops the turns until `resume`, so that storage can be replaced. Input waits in the inbox. */
@@ -161,7 +171,24 @@ export class Driver {
   }
 
   private mayApply(): boolean {
-    return this.unapplied.length > 0 && this.writesInFlight === 0;
+    return this.unapplied.length > 0 && this.writesInFlight === 0 && !this.mayBatchApply();
+  }
+
+  /** A busy follower applies once in `batchMs`, because many entries at a time cost less. */
+  private mayBatchApply(): boolean {
+    const { hooks, config } = this.options;
+    return this.isBatching && !hooks.hasWaiters() && payloadSize(this.unapplied) < config.applyBytesPerTurnMax;
+  }
+
+  private beginBatch(): void {
+    if (this.isBatching) return;
+    this.isBatching = true;
+    this.options.later(() => {
+      this.isBatching = false;
+      const appends = this.batcher.release(this.core.raft);
+      if (!this.stopped && !this.paused) this.send(appends);
+      this.scheduleIfNeeded();
+    }, batchMs);
   }
 
   private get diskIsBusy(): boolean {
@@ -183,6 +210,7 @@ export class Driver {
     for (const message of batch.messages) this.step(message);
     for (let i = 0; i < batch.ticks; i++) {
       this.core.tick();
+      this.batcher.onTick();
       if (this.writesInFlight > 0) this.stalledTicks++;
       this.options.hooks.onTick();
     }
@@ -242,7 +270,8 @@ export class Driver {
 
   private handleReady(ready: Ready): void {
     const { hooks } = this.options;
-    this.send(ready.messages);
+    this.send(this.batcher.filter(ready.messages, this.core.raft));
+    if (!this.batcher.isEmpty) this.beginBatch();
     const snapshot = ready.snapshot?.metadata;
     if (snapshot !== undefined) {
       this.apply();
@@ -255,7 +284,7 @@ export class Driver {
     // Start the write first, so that the disk and the state machine work in parallel.
     if (mustWrite) this.persist(ready.entries, snapshot, own);
     this.core.advanceAppendAsync(ready);
-    if (mustWrite && this.mayDeferApply(ready)) this.unapplied = ready.committedEntries;
+    if (mustWrite && this.mayDeferApply(ready)) this.unapplied = [...this.unapplied, ...ready.committedEntries];
     else this.apply(ready.committedEntries);
     // After applying, so that a leader that steps down first answers the proposals it saw committed.
     if (ready.ss !== undefined) hooks.onSoftState(ready.ss);
@@ -269,7 +298,8 @@ export class Driver {
    * tick or with the next commit. Configuration changes never wait: a node cannot campaign before it applies them.
    */
   private mayDeferApply({ ss, committedEntries }: Ready): boolean {
-    if (this.core.raft.role !== 'follower' || ss !== undefined || this.unapplied.length > 0) return false;
+    if (this.core.raft.role !== 'follower' || ss !== undefined) return false;
+    if (this.unapplied.length > 0 && !this.mayBatchApply()) return false;
     return committedEntries.every(({ entryType }) => entryType === EntryType.NORMAL);
   }
 
@@ -278,6 +308,7 @@ export class Driver {
     const entries = this.unapplied.length === 0 ? committed : [...this.unapplied, ...committed];
     const last = entries.at(-1);
     if (last === undefined) return false;
+    if (this.unapplied.length > 0) this.beginBatch();
     this.unapplied = [];
     this.heldApplied = this.options.hooks.apply(entries);
     this.core.advanceApplyTo(last.index);
@@ -303,7 +334,7 @@ export class Driver {
       this.writesInFlight--;
       this.stalledTicks = 0;
       const elapsedMs = clock() - startedMs;
-      metrics.flushed(elapsedMs, entries.length, bytesOf(entries));
+      metrics.flushed(elapsedMs, entries.length, payloadSize(entries));
       workload.flushed(elapsedMs);
       if (unflushed !== undefined) {
         this.options.hooks.onFlushed(elapsedMs);
@@ -344,8 +375,4 @@ export class Driver {
     this.stopped = true;
     this.options.hooks.onFatal(reason);
   }
-}
-
-function bytesOf(entries: readonly Entry[]): number {
-  return entries.reduce((bytes, { data }) => bytes + data.length, 0);
 }

@@ -59,6 +59,7 @@ export class MaelstromNode {
       ticker: new IntervalTicker(tickMs, clock),
       wallClock: Date.now,
       defer: setImmediate,
+      later: setTimeout,
       random: Math.random,
       metrics: noMetrics,
     });

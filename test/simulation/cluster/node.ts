@@ -135,6 +135,7 @@ export class SimulatedNode {
       clock: () => this.#localMs(),
       wallClock: () => Math.floor(this.#wallMs()),
       defer: (run) => machine.in(0, run),
+      later: (run, delayMs) => machine.in(delayMs, run),
       random: seededRandom(randomInt(this.random, 0, 2 ** 32)),
       logger: this.#logger,
       metrics: this.#metrics,
