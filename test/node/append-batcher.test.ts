@@ -17,7 +17,7 @@ function withSpareFollower() {
       const { to, entries, msgType } = outgoing;
       if (msgType === MessageType.APPEND) sent.push(`${entries.map(({ index }) => index)} to ${to}`);
       network.node(to).step(outgoing);
-      if (!stalled.has(to)) for (const answer of network.peer(to).work()) leader.step(answer);
+      if (!stalled.has(to)) for (const answer of network.peer(to).work()) network.node(answer.to).step(answer);
     }
     if (leader.hasReady()) send(batcher.filter(network.peer(1).work(), leader.raft));
   };
