@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises';
 import { assert } from '../base/assert.js';
 import { RaftctlError } from '../base/errors.js';
 import {
@@ -14,7 +13,7 @@ import {
 } from '../gen/etcdserverpb/etcd.js';
 import { KvCommand, KvQuery, KvResult } from '../gen/raftctl/v1/kv.js';
 import { Consistency } from '../gen/raftctl/v1/proposal.js';
-import { type CallOptions, type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
+import { type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
 import type { StateView } from '../node/ports.js';
 import {
   answerRange,
@@ -31,11 +30,10 @@ import {
 } from '../state-machine/index.js';
 import { decode, encode } from '../wire/index.js';
 import { overloaded } from './error-status.js';
+import { type ReadCall, SlicedReads } from './sliced-reads.js';
 
-/** `timeoutMs` is for the route. `from` identifies the connection. */
-type StoreCall = CallOptions & { readonly timeoutMs?: number | undefined; readonly caller?: { readonly from: string } };
-
-type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse>;
+/** `timeoutMs` is for the route. */
+type StoreCall = ReadCall & { readonly timeoutMs?: number | undefined };
 
 /** Takes commands to the leader, and queries to this node. */
 interface Route {
@@ -46,8 +44,14 @@ interface Route {
 /** A put with `ignore_value` is small, but writes the stored value again. The limits on requests do not count that. */
 const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 
-/** The bytes that the writes in flight copy, for each node. A node has several stores, with different routes. */
-const copying = new WeakMap<object, number>();
+/** The limits of one node. It has several stores, with different routes. */
+interface Shared {
+  readonly reads: SlicedReads;
+  /** The bytes that the writes in flight copy. */
+  copiedBytes: number;
+}
+
+const sharedOfNode = new WeakMap<object, Shared>();
 
 const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish();
 
@@ -56,14 +60,16 @@ const barrier = KvQuery.encode({ op: { $case: 'barrier', value: true } }).finish
  * revision afterwards. Headers have only the revision. All calls throw `KvError`, and the errors of the route.
  */
 export class KvStore {
-  /** The end of the last long read of each connection. */
-  readonly #longReads = new Map<string | undefined, Promise<unknown>>();
+  readonly #shared: Shared;
   #hasCaughtUp = false;
 
   constructor(
     private readonly node: Pick<NodeApi, 'machineView' | 'untilApplied'>,
     private readonly route: Route,
-  ) {}
+  ) {
+    this.#shared = sharedOfNode.get(node) ?? { reads: new SlicedReads(() => node.machineView()), copiedBytes: 0 };
+    sharedOfNode.set(node, this.#shared);
+  }
 
   /** Waits until this node has every write that was acknowledged before the call. */
   async sync(call?: StoreCall): Promise<void> {
@@ -109,7 +115,7 @@ export class KvStore {
     const { revision, txn } = await this.#write(request, call);
     assert(txn !== undefined, 'a transaction has an outcome');
     try {
-      return await this.#inSlices(answerTxn(this.node.machineView(), request, revision, txn), call);
+      return await this.#shared.reads.run(answerTxn(this.node.machineView(), request, revision, txn), call);
     } catch (thrown) {
       throw unanswered(thrown);
     }
@@ -146,31 +152,7 @@ export class KvStore {
   ): Promise<Result> {
     const turn = turnOf(call);
     if (turn !== undefined) await turn;
-    return this.#inSlices(begin(this.node.machineView()), call);
-  }
-
-  /** Runs the first slice at once. A connection continues one long read at a time, which limits its memory. */
-  #inSlices<Result extends object>(work: Sliced<Result>, call: StoreCall = {}): Result | Promise<Result> {
-    const first = nextSlice(work, call);
-    if (first !== undefined) return first;
-    const from = call.caller?.from;
-    const finish = () => this.#finish(work, call);
-    const read = (this.#longReads.get(from) ?? Promise.resolve()).then(finish, finish);
-    this.#longReads.set(from, read);
-    return read.finally(() => this.#longReads.get(from) === read && this.#longReads.delete(from));
-  }
-
-  /** Each slice waits for its turn among all reads, so that the node's loop keeps running. */
-  async #finish<Result extends object>(work: Sliced<Result>, call: StoreCall): Promise<Result> {
-    for (;;) {
-      await setImmediate();
-      if (call.signal?.aborted) throw new RaftctlError('E_CONN_TIMEOUT', 'the call ended before its answer was read');
-      await turnOf(call);
-      // This throws if the node has stopped meanwhile.
-      this.node.machineView();
-      const result = nextSlice(work, call);
-      if (result !== undefined) return result;
-    }
+    return this.#shared.reads.run(begin(this.node.machineView()), call);
   }
 
   #write(request: TxnRequest, call: StoreCall | undefined) {
@@ -179,10 +161,11 @@ export class KvStore {
     if (bytes === 0) return write();
     const message = `with ignore_value, writes copy at most ${COPIED_BYTES_MAX / 2 ** 20} MiB at a time`;
     if (bytes > COPIED_BYTES_MAX) throw new RaftctlError('E_TOO_LARGE', message);
-    const copied = () => copying.get(this.node) ?? 0;
-    if (copied() + bytes > COPIED_BYTES_MAX) throw overloaded(message);
-    copying.set(this.node, copied() + bytes);
-    return write().finally(() => copying.set(this.node, copied() - bytes));
+    if (this.#shared.copiedBytes + bytes > COPIED_BYTES_MAX) throw overloaded(message);
+    this.#shared.copiedBytes += bytes;
+    return write().finally(() => {
+      this.#shared.copiedBytes -= bytes;
+    });
   }
 
   async #command(op: KvCommand['op'], call: StoreCall | undefined) {
@@ -210,21 +193,6 @@ function single(request: RequestOp['request']): TxnRequest {
 function isSerializable({ success, failure }: TxnRequest): boolean {
   const all = [...success, ...failure];
   return all.length > 0 && all.every(({ request }) => request?.$case === 'requestRange' && request.value.serializable);
-}
-
-/** Returns the result after the last slice. */
-function nextSlice<Result extends object>(work: Sliced<Result>, { permits }: StoreCall): Result | undefined {
-  const step = work.next();
-  permits?.found(step.done ? bytesOf(step.value) : 0);
-  return step.done ? step.value : undefined;
-}
-
-/** The approximate size of a response. */
-function bytesOf({ kvs, prevKv, prevKvs, responses = [] }: Answer): number {
-  let bytes = 0;
-  for (const { key, value } of kvs ?? prevKvs ?? (prevKv ? [prevKv] : [])) bytes += key.length + value.length;
-  for (const { response } of responses) bytes += response ? bytesOf(response.value) : 0;
-  return bytes;
 }
 
 /** After a write, an error must not look like a refusal: the caller would take the write for undone. */

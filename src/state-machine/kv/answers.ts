@@ -22,8 +22,11 @@ import { type Change, NO_BYTES, readChange, readRevisions } from './records.js';
 import { KvError } from './refusals.js';
 import { checkTxnRevision, holdsFor, holdsForNoKey } from './txn.js';
 
-/** Work that pauses after each slice. No cursor is open during a pause, and the store may change meanwhile. */
-export type Sliced<Result> = Generator<void, Result>;
+/**
+ * Work that pauses after each slice, and yields the bytes that it holds. No cursor is open during a pause, and the store
+ * may change meanwhile.
+ */
+export type Sliced<Result> = Generator<number, Result>;
 
 /** The work of one slice. Each record counts as `RECORD_WORK`, plus the bytes of its value. */
 const SLICE_WORK = 2 * 1024 * 1024;
@@ -214,7 +217,7 @@ class Answer {
   }
 
   *#pause(position: KvPosition): Sliced<void> {
-    yield;
+    yield this.#bytes;
     this.#work = 0;
     this.#requireHistory(position);
   }
