@@ -20,6 +20,12 @@ test('a TLS connection that closes at once gets a hint about the client certific
   });
 });
 
+test('a connection that closes during the TLS handshake is retried, and does not blame the authority', () => {
+  const reason = 'Client network socket disconnected before secure TLS connection was established';
+  const closed = failure(status.UNAVAILABLE, `No connection established. Last error: Error: ${reason}`);
+  expect(fromStatus(closed, call)).toMatchObject({ retryable: true, hint: expect.stringContaining('limit') });
+});
+
 test('an oversized request changes nothing, and an oversized response leaves the outcome unknown', () => {
   const refused = failure(status.RESOURCE_EXHAUSTED, 'Received message larger than max (5000000 vs 4194304)');
   expect(fromStatus(refused, call)).toMatchObject({ code: 'E_TOO_LARGE', changed: 'no' });

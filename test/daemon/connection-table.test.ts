@@ -134,6 +134,7 @@ test('unauthenticated connections are evicted first, the oldest of the busiest a
   const elsewhere = await enterStranger('192.0.2.1');
   const crowd = [await enterStranger(), await enterStranger()];
   const next = await enter();
+  vi.advanceTimersByTime(limits.extraMs);
   expect([named, elsewhere, ...crowd, next].map(({ near }) => near.destroyed)).toEqual([
     false,
     false,
@@ -144,8 +145,32 @@ test('unauthenticated connections are evicted first, the oldest of the busiest a
   // A call authenticates a connection too.
   expect(crowd[1]?.refusal('client')).toBeUndefined();
   await enter();
+  vi.advanceTimersByTime(limits.extraMs);
   expect([elsewhere, crowd[1]].map((other) => other?.near.destroyed)).toEqual([true, false]);
   expect(table.sockets()).toHaveLength(limits.connectionsMax);
+});
+
+test('a member that got the last slot finishes its handshake during a flood', async () => {
+  const { table, enterStranger, enterMany } = newTable();
+  await enterMany(limits.connectionsMax - 1);
+  const member = await enterStranger('192.0.2.1');
+  for (let count = 0; count < 10; count++) await enterStranger('192.0.2.66');
+  expect(table.sockets()).toHaveLength(limits.connectionsMax + limits.extraMax);
+  table.markMember(member.name);
+  vi.advanceTimersByTime(limits.extraMs);
+  expect(member.near.destroyed).toBe(false);
+});
+
+test('an idle client loses its slot to a login, but not to a member or a silent connection', async () => {
+  const { table, enterStranger, enterMany } = newTable();
+  const idle = await enterMany(limits.connectionsMax);
+  const closed = () => idle.filter(({ near }) => near.destroyed).length;
+  vi.advanceTimersByTime(limits.idleMs);
+  table.markMember((await enterStranger()).name);
+  const silent = await enterStranger();
+  expect(closed()).toBe(0);
+  expect(silent.refusal('stranger')).toBeUndefined();
+  expect(closed()).toBe(1);
 });
 
 test('a /64 network of IPv6 counts as one address', async () => {

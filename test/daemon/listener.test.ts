@@ -53,7 +53,7 @@ test('a connection is closed if its preface does not arrive in time', async () =
 });
 
 test('a connection over the limit evicts the oldest unauthenticated one, which is reported', async () => {
-  const { dial, refused } = await start({ connectionsMax: 2 });
+  const { dial, refused } = await start({ connectionsMax: 2, extraMs: 50 });
   const [oldest, ...others] = [await dial(), await dial(), await dial()];
   if (oldest !== undefined) await once(oldest, 'close');
   expect(refused).toEqual([expect.stringContaining('it was not authenticated')]);
@@ -65,7 +65,7 @@ test('the certificate of a member gives it a slot of its own', async () => {
   const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 1 });
   const tls = { cert, key, ca: authority.cert };
   const { port, taken, refused } = await start(
-    { connectionsMax: 1 },
+    { connectionsMax: 1, extraMs: 50 },
     { tls, withoutCertificate: true, isMember: () => true },
   );
   const dialAs = async (shown: object) => {

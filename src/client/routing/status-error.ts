@@ -123,6 +123,10 @@ function connectError(details: string, address: string, secured: boolean): Raftc
     const hint = 'compare the address with: raftctl member list';
     return new RaftctlError('E_TLS', `${address} is not trusted as a node: ${reason}`, { hint });
   }
+  if (details.includes('disconnected before secure TLS connection')) {
+    const hint = 'it may be at its limit of connections, or listen without TLS: see its log';
+    return transient('E_CONN_REFUSED', `${address} closed the connection during the TLS handshake`, hint);
+  }
   if (/certificate|ALTNAME|issuer|SSL|TLS/.test(details)) {
     const hint = details.includes('certificate has expired')
       ? 'renew the certificate of that node, or check the clock of this machine'

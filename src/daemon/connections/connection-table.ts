@@ -24,6 +24,8 @@ interface Connection {
   readonly socket: Socket;
   readonly address: string;
   isAuthenticated: boolean;
+  /** Whether it has made a call while it had no slot. */
+  hasAsked?: boolean;
   slots?: Slots | undefined;
   /** Why it has no slot. */
   refusal?: string | undefined;
@@ -34,14 +36,16 @@ interface Connection {
 
 /**
  * The open connections of a port. The name of a connection is the HOST:PORT of its remote end.
- * If all slots are taken, a new connection evicts an unauthenticated one (see `FairShare`), or else the one that has
- * been idle longest. Failing that, it stays open briefly without a slot. Its calls are then refused with the reason,
- * unless it belongs to an admin or a member. So a flood cannot lock out a member, even from the same machine.
+ * If all slots are taken, a new connection takes that of an unauthenticated one (see `FairShare`). After its handshake
+ * or its first call, it may also evict the one that has been idle longest.
+ *
+ * A connection without a slot stays open briefly, so that an admin or a member can finish its handshake. Those have
+ * slots of their own. The calls of all others are refused with the reason.
  */
 export class ConnectionTable {
   readonly #connections = new Map<string, Connection>();
-  /** Connections without a slot, oldest first. */
-  readonly #extra = new Set<Connection>();
+  /** Connections without a slot. */
+  readonly #extra = new FairShare<Connection>();
   /** Unauthenticated connections with a slot. */
   readonly #strangers = new FairShare<Connection>();
   readonly #members: Slots;
@@ -86,7 +90,13 @@ export class ConnectionTable {
     if (this.#strangers.size + this.#extra.size === 0) return undefined;
     const connection = this.#connections.get(name);
     if (connection === undefined) return undefined;
-    if (rank !== 'stranger') this.markAuthenticated(name);
+    if (rank !== 'stranger') {
+      this.markAuthenticated(name);
+    } else if (connection.slots === undefined && !connection.hasAsked) {
+      // A login or a health check needs a slot too.
+      connection.hasAsked = true;
+      this.#assignSlot(connection);
+    }
     if (connection.refusal !== undefined && rank === 'admin') this.#move(connection, this.#reserved);
     return connection.refusal;
   }
@@ -123,25 +133,30 @@ export class ConnectionTable {
   #assignSlot(connection: Connection): string | undefined {
     const { address, isAuthenticated } = connection;
     const refusal = this.#others.refusalOf(address);
-    if (refusal !== undefined && !this.#evictFor(address)) return refusal;
+    const isFull = this.#others.isFullFor(address);
+    const stranger = refusal === undefined ? undefined : this.#strangers.next(isFull ? address : undefined);
+    const mayEvictIdle = !isFull && (isAuthenticated || connection.hasAsked);
+    if (refusal !== undefined && stranger === undefined && !(mayEvictIdle && this.#evictIdle())) return refusal;
     this.#freeSlot(connection);
+    if (stranger) this.#keepBriefly(stranger, 'it was not authenticated, and another connection needed its slot');
     this.#others.take(connection);
     if (!isAuthenticated) this.#strangers.add(connection, address);
     return undefined;
   }
 
   #keepBriefly(connection: Connection, refusal: string): void {
+    this.#freeSlot(connection);
     connection.refusal = refusal;
-    this.#extra.add(connection);
-    const [oldest] = this.#extra;
-    if (this.#extra.size > this.limits.extraMax && oldest !== undefined) this.#refuse(oldest);
+    this.#extra.add(connection, connection.address);
+    const surplus = this.#extra.size > this.limits.extraMax && this.#extra.next();
+    if (surplus) this.#refuse(surplus);
     setTimeout(() => this.#refuse(connection), this.limits.extraMs).unref();
   }
 
   /** Closes a connection if it still has no slot. */
   #refuse(connection: Connection): void {
-    if (!this.#extra.has(connection)) return;
-    this.onRefused(connection.name, connection.refusal ?? '');
+    if (connection.refusal === undefined) return;
+    this.onRefused(connection.name, connection.refusal);
     this.#close(connection);
   }
 
@@ -159,15 +174,6 @@ export class ConnectionTable {
   }
 
   /** Returns whether a connection was evicted. */
-  #evictFor(address: string): boolean {
-    const isFull = this.#others.isFullFor(address);
-    const stranger = this.#strangers.next(isFull ? address : undefined);
-    if (stranger === undefined) return !isFull && this.#evictIdle();
-    this.onRefused(stranger.name, 'it was not authenticated, and another connection needed its slot');
-    this.#close(stranger);
-    return true;
-  }
-
   #evictIdle(): boolean {
     let idlest: Connection | undefined;
     let activeAtMs = this.clock() - this.limits.idleMs;

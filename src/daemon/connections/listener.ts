@@ -27,7 +27,7 @@ export const defaultListenerLimits: ListenerLimits = {
   // kube-apiserver opens one connection for each type of resource: over 60 without any custom ones.
   connectionsPerAddressMax: 250,
   idleMs: 2000,
-  extraMax: 64,
+  extraMax: 512,
   extraMs: 5000,
   handshakeMs: 10_000,
 };
