@@ -1,6 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { PeerProgresses } from '../../src/node/health/peer-progress.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
+import { withLogs } from '../raft/network.js';
 import { put } from './calls.js';
 import { change, lead, sets } from './changes/changes.js';
 import { tickMs } from './cluster-clock.js';
@@ -21,6 +23,25 @@ test('a new leader reports no match index for a member until it responds', async
   expect(leader.node.status().progress.find(({ id }) => id === before.id)?.match).toBeUndefined();
   await cluster.start(before.id);
   await cluster.untilCaughtUp(leader, before.id);
+});
+
+test('a spare follower that is one batch behind counts as caught up', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  let nowMs = 0;
+  const { store } = cluster.at(1);
+  const options = { id: 1, clock: () => nowMs, config: defaultNodeConfig, store };
+  const progresses = new PeerProgresses(options, new Map());
+  const network = withLogs([[], [], []]);
+  const tick = () => {
+    nowMs += 100;
+    progresses.observe(network.node(1).raft);
+    return progresses.describe(network.node(1).status().progress).find(({ id }) => id === 3)?.caughtUpAgoMs;
+  };
+  network.campaign(1);
+  tick();
+  network.isolate(3);
+  network.propose(1, 'held');
+  expect([tick(), tick()]).toEqual([0, 100]);
 });
 
 test('a voter that gets heartbeats but no entries is stalled, and a change does not count on it', async () => {

@@ -32,15 +32,19 @@ export class PeerProgresses {
   private readonly samples = new Map<number, Sample>();
   /** The last index of the log at each recent tick, oldest first. A new leader begins with its commit index. */
   private lastIndexes = [1];
+  private commitAtTick = 0;
 
   constructor(
-    private readonly options: NodeOptions,
+    private readonly options: Pick<NodeOptions, 'id' | 'clock' | 'config' | 'store'>,
     private readonly transfers: ReadonlyMap<number, SnapshotTransfer>,
   ) {}
 
   /** Called on each tick while this node leads. */
   observe(raft: Readonly<Raft>): void {
     const now = this.options.clock();
+    // A spare follower gets its entries in batches, so under load it rarely has the latest commit.
+    const earlierCommit = this.commitAtTick;
+    this.commitAtTick = raft.raftLog.committed;
     this.lastIndexes = [...this.lastIndexes, raft.raftLog.lastIndex()].slice(-this.stalledTicks);
     for (const [id, progress] of raft.tracker.progress) {
       const sample = this.samples.get(id);
@@ -51,7 +55,7 @@ export class PeerProgresses {
         const isStill = id !== raft.id && awaitsEntries(progress, raft) && progress.matched === sample.lastMatch;
         sample.stillTicks = isStill ? sample.stillTicks + Number(progress.recentActive) : 0;
         sample.lastMatch = progress.matched;
-        if (progress.matched >= raft.raftLog.committed) sample.caughtUpAtMs = now;
+        if (progress.matched >= earlierCommit) sample.caughtUpAtMs = now;
         if (now - sample.atMs < sampleEveryMs) continue;
         // The first jump from 0 only discovers the peer's position. It is not throughput.
         const entries = sample.match === 0 ? 0 : progress.matched - sample.match;

@@ -64,7 +64,7 @@ interface Unflushed {
 
 /** Keeps turns short. */
 const readysPerTurnMax = 16;
-/** The longest delay of work that no call waits for: appends to spare followers, and applying on followers. */
+/** The longest delay of work that no write waits for: appends to spare followers, and applying on followers. */
 const batchMs = 10;
 
 /**
@@ -294,8 +294,8 @@ export class Driver {
   }
 
   /**
-   * The leader waits for a follower's flush but not for its apply. So a follower applies after the flush, at the next
-   * tick or with the next commit. Configuration changes never wait: a node cannot campaign before it applies them.
+   * The leader waits for a follower's flush but not for its apply. So a follower applies after the flush or the
+   * batch, at the latest at the next tick. Configuration changes never wait: a node must apply them to campaign.
    */
   private mayDeferApply({ ss, committedEntries }: Ready): boolean {
     if (this.core.raft.role !== 'follower' || ss !== undefined) return false;
