@@ -22,9 +22,6 @@ export const SETTLE_DELAY_MS = 500;
 /** Journal size at which writes are settled at once. Handing a transaction to LMDB blocks the event loop. */
 export const SETTLE_BYTES = 1024 * 1024;
 
-/** A buffer that each database transaction reuses for its values. New buffers would cause full garbage collections. */
-export const SETTLE_BUFFER_BYTES = 8 * 1024 * 1024;
-
 /** Size of the cache of recently settled keys and values. */
 export const RECENT_STATE_BYTES = 1024 * 1024;
 

@@ -67,14 +67,6 @@ describe('commands', () => {
     expect(KvCommand.decode(Buffer.from(proposals[0]?.payload ?? [])).op?.value).toEqual(request);
   });
 
-  test('put proposes a long text as its bytes', async () => {
-    const { proposals } = answerCommand({ applied: true, version: 4 });
-    const value = 'grün '.repeat(1000);
-    await unary(client, KvServiceService.put, { key: 'a', value, session });
-    const { op } = KvCommand.decode(Buffer.from(proposals[0]?.payload ?? []));
-    expect(op?.value).toEqual({ key: 'a', value: '', rawValue: Buffer.from(value) });
-  });
-
   test('a repeated write is reported as a duplicate', async () => {
     const result = KvResult.encode(KvResult.fromPartial({ applied: true, version: 4 })).finish();
     node.propose = async () => ({ index: 21, term: 4, result, duplicate: true });

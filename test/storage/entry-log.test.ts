@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { LogBounds } from '../../src/gen/raftctl/v1/storage.js';
 import { NO_LIMIT } from '../../src/raft/counts.js';
-import { CHECKSUM_BYTES, writeSealed } from '../../src/storage/database/sealed-record.js';
 import { EntryLog } from '../../src/storage/log/entry-log.js';
 import { encodeLogRecord } from '../../src/storage/log/log-record.js';
 import { entry, run, shown } from './store-fixture.js';
@@ -19,9 +18,7 @@ class LogOnMap {
 
   append(from: number, to: number, term: number): void {
     const { records } = this.log.append(run(from, to, term), ++this.#writes);
-    for (const { index, encoded, checksum } of records) {
-      this.disk.set(index, writeSealed(Buffer.alloc(CHECKSUM_BYTES + encoded.length), checksum, encoded));
-    }
+    for (const { index, bytes } of records) this.disk.set(index, bytes);
   }
 
   flush(): void {
@@ -88,7 +85,7 @@ test('leftovers after a truncation are not in the log, even after a restart', ()
 });
 
 test('a flipped bit anywhere in any record is noticed, and the entry named', () => {
-  const length = CHECKSUM_BYTES + encodeLogRecord(0, entry(5, 1)).encoded.length;
+  const { length } = encodeLogRecord(0, entry(5, 1)).bytes;
   for (let at = 0; at < length; at++) {
     const subject = new LogOnMap();
     subject.append(1, 10, 1);

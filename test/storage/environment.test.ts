@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeS
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { DATA_FILE, type Environment, openEnvironment, READERS_FILE } from '../../src/storage/database/environment.js';
-import { recordChecksum } from '../../src/storage/database/sealed-record.js';
+import { sealRecord } from '../../src/storage/database/sealed-record.js';
 import type { Write } from '../../src/storage/database/table.js';
-import { HOLD_MS_MAX, SETTLE_BUFFER_BYTES } from '../../src/storage/limits.js';
+import { HOLD_MS_MAX } from '../../src/storage/limits.js';
 import { KeyspaceReader } from '../../src/storage/state/keyspace-reader.js';
 import { afterThisTest } from '../clean-up.js';
 import { temporaryFolder } from './store-fixture.js';
@@ -26,29 +26,6 @@ const put = ({ states }: Environment, key: number, value: Uint8Array): Write => 
   table: states[0],
   key: Buffer.of(key),
   value,
-});
-
-const sealed = (environment: Environment, key: number, value: Uint8Array): Write => ({
-  ...put(environment, key, value),
-  checksum: recordChecksum(Buffer.of(key), value),
-});
-
-test('values stay intact if a transaction overflows the buffer, and the next one reuses it', async () => {
-  const { environment } = openedEnvironment();
-  const values = Array.from({ length: 8 }, (_, key) => Buffer.alloc(SETTLE_BUFFER_BYTES / 4, key));
-  const writes = values.map((value, key) => sealed(environment, key, value));
-  await environment.write(writes.slice(0, 6));
-  await environment.write(writes.slice(6));
-  const reader = new KeyspaceReader(() => environment.states[0]);
-  for (const [key, value] of values.entries())
-    expect(value.equals(reader.get(Buffer.of(key)) ?? Buffer.of())).toBe(true);
-});
-
-test('a second transaction is refused while the first one needs the buffer', async () => {
-  const { environment } = openedEnvironment();
-  const first = environment.write([sealed(environment, 1, Buffer.of(1))]);
-  expect(() => environment.write([sealed(environment, 2, Buffer.of(2))])).toThrow('another transaction');
-  await first;
 });
 
 test.skipIf(!existsSync(mappings))('a database that has grown is still mapped only once', async () => {
@@ -130,7 +107,8 @@ test('a file that the system refuses to open is not damage', () => {
 test('a large record is verified once, however many missing keys are next to it', async () => {
   const { environment } = openedEnvironment();
   const [table] = environment.states;
-  await environment.write([sealed(environment, 9, Buffer.alloc(MIB))]);
+  const large = Buffer.of(9);
+  await environment.write([{ table, key: large, value: sealRecord(large, Buffer.alloc(MIB)) }]);
   const reader = new KeyspaceReader(() => table);
   const valueReads = vi.spyOn(table, 'range');
   for (const key of [1, 2, 3]) expect(reader.get(Buffer.of(key))).toBeUndefined();

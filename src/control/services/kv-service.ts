@@ -47,9 +47,6 @@ export function pooledCodecs<In, Out>(request: Parameters<typeof decode<In>>[0],
   };
 }
 
-/** A longer text enters the log as bytes. Otherwise every replica would decode it, and encode it again to store it. */
-const textLengthMax = 4096;
-
 /** The service of the key-value state machine. */
 export function kvService(node: NodeApi): Handlers<KvServiceService> {
   const command = async (op: KvCommand['op'], session: Session | undefined) => {
@@ -71,7 +68,6 @@ export function kvService(node: NodeApi): Handlers<KvServiceService> {
       check('key', keyProblem(key));
       checkValue(value, rawValue);
       const put = { key, value, rawValue, omitPrev, ttlSeconds };
-      if (value.length > textLengthMax) [put.value, put.rawValue] = ['', Buffer.from(value)];
       const { index, term, duplicate, result } = await command({ $case: 'put', value: put }, session);
       return { index, term, version: result.version, prev: result.prev, duplicate };
     }),

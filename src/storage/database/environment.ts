@@ -2,12 +2,10 @@ import { existsSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { open, type RootDatabase } from 'lmdb';
-import { assert } from '../../base/assert.js';
 import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
 import type { StorageStatus } from '../../gen/raftctl/v1/cluster.js';
 import { damagedData, diskError } from '../damage.js';
-import { HOLD_MS_MAX, SETTLE_BUFFER_BYTES } from '../limits.js';
-import { CHECKSUM_BYTES, writeSealed } from './sealed-record.js';
+import { HOLD_MS_MAX } from '../limits.js';
 import { binary, HeldTransaction, statsOf, Table, type Write } from './table.js';
 
 /** Name of the database file within the data directory. */
@@ -84,10 +82,7 @@ export class Environment {
   /** The order is part of the journal's format. */
   readonly tables: readonly Table[];
   #lastWrite: Promise<void> = Promise.resolve();
-  #isWriting = false;
   #held: HeldTransaction[] = [];
-  /** Holds the sealed values of the running transaction. */
-  readonly #buffer = Buffer.allocUnsafeSlow(SETTLE_BUFFER_BYTES);
 
   constructor(private readonly database: RootDatabase<Uint8Array, Uint8Array>) {
     this.log = new Table('log', database);
@@ -121,13 +116,9 @@ export class Environment {
 
   /** Writes one transaction; only one may run at a time. Resolves when it is flushed and visible to reads. */
   write(writes: readonly Write[]): Promise<void> {
-    assert(!this.#isWriting, 'another transaction is running');
-    this.#isWriting = true;
     for (const held of this.#held) held.releaseIfExpired();
     this.#held = this.#held.filter((held) => !held.isReleased);
-    this.#lastWrite = this.#commit(this.#withoutOldMetaRecords(writes)).finally(() => {
-      this.#isWriting = false;
-    });
+    this.#lastWrite = this.#commit(this.#withoutOldMetaRecords(writes));
     return this.#lastWrite;
   }
 
@@ -153,25 +144,14 @@ export class Environment {
     return [...records, ...metaRecords.values()];
   }
 
-  #queueAll(writes: readonly Write[]): void {
-    let end = 0;
-    for (const { table, key, value, checksum } of writes) {
-      if (value === undefined || checksum === undefined) {
-        table.queue(key, value);
-        continue;
-      }
-      const bytes = CHECKSUM_BYTES + value.length;
-      end += bytes;
-      const space = end <= SETTLE_BUFFER_BYTES ? this.#buffer.subarray(end - bytes, end) : Buffer.allocUnsafe(bytes);
-      table.queue(key, writeSealed(space, checksum, value));
-    }
-  }
-
   async #commit(writes: readonly Write[]): Promise<void> {
     // All guards run before the first write, so that one that throws leaves no partial transaction.
     for (const { table, key } of writes) table.guard?.(key);
     const before = statsOf(this.database).lastTxnId;
-    await this.database.batch(() => this.#queueAll(writes)).catch(throwCommitError);
+    const queueAll = () => {
+      for (const { table, key, value } of writes) table.queue(key, value);
+    };
+    await this.database.batch(queueAll).catch(throwCommitError);
     // If the number did not grow, LMDB has overwritten an earlier commit (ITS#9496). Only removals may commit nothing.
     const after = statsOf(this.database).lastTxnId;
     if (after <= before && writes.some(({ value }) => value !== undefined)) {
@@ -193,11 +173,11 @@ async function throwCommitError(thrown: unknown): Promise<never> {
 export class WriteBatch {
   readonly writes: Write[] = [];
 
-  put(table: Table, key: Uint8Array, value: Uint8Array, checksum?: number): void {
-    this.writes.push({ table, key, value, checksum });
+  put(table: Table, key: Uint8Array, value: Uint8Array): void {
+    this.writes.push({ table, key, value });
   }
 
   remove(table: Table, key: Uint8Array): void {
-    this.writes.push({ table, key, value: undefined, checksum: undefined });
+    this.writes.push({ table, key, value: undefined });
   }
 }

@@ -10,14 +10,17 @@ export interface CarriedRecord extends StateRecord {
   readonly checksum?: number;
 }
 
-/** A *sealed* record has this in front of its value. It also detects a value under the wrong key. */
-export function recordChecksum(key: Uint8Array, value: Uint8Array): number {
-  return crc32(value, crc32(key));
+/**
+ * Returns a value as it is stored: a checksum over key and value, then the value. Because the checksum covers the key,
+ * a value under the wrong key is detected as damage.
+ */
+export function sealRecord(key: Uint8Array, value: Uint8Array): Uint8Array {
+  return sealInto(Buffer.allocUnsafe(CHECKSUM_BYTES + value.length), { key, value });
 }
 
-/** Writes a checksum and its value into a buffer of exactly their length. */
-export function writeSealed(sealed: Buffer, checksum: number, value: Uint8Array): Buffer {
-  sealed.writeUInt32BE(checksum, 0);
+/** Like `sealRecord`, into a buffer of exactly the right length. Keeps a carried checksum. */
+export function sealInto(sealed: Buffer, { key, value, checksum }: CarriedRecord): Buffer {
+  sealed.writeUInt32BE(checksum || crc32(value, crc32(key)), 0);
   sealed.set(value, CHECKSUM_BYTES);
   return sealed;
 }
@@ -26,7 +29,7 @@ export function writeSealed(sealed: Buffer, checksum: number, value: Uint8Array)
 export function unsealRecord(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
   if (sealed.length < CHECKSUM_BYTES) return undefined;
   const value = sealed.subarray(CHECKSUM_BYTES);
-  return checksumOf(sealed) === recordChecksum(key, value) ? value : undefined;
+  return checksumOf(sealed) === crc32(value, crc32(key)) ? value : undefined;
 }
 
 /** The checksum that a record carries. */

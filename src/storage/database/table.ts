@@ -8,8 +8,6 @@ export interface Write {
   readonly table: Table;
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
-  /** If set, it is stored in front of the value. That saves the caller a copy of the value. */
-  readonly checksum?: number | undefined;
 }
 
 /** A range of keys, in lmdb's terms. */

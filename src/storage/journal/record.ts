@@ -1,6 +1,5 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.js';
-import { CHECKSUM_BYTES } from '../database/sealed-record.js';
 import type { Table, Write } from '../database/table.js';
 
 /** Records are aligned to this size, so that writing one never touches a disk page of another. */
@@ -28,9 +27,7 @@ const WRITE_HEADER_BYTES = 7;
 const REMOVED = 0xffffffff;
 
 const alignToPage = (bytes: number) => Math.ceil(bytes / JOURNAL_PAGE_BYTES) * JOURNAL_PAGE_BYTES;
-const storedBytes = ({ value, checksum }: Write) =>
-  (value?.length ?? 0) + (checksum === undefined ? 0 : CHECKSUM_BYTES);
-const sizeOf = (write: Write) => WRITE_HEADER_BYTES + write.key.length + storedBytes(write);
+const sizeOf = ({ key, value }: Write) => WRITE_HEADER_BYTES + key.length + (value?.length ?? 0);
 
 /** Encodes writes as one record, with its padding. Uses `buffer` if it is large enough. */
 export function encodeRecord(
@@ -49,14 +46,13 @@ export function encodeRecord(
   record.writeUIntBE(header.sequence, 19, 5);
   let at = HEADER_BYTES;
   for (const write of writes) {
-    const { table, key, value, checksum } = write;
+    const { table, key, value } = write;
     record.writeUInt8(tables.indexOf(table), at);
     record.writeUInt16BE(key.length, at + 1);
-    record.writeUInt32BE(value === undefined ? REMOVED : storedBytes(write), at + 3);
+    record.writeUInt32BE(value?.length ?? REMOVED, at + 3);
     record.set(key, at + WRITE_HEADER_BYTES);
-    if (checksum !== undefined) record.writeUInt32BE(checksum, at + WRITE_HEADER_BYTES + key.length);
+    if (value !== undefined) record.set(value, at + WRITE_HEADER_BYTES + key.length);
     at += sizeOf(write);
-    if (value !== undefined) record.set(value, at - value.length);
   }
   record.writeUInt32BE(crc32(record.subarray(8, at)), 4);
   return record.fill(0, at);

@@ -4,10 +4,11 @@ import { entryBytes } from '../../wire/index.js';
 import { damagedEntry } from '../damage.js';
 import { CHECKSUM_BYTES, checksumOf } from '../database/sealed-record.js';
 
-/** A log entry as it is stored: the checksum, then the encoded entry. */
+/** A log entry as it is stored. */
 export interface LogRecord {
   readonly index: number;
-  readonly encoded: Uint8Array;
+  /** Checksum, then the encoded entry. */
+  readonly bytes: Uint8Array;
   readonly checksum: number;
 }
 
@@ -29,7 +30,11 @@ export function indexOfKey(key: Uint8Array): number {
  */
 export function encodeLogRecord(previous: number, entry: Entry): LogRecord {
   const encoded = entryBytes(entry);
-  return { index: entry.index, encoded, checksum: chainChecksum(previous, entry.index, encoded) };
+  const checksum = chainChecksum(previous, entry.index, encoded);
+  const bytes = Buffer.allocUnsafe(CHECKSUM_BYTES + encoded.length);
+  bytes.writeUInt32BE(checksum, 0);
+  bytes.set(encoded, CHECKSUM_BYTES);
+  return { index: entry.index, bytes, checksum };
 }
 
 /** Whether a record was written at `index`, after an entry with the checksum `previous`. */

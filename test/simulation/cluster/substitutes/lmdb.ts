@@ -132,7 +132,7 @@ class Table {
   ) {}
 
   put(key: Uint8Array, value: Uint8Array): Promise<void> {
-    return this.environment.write({ table: this.name, key: textOf(key), value: Buffer.from(value) });
+    return this.environment.write({ table: this.name, key: textOf(key), value });
   }
 
   remove(key: Uint8Array): Promise<void> {
