@@ -13,7 +13,7 @@ const memoryBytesMax = 700 * MIB;
 /** The node's default connection limit. */
 const connectionsMax = 1000;
 /** Connections over the limit, which stay open briefly to receive a refusal. */
-const extraMax = 64;
+const extraMax = 512;
 const generator = fileURLToPath(new URL('../../dist/bench/overload/generator.js', import.meta.url));
 const usual = { connections: 200, callsPerConnection: 10, rounds: 1, valueBytes: 64, reads: 0, deadlineMs: 60_000 };
 
@@ -65,7 +65,7 @@ test('floods of the smallest and the largest values are answered or refused', as
 
 test('idle connections do not lock out active clients', async () => {
   const address = cluster.address(leaderId);
-  await load.ask({ kind: 'crowd', address, connections: 1500, doing: 'idle', callsPerConnection: 0 });
+  await load.ask({ kind: 'crowd', address, connections: 2000, doing: 'idle', callsPerConnection: 0 });
   await cluster.until(
     'served by the node that has the crowd',
     () => cluster.run<ClusterStatus>(['status'], [leaderId]),

@@ -256,7 +256,8 @@ export class MemoryCluster {
       clock: () => clock.nowMs,
       wallClock: () => this.startedAtMs + clock.nowMs,
       defer: (run) => clock.defer(run),
-      later: (run, delayMs) => clock.later(run, delayMs),
+      // The timers of a crashed node must not fire: they would send its held appends.
+      later: (run, delayMs) => clock.later(() => this.nodes.get(id)?.store === store && run(), delayMs),
       // A new seed for each start, because a node tells its proposals from those of earlier runs by a random number.
       random: seededRandom(id + 1000 * ++this.starts),
       logger: silentLogger,
