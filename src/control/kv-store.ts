@@ -44,7 +44,7 @@ interface Route {
 /** A put with `ignore_value` is small, but writes the stored value again. The limits on requests do not count that. */
 const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 
-/** The limits of one node. It has several stores, with different routes. */
+/** A node has several stores, with different routes. They share these limits. */
 interface Shared {
   readonly reads: SlicedReads;
   /** The bytes that the writes in flight copy. */
