@@ -8,6 +8,8 @@ import { ErrorDetail, Changed as WireChanged } from '../../gen/raftctl/v1/errors
 export const tokenWithheld = 'no token is sent to it:';
 /** The hint if nothing listens at an address. */
 export const startHint = 'is the node running? raftctl node start --help';
+/** A client cannot tell a refused certificate from a node that has no slot for it. */
+const orFullHint = 'or the node has too many connections: see its log';
 
 /** Limits on the error text that is accepted from an untrusted server. */
 const factsMax = 64;
@@ -142,9 +144,9 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   }
   if (secured) {
     // In TLS 1.3 the server verifies the client's certificate after the client has completed the handshake.
-    const hint = 'give a certificate of the cluster: --cert FILE --key FILE; the node logs why it refused';
+    const hint = `give a certificate of the cluster: --cert FILE --key FILE; ${orFullHint}`;
     return transient('E_CONN_REFUSED', `${address} closed the connection at once`, hint);
   }
-  const hint = 'secure the connection: --cacert FILE --cert FILE --key FILE';
+  const hint = `secure the connection: --cacert FILE --cert FILE --key FILE; ${orFullHint}`;
   return transient('E_TLS_REQUIRED', `${address} closes plain-text connections at once; it may want TLS`, hint);
 }

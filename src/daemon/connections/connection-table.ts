@@ -133,15 +133,20 @@ export class ConnectionTable {
   #assignSlot(connection: Connection): string | undefined {
     const { address, isAuthenticated } = connection;
     const refusal = this.#others.refusalOf(address);
-    const isFull = this.#others.isFullFor(address);
-    const stranger = refusal === undefined ? undefined : this.#strangers.next(isFull ? address : undefined);
-    const mayEvictIdle = !isFull && (isAuthenticated || connection.hasAsked);
-    if (refusal !== undefined && stranger === undefined && !(mayEvictIdle && this.#evictIdle())) return refusal;
+    const victim = refusal === undefined ? undefined : this.#victimFor(connection);
+    if (refusal !== undefined && victim === undefined) return refusal;
     this.#freeSlot(connection);
-    if (stranger) this.#keepBriefly(stranger, 'it was not authenticated, and another connection needed its slot');
+    if (victim?.isAuthenticated) this.#close(victim);
+    else if (victim) this.#keepBriefly(victim, 'it was not authenticated, and another connection needed its slot');
     this.#others.take(connection);
     if (!isAuthenticated) this.#strangers.add(connection, address);
     return undefined;
+  }
+
+  /** The connection that must give its slot to this one, if there is any. */
+  #victimFor({ address, isAuthenticated, hasAsked }: Connection): Connection | undefined {
+    if (this.#others.isFullFor(address)) return this.#strangers.next(address);
+    return this.#strangers.next() ?? (isAuthenticated || hasAsked ? this.#idlest() : undefined);
   }
 
   #keepBriefly(connection: Connection, refusal: string): void {
@@ -173,8 +178,8 @@ export class ConnectionTable {
     this.#sampleWhileCrowded();
   }
 
-  /** Returns whether a connection was evicted. */
-  #evictIdle(): boolean {
+  /** Undefined if none has been idle for `idleMs`. */
+  #idlest(): Connection | undefined {
     let idlest: Connection | undefined;
     let activeAtMs = this.clock() - this.limits.idleMs;
     for (const connection of this.#connections.values()) {
@@ -182,9 +187,7 @@ export class ConnectionTable {
       idlest = connection;
       activeAtMs = connection.activeAtMs;
     }
-    if (idlest === undefined) return false;
-    this.#close(idlest);
-    return true;
+    return idlest;
   }
 
   #close(connection: Connection): void {
