@@ -91,7 +91,7 @@ export class NodeContext {
   get distances(): PeerDistance[] {
     return this.options.transport
       .links()
-      .flatMap(({ id, connected, baseRttMs }) => (connected ? { id, baseRttMs } : []));
+      .flatMap(({ id, connected, baseRttMs, dialError }) => (connected ? { id, baseRttMs, dialError } : []));
   }
 
   /** The timing of each peer that has reported it. It differs from this node's during a rolling change. */

@@ -29,6 +29,7 @@ class MemoryNetwork {
   /** The round trip that links report. Messages are not delayed. */
   rttMs: ((from: number, to: number) => number | undefined) | undefined;
   private readonly cuts = new Set<string>();
+  private readonly undialable = new Set<string>();
   private readonly silenced = new Set<string>();
   private readonly lost = new Set<string>();
 
@@ -58,11 +59,21 @@ class MemoryNetwork {
     this.cuts.clear();
     this.silenced.clear();
     this.lost.clear();
+    this.undialable.clear();
+  }
+
+  /** New connections in this direction fail. The open link stays. */
+  blockDialling(from: number, to: number): void {
+    this.undialable.add(`${from}-${to}`);
+  }
+
+  dialError(from: number, to: number): string | undefined {
+    return this.undialable.has(`${from}-${to}`) ? 'no answer' : undefined;
   }
 
   distancesOf(from: number): LinkStatus['distances'] {
     const peers = [...this.ends.keys()].filter((id) => id !== from && this.linked(from, id));
-    return peers.map((id) => ({ id, baseRttMs: this.rttMs?.(from, id) }));
+    return peers.map((id) => ({ id, baseRttMs: this.rttMs?.(from, id), dialError: this.dialError(from, id) }));
   }
 
   linked(from: number, to: number): boolean {
@@ -132,6 +143,7 @@ class MemoryTransport implements Transport {
           lastSeenMs: undefined,
           rttMs: undefined,
           baseRttMs: this.network.rttMs?.(this.id, id),
+          dialError: this.network.dialError(this.id, id),
           distances: other && this.network.distancesOf(id),
           error: obstacle ?? '',
           instance: other?.instance,

@@ -31,6 +31,33 @@ async function leaderAfter(elections: number): Promise<number> {
   return (await cluster.leader()).id;
 }
 
+describe('a voter that cannot be dialled', () => {
+  it.each([1, 3])('by node %i gets the leadership only after the repair', async (from) => {
+    await inZones('abc');
+    cluster.network.blockDialling(from, 2);
+    await expect(node(1).transferLeader(2, undefined)).rejects.toMatchObject({
+      facts: [`from node ${from}: no answer`],
+    });
+    await prefer('b');
+    expect(await leaderAfter(13)).toBe(1);
+    cluster.network.heal();
+    await leads(2);
+  });
+
+  it('is passed over by a leader that drains', async () => {
+    await inZones('abc');
+    cluster.network.blockDialling(3, 2);
+    await node(1).drain();
+    expect(await leaderAfter(1)).toBe(3);
+  });
+
+  it('may lead if the same node cannot dial the present leader either', async () => {
+    await inZones('abc');
+    for (const to of [1, 2]) cluster.network.blockDialling(3, to);
+    expect(await node(1).transferLeader(2, undefined)).toMatchObject({ to: 2 });
+  });
+});
+
 describe('the preferred zone', () => {
   it('gets the leadership at once, and again after a failure, once it has stayed healthy', async () => {
     await inZones('abc');

@@ -12,14 +12,23 @@ export interface Succession extends Topology {
   /** The number of entries that a node lacks. */
   lag(id: number): number;
   readonly maxLag: number;
-  /** The nodes that the present leader cannot dial. */
-  readonly undialable?: readonly number[];
+  /** The present leader. */
+  readonly leader: number;
+}
+
+/** The live voters that cannot dial `target`. One that cannot dial the present leader loses nothing, and is left out. */
+export function dialFailures(facts: Succession, target: number): { from: number; error: string }[] {
+  const errorOf = (from: number, to: number) => facts.distances.get(from)?.find(({ id }) => id === to)?.dialError;
+  return facts.voters.flatMap((from) => {
+    const error = errorOf(from, target);
+    return error && facts.live.has(from) && !errorOf(from, facts.leader) ? { from, error } : [];
+  });
 }
 
 /** How many live voters would lose service under this leader. They need its stream, and dial it to pass on writes. */
 export function countCutOff(facts: Succession, leader: number): number {
   const voters = facts.voters.filter((id) => facts.live.has(id));
-  return facts.undialable?.includes(leader) ? voters.length : unreached(facts, { leader, voters }).length;
+  return unreached(facts, { leader, voters }).length + dialFailures(facts, leader).length;
 }
 
 /** Smaller differences between round trips are noise. */

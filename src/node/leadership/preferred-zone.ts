@@ -1,6 +1,6 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
-import { countCutOff, idsIn } from '../../membership/index.js';
+import { countCutOff, dialFailures, idsIn } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
@@ -52,10 +52,10 @@ export class PreferredZone {
     const { context } = this;
     context.requireLeader();
     await untilLinked(context, target === 0 ? undefined : [target]);
-    const dialError = context.linkTo(target)?.dialError;
-    if (dialError !== undefined) {
-      const message = `node ${target} takes no new connection (${dialError}): writes that others pass on to it would fail`;
-      throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
+    const facts = dialFailures(successionOf(context), target).map(({ from, error }) => `from node ${from}: ${error}`);
+    if (facts.length > 0) {
+      const message = `new connections to node ${target} fail: writes that others pass on to it would fail too`;
+      throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl check net' });
     }
     if (target !== 0 && this.isOutside(target)) {
       context.requireLeader();

@@ -112,7 +112,7 @@ export function successionOf(
       return context.progresses.isFarBehind(id, match) ? Number.MAX_SAFE_INTEGER : lastIndex - match;
     },
     maxLag: config.maxLagEntries,
-    undialable: transport.links().flatMap(({ id, dialError }) => (dialError === undefined ? [] : id)),
+    leader: self,
   };
 }
 
