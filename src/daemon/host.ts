@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { getHeapStatistics } from 'node:v8';
 import type { MonotonicClock, Ticker } from '../node/ports.js';
 
 /**
@@ -53,7 +54,17 @@ export function processMemoryBytes(): number {
     const kibibytes = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
     if (kibibytes !== undefined) return Number(kibibytes) * 1024;
   } catch {
-    // Not Linux.
+    // Not Linux, or no file descriptor is free.
   }
-  return process.memoryUsage.rss();
+  return memoryUsage().rss;
+}
+
+/** In bytes. `process.memoryUsage` opens a file, so V8's figures stand in while no file descriptor is free. */
+export function memoryUsage(): { rss: number; arrayBuffers: number } {
+  try {
+    return process.memoryUsage();
+  } catch {
+    const { total_physical_size: heap, external_memory: external } = getHeapStatistics();
+    return { rss: heap + external, arrayBuffers: external };
+  }
 }

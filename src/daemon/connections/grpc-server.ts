@@ -10,7 +10,7 @@ import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
 import { transportServerOptions, windowLimits } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
 import type { DaemonOptions } from '../daemon-options.js';
-import { monotonicClock } from '../host.js';
+import { memoryUsage, monotonicClock } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
 import { HttpConnections } from './http-connections.js';
 import { http2ServersOf, superviseStreams } from './http2-streams.js';
@@ -78,7 +78,7 @@ export class GrpcServer {
     );
     const admission = new Admission({
       pacer: this.#pacer,
-      messageMemory: () => process.memoryUsage().arrayBuffers,
+      messageMemory: () => memoryUsage().arrayBuffers,
       onCall: (from, rank, path) => this.#onCall(from, rank, path),
       strangerBytes: (from) => this.listener.connections.strangerBytes(from),
       disconnect: (from, reason) => {
