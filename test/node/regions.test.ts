@@ -51,6 +51,14 @@ describe('a voter that cannot be dialled', () => {
     expect(await leaderAfter(1)).toBe(3);
   });
 
+  it('by a leader that becomes a learner is not its successor', async () => {
+    await inZones('abc');
+    await update({ id: 2, priority: 9 });
+    cluster.network.blockDialling(1, 2);
+    await change(cluster.at(1), { voters: sets(2, 3), learners: sets(1) });
+    expect(await leaderAfter(1)).toBe(3);
+  });
+
   it('may lead if the same node cannot dial the present leader either', async () => {
     await inZones('abc');
     for (const to of [1, 2]) cluster.network.blockDialling(3, to);

@@ -16,16 +16,16 @@ export interface Succession extends Topology {
   readonly leader: number;
 }
 
-/** The live voters that cannot dial `target`. One that cannot dial the present leader loses nothing, and is left out. */
+/** The live members that cannot dial `target`. One that cannot dial the present leader loses nothing, and is left out. */
 export function dialFailures(facts: Succession, target: number): { from: number; error: string }[] {
   const errorOf = (from: number, to: number) => facts.distances.get(from)?.find(({ id }) => id === to)?.dialError;
-  return facts.voters.flatMap((from) => {
+  return facts.members.flatMap(({ id: from }) => {
     const error = errorOf(from, target);
     return error && facts.live.has(from) && !errorOf(from, facts.leader) ? { from, error } : [];
   });
 }
 
-/** How many live voters would lose service under this leader. They need its stream, and dial it to pass on writes. */
+/** How many live members would lose service under this leader. They need its stream, and dial it to pass on writes. */
 export function countCutOff(facts: Succession, leader: number): number {
   const voters = facts.voters.filter((id) => facts.live.has(id));
   return unreached(facts, { leader, voters }).length + dialFailures(facts, leader).length;
@@ -35,7 +35,7 @@ export function countCutOff(facts: Succession, leader: number): number {
 const noiseMs = 5;
 
 /**
- * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest voters cut off, in
+ * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest nodes cut off, in
  * the preferred zone, highest priority, nearest majority, least lag, lowest id.
  */
 export function rankSuccessors(facts: Succession, candidates: readonly number[]): number[] {
