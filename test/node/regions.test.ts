@@ -55,7 +55,8 @@ describe('a voter that cannot be dialled', () => {
     await inZones('abc');
     await update({ id: 2, priority: 9 });
     cluster.network.blockDialling(1, 2);
-    await change(cluster.at(1), { voters: sets(2, 3), learners: sets(1) });
+    await begin(cluster.at(1), { voters: sets(2, 3), learners: sets(1) });
+    await cluster.until(() => !node(1).isLeader() || undefined);
     expect(await leaderAfter(1)).toBe(3);
   });
 
