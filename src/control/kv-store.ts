@@ -114,8 +114,9 @@ export class KvStore {
     }
     const { revision, txn } = await this.#write(request, call);
     assert(txn !== undefined, 'a transaction has an outcome');
+    const answer = (view: StateView) => answerTxn(view, request, revision, txn);
     try {
-      return await this.#shared.reads.run(answerTxn(this.node.machineView(), request, revision, txn), call);
+      return await this.#read(answer, returnsPairs(request) ? call : undefined);
     } catch (thrown) {
       throw unanswered(thrown);
     }
@@ -152,7 +153,7 @@ export class KvStore {
   ): Promise<Result> {
     const turn = turnOf(call);
     if (turn !== undefined) await turn;
-    return this.#shared.reads.run(begin(this.node.machineView()), call);
+    return this.#shared.reads.run(() => begin(this.node.machineView()), call);
   }
 
   #write(request: TxnRequest, call: StoreCall | undefined) {
@@ -188,6 +189,14 @@ function clamped(value: number): number {
 
 function single(request: RequestOp['request']): TxnRequest {
   return { compare: [], success: [{ request }], failure: [] };
+}
+
+/** Whether the response may hold pairs. Any other response is small, and needs no turn among the reads. */
+function returnsPairs({ success, failure }: TxnRequest): boolean {
+  return [...success, ...failure].some(({ request }) => {
+    if (request?.$case === 'requestTxn') return returnsPairs(request.value);
+    return request?.$case === 'requestRange' || request?.value.prevKv;
+  });
 }
 
 function isSerializable({ success, failure }: TxnRequest): boolean {

@@ -10,67 +10,77 @@ export type ReadCall = CallOptions & { readonly caller?: { readonly from: string
 
 type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnResponse>;
 
-/** Memory for the unfinished responses of a node. */
-const sharedBytesMax = 64 * 1024 * 1024;
-/** A read that holds less than this never waits for memory. */
-const largeBytesMin = 4 * 1024 * 1024;
+/** Memory for the unfinished responses of a node. One more read may run outside this limit. */
+const sharedBytesMax = 32 * 1024 * 1024;
 
-interface Read<Result> {
-  readonly work: Sliced<Result>;
+interface Read<Result = unknown> {
+  readonly begin: () => Sliced<Result>;
   readonly call: ReadCall;
+  /** Undefined if the next slice starts from the beginning. */
+  work: Sliced<Result> | undefined;
   /** The size of its response so far. */
   bytes: number;
+  /** Set once it has lost its share of the memory. It then waits to run outside the limit. */
+  isEvicted: boolean;
 }
 
 /**
  * Builds the responses of one node in slices, and limits their memory. Each connection continues one read at a time.
- * If all reads together hold too much, large ones wait, and finish one after the other.
+ * If all reads together hold too much, the largest ones are evicted, and finish one after the other.
+ *
+ * A read that waits for another one holds no memory. It starts again, at most twice.
  */
 export class SlicedReads {
   /** The end of the last read of each connection. */
   readonly #lastReads = new Map<string | undefined, Promise<unknown>>();
-  #bytes = 0;
-  /** Set while one read exceeds the limit. Resolves when it has ended. */
+  /** The reads that count against the limit. */
+  readonly #sharing = new Set<Read>();
+  /** Set while a read runs outside the limit. Resolves when it has ended. */
   #overLimit: Promise<void> | undefined;
 
   /** @param requireRunning throws if the node has stopped */
   constructor(private readonly requireRunning: () => void) {}
 
-  /** Runs the first slice at once. */
-  run<Result extends object>(work: Sliced<Result>, call: ReadCall = {}): Result | Promise<Result> {
-    const read = { work, call, bytes: 0 };
+  /** Runs the first slice at once. @param begin may be called again, so it must change nothing */
+  run<Result extends object>(begin: () => Sliced<Result>, call: ReadCall = {}): Result | Promise<Result> {
+    const read: Read<Result> = { begin, call, work: undefined, bytes: 0, isEvicted: false };
     const first = this.#nextSlice(read);
     if (first !== undefined) return first;
     const from = call.caller?.from;
-    const finish = () => this.#finish(read);
-    const result = (this.#lastReads.get(from) ?? Promise.resolve()).then(finish, finish);
+    const earlier = this.#lastReads.get(from);
+    if (earlier !== undefined) this.#discard(read);
+    const finish = () => this.#finish(read).finally(() => this.#discard(read));
+    const result = earlier?.then(finish, finish) ?? finish();
     this.#lastReads.set(from, result);
     return result.finally(() => {
-      this.#bytes -= read.bytes;
       if (this.#lastReads.get(from) === result) this.#lastReads.delete(from);
     });
   }
 
   /** Each slice waits for its turn among all reads, so that the node's loop keeps running. */
   async #finish<Result extends object>(read: Read<Result>): Promise<Result> {
+    this.#sharing.add(read);
     for (;;) {
+      if (this.#isFull() && this.#overLimit === undefined) return this.#finishOverLimit(read);
+      while (this.#isFull()) this.#evictLargest();
       await pause(read.call);
       await turnOf(read.call);
-      if (this.#bytes < sharedBytesMax || read.bytes < largeBytesMin) {
+      if (read.isEvicted) {
+        read.call.permits?.found(0);
+        if (this.#overLimit === undefined) return this.#finishOverLimit(read);
+        await this.#overLimit;
+      } else {
         const result = this.#nextSlice(read);
         if (result !== undefined) return result;
-        continue;
       }
-      read.call.permits?.found(0);
-      if (this.#overLimit === undefined) return this.#finishOverLimit(read);
-      await this.#overLimit;
     }
   }
 
-  /** Asks for no turns. A caller with unread responses gets none, and would then block all large reads. */
+  /** Asks for no turns. A caller with unread responses gets none, and would then block all evicted reads. */
   async #finishOverLimit<Result extends object>(read: Read<Result>): Promise<Result> {
     const { promise, resolve } = deferred<void>();
     this.#overLimit = promise;
+    this.#sharing.delete(read);
     try {
       for (;;) {
         await pause(read.call);
@@ -83,13 +93,29 @@ export class SlicedReads {
     }
   }
 
+  #isFull(): boolean {
+    return [...this.#sharing].reduce((sum, { bytes }) => sum + bytes, 0) > sharedBytesMax;
+  }
+
+  #evictLargest(): void {
+    const largest = [...this.#sharing].reduce((a, b) => (a.bytes > b.bytes ? a : b));
+    largest.isEvicted = true;
+    this.#discard(largest);
+  }
+
+  #discard(read: Read): void {
+    this.#sharing.delete(read);
+    read.work = undefined;
+    read.bytes = 0;
+  }
+
   /** Returns the result after the last slice. */
   #nextSlice<Result extends object>(read: Read<Result>): Result | undefined {
     this.requireRunning();
+    read.work ??= read.begin();
     const step = read.work.next();
     read.call.permits?.found(step.done ? bytesOf(step.value) : 0);
     if (step.done) return step.value;
-    this.#bytes += step.value - read.bytes;
     read.bytes = step.value;
     return undefined;
   }

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { credentials } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
+import { KVService, TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
 import { GetRequest, KvServiceClient, KvServiceService, PutRequest } from '../../src/gen/raftctl/v1/kv.js';
 import { ownConnection, unary } from '../control/control-server.js';
 import { framed } from '../fuzz/wire-client.js';
@@ -54,6 +55,24 @@ test(
     await Promise.all([write(), ...Array.from({ length: reads }, read)]);
 
     expect(writes).toBeGreaterThan(1);
+    expect(await cluster.node(1).peakMemoryBytes()).toBeLessThan(memoryBytesMax);
+  },
+  timeoutMs,
+);
+
+test(
+  'transactions that write and read 3 MB all succeed within the same memory',
+  async () => {
+    const cluster = await ProcessCluster.start({ ids: [1], voters: [1] });
+    onTestFinished(() => cluster.close());
+    const client = clientOf(cluster.address(1));
+    await unary(client, put, PutRequest.create({ key: request.key, value }));
+    const write = { request: { $case: 'requestPut', value: { key: Buffer.from('small') } } } as const;
+    const read = { request: { $case: 'requestRange', value: { key: Buffer.from(request.key) } } } as const;
+    const txn = TxnRequest.create({ success: [write, read, read, read] });
+
+    const run = async () => expect((await unary(client, KVService.txn, txn, timeoutMs)).responses.length).toBe(4);
+    await Promise.all(Array.from({ length: 128 }, run));
     expect(await cluster.node(1).peakMemoryBytes()).toBeLessThan(memoryBytesMax);
   },
   timeoutMs,
