@@ -48,6 +48,15 @@ export function processorTimeMs(): number {
   return (user + system) / 1000;
 }
 
+/** The limit of open files of this process. Infinite if it is unknown, as outside Linux. */
+export function openFilesMax(): number {
+  try {
+    return Number(/^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
+  } catch {
+    return Infinity;
+  }
+}
+
 /** Memory of this process. On Linux it excludes mapped files such as the database. */
 export function processMemoryBytes(): number {
   try {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Rank } from '../../src/control/index.js';
-import { ConnectionTable } from '../../src/daemon/connections/connection-table.js';
+import { ConnectionTable, fitToFiles } from '../../src/daemon/connections/connection-table.js';
 
 const limits = { connectionsMax: 4, reservedMax: 1, connectionsPerAddressMax: 2, idleMs: 20, extraMax: 2, extraMs: 50 };
 
@@ -191,4 +191,29 @@ test('if all slots are taken, an admin gets a reserved one', async () => {
   expect(second.refusal('admin')).toBeDefined();
   vi.advanceTimersByTime(limits.extraMs);
   expect([first, second].map(({ near }) => near.destroyed)).toEqual([false, true]);
+});
+
+test('a client that began like an admin gives up the reserved slot, and cannot take it back', async () => {
+  const { enter, enterMany } = newTable();
+  await enterMany(limits.connectionsMax);
+  const client = await enter();
+  expect([client.refusal('admin'), client.refusal('client')]).toEqual([undefined, undefined]);
+  const admin = await enter();
+  expect([admin.refusal('admin'), admin.refusal('client')]).toEqual([undefined, undefined]);
+  expect(client.refusal('admin')).toContain('an admin needed the slot');
+});
+
+test('a refused connection is served as soon as a slot is free', async () => {
+  const { enter, enterMany } = newTable();
+  const [leaving] = await enterMany(limits.connectionsMax);
+  const waiting = await enter();
+  expect(waiting.refusal('client')).toBeDefined();
+  await once(leaving!.near.destroy(), 'close');
+  expect(waiting.refusal('client')).toBeUndefined();
+});
+
+test('a low limit of open files lowers the limits of connections, and a high one changes nothing', () => {
+  const wanted = { ...limits, connectionsMax: 1000, reservedMax: 36, extraMax: 500 };
+  expect(fitToFiles(wanted, 1024)).toMatchObject({ connectionsMax: 500, reservedMax: 18, extraMax: 250 });
+  expect(fitToFiles(wanted, Infinity)).toEqual(wanted);
 });

@@ -98,9 +98,7 @@ export class Admission {
     if (rank === 'peer') return true;
     this.options.pacer.spend(caller.from);
     this.#sweeper ??= setInterval(() => this.#sweep(), sweepMs).unref();
-    // Without TLS, only its calls show that a connection belongs to a member.
-    const hasSlot = overLimit === undefined || permissionOf(path) === 'node';
-    const refusal = hasSlot ? this.#refusalOf(path, rank) : overloaded(overLimit);
+    const refusal = overLimit === undefined || needsNoSlot(path) ? this.#refusalOf(path, rank) : overloaded(overLimit);
     if (refusal !== undefined) {
       call.fail(this.#counted(refusal));
     } else if (isTooLarge(stream.metadata)) {
@@ -284,6 +282,11 @@ export function rankOf(path: string, caller: Caller, callers: Callers): Rank {
   if (callers.isStranger(caller) || permissionOf(path) === 'anyone') return 'stranger';
   if (isTransport && role === 'node') return 'peer';
   return role === 'viewer' || role === 'operator' || isDataMethod(path) ? 'client' : 'admin';
+}
+
+/** Only these calls show that a connection belongs to an admin with a password, or to a member without TLS. */
+function needsNoSlot(path: string): boolean {
+  return path === '/etcdserverpb.Auth/Authenticate' || permissionOf(path) === 'node';
 }
 
 /** Only these methods are shed under load. Operators need the others to see what is going on. */

@@ -19,6 +19,22 @@ export interface ConnectionLimits {
   readonly extraMs: number;
 }
 
+/** Open files for the store, the members and outgoing connections. */
+const ownFiles = 256;
+
+/** Lowers the limits in proportion, so that callers cannot use up the open files of the process. */
+export function fitToFiles<Limits extends ConnectionLimits>(limits: Limits, filesMax: number): Limits {
+  const { connectionsMax, reservedMax, extraMax } = limits;
+  const share = Math.max(filesMax - ownFiles, filesMax / 2) / (connectionsMax + reservedMax + extraMax);
+  const scaled = (count: number) => Math.ceil(count * Math.min(share, 1));
+  return {
+    ...limits,
+    connectionsMax: scaled(connectionsMax),
+    reservedMax: scaled(reservedMax),
+    extraMax: scaled(extraMax),
+  };
+}
+
 interface Connection {
   readonly name: string;
   readonly socket: Socket;
@@ -26,6 +42,8 @@ interface Connection {
   isAuthenticated: boolean;
   /** Whether it has made a call while it had no slot. */
   hasAsked?: boolean;
+  /** Whether it has made a client's call on a reserved slot. Without authentication, clients look like admins at first. */
+  isClient?: boolean;
   slots?: Slots | undefined;
   /** Why it has no slot. */
   refusal?: string | undefined;
@@ -87,7 +105,7 @@ export class ConnectionTable {
 
   /** Notes a call on a connection. Returns the reason to refuse it if the connection has no slot. */
   refusalOf(name: string, rank: Rank): string | undefined {
-    if (this.#strangers.size + this.#extra.size === 0) return undefined;
+    if (this.#strangers.size + this.#extra.size + this.#reserved.taken.size === 0) return undefined;
     const connection = this.#connections.get(name);
     if (connection === undefined) return undefined;
     if (rank !== 'stranger') {
@@ -97,7 +115,10 @@ export class ConnectionTable {
       connection.hasAsked = true;
       this.#assignSlot(connection);
     }
-    if (connection.refusal !== undefined && rank === 'admin') this.#move(connection, this.#reserved);
+    if (rank === 'client' && connection.slots === this.#reserved) connection.isClient = true;
+    const needsSlot = connection.slots === undefined || connection.slots === this.#reserved;
+    if (needsSlot && connection.isAuthenticated) this.#move(connection, this.#others);
+    if (rank === 'admin' && connection.slots === undefined) this.#reserve(connection);
     return connection.refusal;
   }
 
@@ -129,6 +150,16 @@ export class ConnectionTable {
     slots.take(connection);
   }
 
+  /** Gives an admin a reserved slot. If none is free, it takes that of a client or of an idle connection. */
+  #reserve(connection: Connection): void {
+    const reserved = this.#reserved;
+    if (reserved.refusalOf(connection.address) !== undefined && !connection.isClient) {
+      const victim = [...reserved.taken].find(({ isClient }) => isClient) ?? this.#idlest(reserved);
+      if (victim) this.#keepBriefly(victim, 'this node is at its limit of connections, and an admin needed the slot');
+    }
+    this.#move(connection, reserved);
+  }
+
   /** Returns the reason if there is no slot. */
   #assignSlot(connection: Connection): string | undefined {
     const { address, isAuthenticated } = connection;
@@ -146,7 +177,7 @@ export class ConnectionTable {
   /** The connection that must give its slot to this one, if there is any. */
   #victimFor({ address, isAuthenticated, hasAsked }: Connection): Connection | undefined {
     if (this.#others.isFullFor(address)) return this.#strangers.next(address);
-    return this.#strangers.next() ?? (isAuthenticated || hasAsked ? this.#idlest() : undefined);
+    return this.#strangers.next() ?? (isAuthenticated || hasAsked ? this.#idlest(this.#others) : undefined);
   }
 
   #keepBriefly(connection: Connection, refusal: string): void {
@@ -179,11 +210,11 @@ export class ConnectionTable {
   }
 
   /** Undefined if none has been idle for `idleMs`. */
-  #idlest(): Connection | undefined {
+  #idlest({ taken }: Slots): Connection | undefined {
     let idlest: Connection | undefined;
     let activeAtMs = this.clock() - this.limits.idleMs;
-    for (const connection of this.#connections.values()) {
-      if (connection.slots !== this.#others || connection.activeAtMs > activeAtMs) continue;
+    for (const connection of taken) {
+      if (connection.activeAtMs > activeAtMs) continue;
       idlest = connection;
       activeAtMs = connection.activeAtMs;
     }
@@ -219,7 +250,8 @@ export class ConnectionTable {
 
 /** Slots for connections of one kind. */
 class Slots {
-  #taken = 0;
+  /** Oldest first. */
+  readonly taken = new Set<Connection>();
   readonly #takenFrom = new Map<string, number>();
 
   constructor(private readonly limits: ConnectionLimits) {}
@@ -235,19 +267,19 @@ class Slots {
     if (this.isFullFor(address)) {
       return `${networkOf(address)} has ${connectionsPerAddressMax} connections to this node, the limit for one address`;
     }
-    return this.#taken < connectionsMax ? undefined : `this node is at its limit of ${connectionsMax} connections`;
+    return this.taken.size < connectionsMax ? undefined : `this node is at its limit of ${connectionsMax} connections`;
   }
 
   take(connection: Connection): void {
     connection.slots = this;
-    this.#taken++;
+    this.taken.add(connection);
     const network = networkOf(connection.address);
     this.#takenFrom.set(network, (this.#takenFrom.get(network) ?? 0) + 1);
   }
 
   free(connection: Connection): void {
     connection.slots = undefined;
-    this.#taken--;
+    this.taken.delete(connection);
     const network = networkOf(connection.address);
     const left = (this.#takenFrom.get(network) ?? 1) - 1;
     if (left === 0) this.#takenFrom.delete(network);

@@ -6,12 +6,14 @@ import type { Logger } from '../../base/logger.js';
 import { QuietLog } from '../../base/quiet-log.js';
 import { Admission, Callers, Dispatcher, type Rank } from '../../control/index.js';
 import { LeaseService, WatchService } from '../../gen/etcdserverpb/etcd.js';
+import { ProposalServiceService } from '../../gen/raftctl/v1/proposal.js';
 import { TransportServiceService } from '../../gen/raftctl/v1/transport.js';
 import { transportServerOptions, windowLimits } from '../../transport/index.js';
 import type { Credentials } from '../credentials.js';
 import type { DaemonOptions } from '../daemon-options.js';
-import { memoryUsage, monotonicClock } from '../host.js';
+import { memoryUsage, monotonicClock, openFilesMax } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
+import { fitToFiles } from './connection-table.js';
 import { HttpConnections } from './http-connections.js';
 import { http2ServersOf, superviseStreams } from './http2-streams.js';
 import { defaultListenerLimits, Listener } from './listener.js';
@@ -49,6 +51,7 @@ export class GrpcServer {
   readonly #http2Servers = http2ServersOf(this.#server);
   readonly #windows = new ReceiveWindows(this.#http2Servers);
   readonly #pacer = new ReadPacer(monotonicClock);
+  readonly #isPlain: boolean;
   #http: HttpConnections | undefined;
   #drained: Promise<void> | undefined;
 
@@ -61,6 +64,7 @@ export class GrpcServer {
   ) {
     for (const server of this.#http2Servers) superviseStreams(server);
     const { tls } = credentials;
+    this.#isPlain = tls === undefined;
     const log = new QuietLog(logger, monotonicClock);
     this.listener = new Listener(
       tls && { tls, withoutCertificate: credentials.tokens !== undefined, allowTls12, isMember },
@@ -73,7 +77,7 @@ export class GrpcServer {
         log.warn(`${networkOf(hostOf(from))} ${reason}`, 'connection refused', { from, reason });
         metrics?.refused(code);
       },
-      defaultListenerLimits,
+      listenerLimits(logger),
       (run) => this.#pacer.schedule(run),
     );
     const admission = new Admission({
@@ -135,6 +139,23 @@ export class GrpcServer {
     else if (rank !== 'stranger') this.#windows.widen(from, windowLimits.client);
     const isLasting = path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path;
     if (isLasting) this.#windows.allowLastingStreams(from);
+    // Without TLS, no handshake shows that a follower's connection for forwarded writes belongs to a member.
+    const isForwarding = rank !== 'stranger' && path === ProposalServiceService.forward.path;
+    if (this.#isPlain && isForwarding) this.listener.connections.markMember(from);
     return this.listener.connections.refusalOf(from, rank);
   }
+}
+
+function listenerLimits(logger: Logger): typeof defaultListenerLimits {
+  const files = openFilesMax();
+  const limits = fitToFiles(defaultListenerLimits, files);
+  if (limits.connectionsMax < defaultListenerLimits.connectionsMax) {
+    const hint = 'raise it to 4096 or more: LimitNOFILE in systemd, --ulimit nofile in Docker';
+    logger.warn('the limit of open files allows fewer connections', {
+      files,
+      connections: limits.connectionsMax,
+      hint,
+    });
+  }
+  return limits;
 }
