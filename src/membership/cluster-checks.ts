@@ -4,7 +4,7 @@ import { majority } from '../base/majority.js';
 import { counted } from '../base/words.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
 import { idsIn, isSplit } from './placement/distances.js';
-import { expected, preferredVoters, successor } from './placement/successors.js';
+import { dialFailures, expected, preferredVoters, successor } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
 import { quorumSets, STOPPED, voterSets } from './tolerance.js';
@@ -170,6 +170,13 @@ export function leaderRemoved(input: CheckInput): Verdict {
     if (facts.said.get(transferee)?.declinesLeadership === true) {
       const message = `${does}; ${name}, the successor, declines leadership`;
       return stays ? warn(message) : fail(message);
+    }
+    const cutOff = dialFailures(expected(input), transferee)
+      .map(({ from }) => from)
+      .filter((id) => memberIds(target).includes(id));
+    if (cutOff.length > 0) {
+      const message = `${does}; ${name}, the successor, takes no new connection from ${nounWithIds('node', cutOff)}`;
+      return transferee === input.request.leaderAfter ? fail(message) : warn(message);
     }
     return pass(
       `${does}; it hands over to ${name} ${changes.joint ? 'before the joint configuration is left' : 'first'}`,

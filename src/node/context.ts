@@ -91,7 +91,8 @@ export class NodeContext {
   get distances(): PeerDistance[] {
     return this.options.transport
       .links()
-      .flatMap(({ id, connected, baseRttMs, dialError }) => (connected ? { id, baseRttMs, dialError } : []));
+      .filter(({ connected }) => connected)
+      .map(({ id, baseRttMs, dialError, dialUntested }) => ({ id, baseRttMs, dialError, dialUntested }));
   }
 
   /** The timing of each peer that has reported it. It differs from this node's during a rolling change. */

@@ -235,6 +235,8 @@ export interface LogStore extends Storage {
 export interface LinkStatus extends Readonly<PeerLink> {
   /** The nodes to which the peer is connected. */
   readonly distances?: readonly PeerDistance[] | undefined;
+  /** True until this node knows whether it can dial a member that has connected to it. */
+  readonly dialUntested?: boolean | undefined;
   /** True until the first connection attempt since this node's start has ended. */
   readonly isUntried?: boolean | undefined;
   /** Kept after the peer disconnects, unlike `instance` and `version`. */

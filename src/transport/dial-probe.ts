@@ -15,6 +15,8 @@ const failedIntervals = 2;
 export class DialProbe {
   /** Why the last two probes failed; undefined if one of them passed. */
   error: string | undefined;
+  /** True until a dial has succeeded, or `error` is set. */
+  isUntested: boolean;
   private hasFailed = false;
   private intervalsLeft: number;
   /** Set while a probe runs. */
@@ -26,6 +28,7 @@ export class DialProbe {
     hasDialled: boolean,
     private readonly context: TransportContext,
   ) {
+    this.isUntested = !hasDialled;
     this.intervalsLeft = hasDialled ? passedIntervals : 1;
   }
 
@@ -66,6 +69,7 @@ export class DialProbe {
 
   private record(failure: string | undefined): void {
     this.error = this.hasFailed ? failure : undefined;
+    if (failure === undefined || this.hasFailed) this.isUntested = false;
     this.hasFailed = failure !== undefined;
     this.intervalsLeft = this.hasFailed ? failedIntervals : passedIntervals;
   }

@@ -153,6 +153,11 @@ export class PeerLink {
     if (this.state.kind === 'live') this.state.live.pingNow();
   }
 
+  /** The address that probes dial; undefined if the peer is not a member, or has moved. */
+  private get memberAddress(): string | undefined {
+    return this.addresses.elsewhere === undefined ? this.addresses.listed : undefined;
+  }
+
   status(): LinkStatus {
     const { latest } = this;
     const live = this.isLive ? latest : undefined;
@@ -162,6 +167,7 @@ export class PeerLink {
       connected: this.isLive,
       error: live ? '' : (this.error ?? (this.inUse ? 'dialled, no answer yet' : 'not dialled yet')),
       dialError: live?.probe.error,
+      dialUntested: (live?.probe.isUntested && this.memberAddress !== undefined) || undefined,
       isUntried: !live && this.error === undefined,
       lastSeenMs: latest && this.context.clock() - latest.lastSeenAt,
       abilities: latest && (latest.hello.abilities ?? { features: [], certificateNames: [] }),
@@ -265,7 +271,7 @@ export class PeerLink {
     const live = new LiveStream(stream, hello, this.context, {
       queue: this.queue,
       address,
-      memberAddress: () => (this.addresses.elsewhere === undefined ? this.addresses.listed : undefined),
+      memberAddress: () => this.memberAddress,
       onCommitted: (entry) => {
         this.peerCommit = { ...entry, instance: hello.instance };
       },

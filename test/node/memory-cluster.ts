@@ -62,6 +62,9 @@ class MemoryNetwork {
     this.undialable.clear();
   }
 
+  /** The nodes that their peers have not yet tried to dial. */
+  readonly untested = new Set<number>();
+
   /** New connections in this direction fail. The open link stays. */
   blockDialling(from: number, to: number): void {
     this.undialable.add(`${from}-${to}`);
@@ -73,7 +76,12 @@ class MemoryNetwork {
 
   distancesOf(from: number): LinkStatus['distances'] {
     const peers = [...this.ends.keys()].filter((id) => id !== from && this.linked(from, id));
-    return peers.map((id) => ({ id, baseRttMs: this.rttMs?.(from, id), dialError: this.dialError(from, id) }));
+    return peers.map((id) => ({
+      id,
+      baseRttMs: this.rttMs?.(from, id),
+      dialError: this.dialError(from, id),
+      dialUntested: this.untested.has(id),
+    }));
   }
 
   linked(from: number, to: number): boolean {

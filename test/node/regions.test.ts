@@ -60,6 +60,29 @@ describe('a voter that cannot be dialled', () => {
     expect(await leaderAfter(1)).toBe(3);
   });
 
+  it('is passed over for a voter that all can dial, even if the leader cannot be dialled either', async () => {
+    await inZones('aabbc');
+    for (const to of [1, 2]) cluster.network.blockDialling(5, to);
+    expect(await node(1).transferLeader(0, undefined)).toMatchObject({ to: 3 });
+  });
+
+  it('is refused as the leader after a change', async () => {
+    await inZones('abc');
+    cluster.network.blockDialling(3, 2);
+    const change = begin(cluster.at(1), { voters: sets(2, 3), learners: sets(1), leaderAfter: 2 });
+    await expect(change).rejects.toThrow('takes no new connection from node 3');
+  });
+
+  it('is not chosen by a change while the dials to it are still running', async () => {
+    await inZones('abc');
+    await update({ id: 2, priority: 9 });
+    cluster.network.untested.add(2);
+    await begin(cluster.at(1), { voters: sets(2, 3), learners: sets(1) });
+    expect(await leaderAfter(3)).toBe(1);
+    cluster.network.blockDialling(3, 2);
+    await leads(3);
+  });
+
   it('may lead if the same node cannot dial the present leader either', async () => {
     await inZones('abc');
     for (const to of [1, 2]) cluster.network.blockDialling(3, to);
@@ -68,6 +91,17 @@ describe('a voter that cannot be dialled', () => {
 });
 
 describe('the preferred zone', () => {
+  it('gets the leadership back only after the members have dialled its voter', async () => {
+    await inZones('abc');
+    await cluster.crash(2);
+    await prefer('b');
+    cluster.network.untested.add(2);
+    await cluster.start(2);
+    expect(await leaderAfter(15)).toBe(1);
+    cluster.network.untested.clear();
+    await leads(2);
+  });
+
   it('gets the leadership at once, and again after a failure, once it has stayed healthy', async () => {
     await inZones('abc');
     expect(await prefer('c')).toEqual({ previous: '', leader: 3, leaderZone: 'c' });

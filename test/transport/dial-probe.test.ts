@@ -20,7 +20,8 @@ test('a node reports that it cannot dial a peer that has connected to it, until 
   const address = `127.0.0.1:${(router.address() as { port: number }).port}`;
   for (const { transport } of [inside, outside]) transport.setPeers([{ ...inside.member, address }, outside.member]);
 
-  await outside.until(() => outside.link(1).dialError !== undefined);
+  await outside.until(() => outside.link(1).connected && !outside.link(1).dialUntested);
+  expect(outside.link(1).dialError).toBeDefined();
   expect(outside.link(1).connected).toBe(true);
   expect(inside.link(2).dialError).toBeUndefined();
 

@@ -142,7 +142,7 @@ export const networkRules: Rules = {
 };
 
 /** The nodes that are connected to node `id`, but cannot open another connection to it. */
-function dialFailures(id: number, view: ClusterView) {
+export function dialFailures(id: number, view: ClusterView) {
   return statusesOf(view).flatMap((from) => {
     const error = from.links.find((link) => link.id === id)?.dialError;
     return error === undefined ? [] : { from, error };

@@ -3,6 +3,7 @@ import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatDuration } from '../terminal/units.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
+import { dialFailures } from './network-rules.js';
 
 /** Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout. */
 const roundTripsWanted = 10;
@@ -52,8 +53,10 @@ function whyOutside({ view, members, data }: Facts, zone: string): Pick<Finding,
     return { severity: 'warning', what: 'it has no voter', next: ['raftctl leader prefer --none'] };
   if (view.leader?.pinned) return { severity: 'warning', what: 'an operator chose this leader', next: now };
   const links = view.leader?.links.filter((link) => voters.some(({ id }) => id === link.id)) ?? [];
-  if (!links.some((link) => link.connected && !link.declinesLeadership)) {
-    return { severity: 'note', what: 'no voter there can lead now' };
+  const willing = links.filter((link) => link.connected && !link.declinesLeadership);
+  if (willing.length === 0) return { severity: 'note', what: 'no voter there can lead now' };
+  if (willing.every(({ id }) => dialFailures(id, view).length > 0)) {
+    return { severity: 'note', what: 'new connections to its voters fail', next: ['raftctl check net'] };
   }
   if (data.changeState && data.changeState.phase !== 'ready') return { severity: 'note', what: 'a change is running' };
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };

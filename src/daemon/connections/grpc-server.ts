@@ -150,7 +150,7 @@ function listenerLimits(logger: Logger): typeof defaultListenerLimits {
   const files = openFilesMax();
   const limits = fitToFiles(defaultListenerLimits, files);
   if (limits.connectionsMax < defaultListenerLimits.connectionsMax) {
-    const hint = 'raise it to 4096 or more: LimitNOFILE in systemd, --ulimit nofile in Docker';
+    const hint = 'raise it to 4096 or more: ulimit -n, or LimitNOFILE in systemd';
     logger.warn('the limit of open files allows fewer connections', {
       files,
       connections: limits.connectionsMax,

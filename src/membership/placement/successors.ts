@@ -16,13 +16,26 @@ export interface Succession extends Topology {
   readonly leader: number;
 }
 
+/** The links that the live members report. */
+function liveLinks({ members, live, distances }: Topology) {
+  const reporters = members.filter(({ id }) => live.has(id));
+  return reporters.flatMap(({ id: from }) =>
+    (distances.get(from) ?? []).map((link) => ({ ...link, from, to: link.id })),
+  );
+}
+
 /** The live members that cannot dial `target`. One that cannot dial the present leader loses nothing, and is left out. */
 export function dialFailures(facts: Succession, target: number): { from: number; error: string }[] {
-  const errorOf = (from: number, to: number) => facts.distances.get(from)?.find(({ id }) => id === to)?.dialError;
-  return facts.members.flatMap(({ id: from }) => {
-    const error = errorOf(from, target);
-    return error && facts.live.has(from) && !errorOf(from, facts.leader) ? { from, error } : [];
-  });
+  const links = liveLinks(facts);
+  const cutOff = links.filter(({ to, dialError }) => to === facts.leader && dialError).map(({ from }) => from);
+  return links.flatMap(({ from, to, dialError: error }) =>
+    to === target && error && !cutOff.includes(from) ? { from, error } : [],
+  );
+}
+
+/** Whether a live member has not yet found out if it can dial `target`. */
+export function isDialUntested(facts: Topology, target: number): boolean {
+  return liveLinks(facts).some(({ to, dialUntested }) => to === target && dialUntested);
 }
 
 /** How many live members would lose service under this leader. They need its stream, and dial it to pass on writes. */
@@ -35,18 +48,20 @@ export function countCutOff(facts: Succession, leader: number): number {
 const noiseMs = 5;
 
 /**
- * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest nodes cut off, in
- * the preferred zone, highest priority, nearest majority, least lag, lowest id.
+ * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest nodes cut off,
+ * fewest failed dials to or from it, in the preferred zone, highest priority, nearest majority, least lag, lowest id.
  */
 export function rankSuccessors(facts: Succession, candidates: readonly number[]): number[] {
   const { voters, members } = facts;
   const preferred = idsIn(facts, facts.preferredZone);
   const commits = candidates.map((leader) => commitMs(facts, { leader, voters }));
+  const failed = liveLinks(facts).filter(({ dialError }) => dialError);
   return candidates
     .map((id, at) => ({
       id,
       unfit: Number(facts.lag(id) > facts.maxLag || !reachesMajority(facts, { leader: id, voters })),
       cutOff: countCutOff(facts, id),
+      failedDials: failed.filter(({ from, to }) => from === id || to === id).length,
       outside: Number(!preferred.includes(id)),
       priority: members.find((member) => member.id === id)?.priority ?? 0,
       faster: commits.filter((ms) => ms + noiseMs < commits[at]!).length,
@@ -56,6 +71,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
       (a, b) =>
         a.unfit - b.unfit ||
         a.cutOff - b.cutOff ||
+        a.failedDials - b.failedDials ||
         a.outside - b.outside ||
         b.priority - a.priority ||
         a.faster - b.faster ||

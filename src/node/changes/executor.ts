@@ -8,6 +8,7 @@ import {
 } from '../../gen/raftctl/v1/member.js';
 import {
   isBeyondAbort,
+  isDialUntested,
   isSplit,
   isTarget,
   lacksRoundTrips,
@@ -18,7 +19,7 @@ import {
 import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
-import { bestSuccessor, successionOf, transferLeadership } from '../leadership/transfer.js';
+import { bestSuccessor, successionOf, successors, transferLeadership } from '../leadership/transfer.js';
 import { dropReason } from '../loop/core.js';
 import { encodeCommands } from '../loop/proposals.js';
 import { unrecordedInstance } from '../members/updates.js';
@@ -31,6 +32,8 @@ import { isAcknowledged, quorumAcks } from './situation.js';
 
 /** A link needs four pings, a second apart, and one more to report its round trip. */
 const MEASURING_MS_MAX = 7000;
+/** Two dials without an answer take 11 s, and a ping reports them. */
+const DIALLING_MS_MAX = 13_000;
 /** Interval between two progress events. */
 const PROGRESS_EVENT_MS = 500;
 
@@ -114,15 +117,19 @@ class ChangeRun {
     if (step.kind === 'end') this.end(step.result, step.errorCode, step.text);
     else if (step.kind === 'wait') this.wait(record, step);
     else if (step.kind === 'propose') this.proposeConfiguration(record, step);
-    else if (this.enterPhase(record, step) && !this.isMeasuring(step.candidates))
+    else if (this.enterPhase(record, step) && !this.isMeasuring(record, step.candidates))
       void this.handOver(record, step.candidates);
   }
 
-  /** Whether the choice of a successor still waits for the round trips of a new voter. */
-  private isMeasuring(candidates: readonly number[]): boolean {
+  /** Whether the choice of a successor still waits for the round trips of a new voter, or for the dials to it. */
+  private isMeasuring(record: ChangeRecord, candidates: readonly number[]): boolean {
     const now = this.context.options.clock();
     this.measuringSinceMs ??= now;
-    return now - this.measuringSinceMs < MEASURING_MS_MAX && lacksRoundTrips(successionOf(this.context), candidates);
+    const waitedMs = now - this.measuringSinceMs;
+    const facts = successionOf(this.context);
+    if (waitedMs < MEASURING_MS_MAX && lacksRoundTrips(facts, candidates)) return true;
+    const ranked = successors(this.context, candidates, finalVoters(record));
+    return waitedMs < DIALLING_MS_MAX && ranked.length > 1 && isDialUntested(facts, ranked[0]!);
   }
 
   /**
@@ -216,11 +223,10 @@ class ChangeRun {
   }
 
   private async handOver(record: ChangeRecord, candidates: readonly number[]): Promise<void> {
-    const goal = record.abortRequested ? record.from : record.to;
     const { context } = this;
     this.isHandingOver = true;
     try {
-      await transferLeadership(context, bestSuccessor(context, candidates, goal?.voters));
+      await transferLeadership(context, bestSuccessor(context, candidates, finalVoters(record)));
     } catch (thrown) {
       this.handOvers.failed++;
       context.options.logger.warn('the leadership was not handed over', { change: this.id, reason: messageOf(thrown) });
@@ -260,4 +266,8 @@ class ChangeRun {
     wake();
     return true;
   }
+}
+
+function finalVoters({ abortRequested, from, to }: ChangeRecord): readonly number[] | undefined {
+  return (abortRequested ? from : to)?.voters;
 }

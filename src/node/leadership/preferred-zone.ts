@@ -1,6 +1,6 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
-import { countCutOff, dialFailures, idsIn } from '../../membership/index.js';
+import { countCutOff, dialFailures, idsIn, isDialUntested } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
@@ -83,7 +83,9 @@ export class PreferredZone {
 
     if (ticks - this.attemptTick > forgetElections * electionTicks) this.attempts = 0;
     const waitTicks = healthyElections * electionTicks * 2 ** Math.min(this.attempts, doublingsMax);
-    const proven = healthy.filter((id) => ticks - this.healthySince.get(id)! >= waitTicks);
+    const proven = healthy.filter(
+      (id) => ticks - this.healthySince.get(id)! >= waitTicks && !isDialUntested(successionOf(this.context), id),
+    );
     if (proven.length === 0) return;
     this.attempts++;
     this.attemptTick = ticks;

@@ -84,7 +84,7 @@ export function bestSuccessor(context: NodeContext, among?: readonly number[], v
 }
 
 /** Connected, willing voters, best first. */
-function successors(context: NodeContext, among?: readonly number[], voters?: readonly number[]): number[] {
+export function successors(context: NodeContext, among?: readonly number[], voters?: readonly number[]): number[] {
   const facts = successionOf(context, voters);
   const isWilling = (link?: LinkStatus) => link?.connected && !link.declinesLeadership;
   const isAble = (id: number) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id));
