@@ -3,8 +3,9 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:h
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
+import { unauthenticated } from '../../src/control/callers/callers.js';
 import { Callers, Dispatcher } from '../../src/control/index.js';
-import { Admission, defaultAdmissionLimits } from '../../src/control/server/admission.js';
+import { Admission, defaultAdmissionLimits, rankOf } from '../../src/control/server/admission.js';
 import { unary, watch } from '../../src/control/server/handler.js';
 import { ErrorDetail } from '../../src/gen/raftctl/v1/errors.js';
 import { RecordingLogger } from './control-server.js';
@@ -328,4 +329,15 @@ test('a stranger is disconnected if its call ends with an incomplete request', a
   socket.bytesRead = 0;
   begin(session, paths.health, { 'grpc-timeout': '5m' }).write(emptyMessage.subarray(0, 2));
   await until(() => cut.length === 1);
+});
+
+test('without TLS, forwarded writes need no token to escape the size limit of strangers', () => {
+  const rankWith = (clusterId?: string) =>
+    rankOf(
+      '/raftctl.v1.ProposalService/Forward',
+      unauthenticated('a:1'),
+      new Callers({ clusterId, wallClock: Date.now }),
+    );
+  expect(rankWith(undefined)).toBe('client');
+  expect(rankWith('0'.repeat(32))).toBe('stranger');
 });

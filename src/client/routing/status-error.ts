@@ -26,7 +26,11 @@ interface FailedCall {
 export function fromStatus(error: ServiceError, call: FailedCall): RaftctlError {
   const [detail] = error.metadata?.get('raftctl-error-bin') ?? [];
   try {
-    if (detail instanceof Uint8Array) return fromDetail(ErrorDetail.decode(detail));
+    if (detail instanceof Uint8Array) {
+      const reported = fromDetail(ErrorDetail.decode(detail));
+      const isBare = reported.code === 'E_OVERLOADED' && reported.facts.length === 0;
+      return isBare ? reported.with({ facts: [`refused by ${call.address}`] }) : reported;
+    }
   } catch {
     // The detail is malformed, so only the status counts.
   }

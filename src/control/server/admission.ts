@@ -277,10 +277,11 @@ export class Admission {
 export function rankOf(path: string, caller: Caller, callers: Callers): Rank {
   const { role } = caller;
   const isTransport = path.startsWith('/raftctl.v1.TransportService/');
+  const permission = permissionOf(path);
   // Without TLS, members cannot be told from other callers.
-  if (isTransport && callers.clusterId === undefined) return 'peer';
-  if (callers.isStranger(caller) || permissionOf(path) === 'anyone') return 'stranger';
-  if (isTransport && role === 'node') return 'peer';
+  const isOpen = permission === 'node' && callers.clusterId === undefined;
+  if (permission === 'anyone' || (!isOpen && callers.isStranger(caller))) return 'stranger';
+  if (isTransport && (isOpen || role === 'node')) return 'peer';
   return role === 'viewer' || role === 'operator' || isDataMethod(path) ? 'client' : 'admin';
 }
 

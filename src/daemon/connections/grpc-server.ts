@@ -140,8 +140,7 @@ export class GrpcServer {
     const isLasting = path === WatchService.watch.path || path === LeaseService.leaseKeepAlive.path;
     if (isLasting) this.#windows.allowLastingStreams(from);
     // Without TLS, no handshake shows that a follower's connection for forwarded writes belongs to a member.
-    const isForwarding = rank !== 'stranger' && path === ProposalServiceService.forward.path;
-    if (this.#isPlain && isForwarding) this.listener.connections.markMember(from);
+    if (this.#isPlain && path === ProposalServiceService.forward.path) this.listener.connections.markMember(from);
     return this.listener.connections.refusalOf(from, rank);
   }
 }
