@@ -171,9 +171,7 @@ export function leaderRemoved(input: CheckInput): Verdict {
       const message = `${does}; ${name}, the successor, declines leadership`;
       return stays ? warn(message) : fail(message);
     }
-    const cutOff = dialFailures(expected(input), transferee)
-      .map(({ from }) => from)
-      .filter((id) => memberIds(target).includes(id));
+    const cutOff = dialFailures(expected(input), transferee).map(({ from }) => from);
     if (cutOff.length > 0) {
       const message = `${does}; ${name}, the successor, takes no new connection from ${nounWithIds('node', cutOff)}`;
       return transferee === input.request.leaderAfter ? fail(message) : warn(message);

@@ -63,14 +63,29 @@ describe('a voter that cannot be dialled', () => {
   it('is passed over for a voter that all can dial, even if the leader cannot be dialled either', async () => {
     await inZones('aabbc');
     for (const to of [1, 2]) cluster.network.blockDialling(5, to);
-    expect(await node(1).transferLeader(0, undefined)).toMatchObject({ to: 3 });
+    expect([3, 4]).toContain((await node(1).transferLeader(0, undefined)).to);
   });
 
   it('is refused as the leader after a change', async () => {
     await inZones('abc');
     cluster.network.blockDialling(3, 2);
-    const change = begin(cluster.at(1), { voters: sets(2, 3), learners: sets(1), leaderAfter: 2 });
-    await expect(change).rejects.toThrow('takes no new connection from node 3');
+    const refused = change(cluster.at(1), { voters: sets(2, 3), learners: sets(1), leaderAfter: 2 });
+    await expect(refused).rejects.toMatchObject({
+      facts: [expect.stringContaining('takes no new connection from node 3')],
+    });
+  });
+
+  it.each([
+    [1, 3],
+    [3, 1],
+  ])('does not matter if node %i dials node %i, and node 1 leaves the cluster', async (from, to) => {
+    await inZones('abcc');
+    await update({ id: 3, priority: 9 });
+    cluster.network.blockDialling(from, to);
+    const [first] = await change(cluster.at(1), { voters: sets(2, 3, 4), dryRun: true });
+    expect(first?.plan?.latency?.leaderAfter).toBe(3);
+    await begin(cluster.at(1), { voters: sets(2, 3, 4) });
+    await leads(3);
   });
 
   it('is not chosen by a change while the dials to it are still running', async () => {

@@ -1,12 +1,15 @@
 import type { PlanLatency } from '../../gen/raftctl/v1/member.js';
 import type { CheckInput } from '../check-input.js';
 import { lagOf } from '../planning-facts.js';
+import { memberIds } from '../target.js';
 import { commitMs, idsIn, reachesMajority, type Topology, unreached, writeLatency } from './distances.js';
 
 /** The input for the choice of a leader. */
 export interface Succession extends Topology {
   /** The voters that the successor will lead. */
   readonly voters: readonly number[];
+  /** The voters and learners that it will lead. */
+  readonly staying: readonly number[];
   /** Empty: none. */
   readonly preferredZone: string;
   /** The number of entries that a node lacks. */
@@ -16,12 +19,10 @@ export interface Succession extends Topology {
   readonly leader: number;
 }
 
-/** The links that the live members report. */
-function liveLinks({ members, live, distances }: Topology) {
-  const reporters = members.filter(({ id }) => live.has(id));
-  return reporters.flatMap(({ id: from }) =>
-    (distances.get(from) ?? []).map((link) => ({ ...link, from, to: link.id })),
-  );
+/** The links that the live members report, except members that leave. */
+function liveLinks({ staying, live, distances }: Succession) {
+  const reporters = staying.filter((id) => live.has(id));
+  return reporters.flatMap((from) => (distances.get(from) ?? []).map((link) => ({ ...link, from, to: link.id })));
 }
 
 /** The live members that cannot dial `target`. One that cannot dial the present leader loses nothing, and is left out. */
@@ -34,7 +35,7 @@ export function dialFailures(facts: Succession, target: number): { from: number;
 }
 
 /** Whether a live member has not yet found out if it can dial `target`. */
-export function isDialUntested(facts: Topology, target: number): boolean {
+export function isDialUntested(facts: Succession, target: number): boolean {
   return liveLinks(facts).some(({ to, dialUntested }) => to === target && dialUntested);
 }
 
@@ -55,7 +56,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
   const { voters, members } = facts;
   const preferred = idsIn(facts, facts.preferredZone);
   const commits = candidates.map((leader) => commitMs(facts, { leader, voters }));
-  const failed = liveLinks(facts).filter(({ dialError }) => dialError);
+  const failed = liveLinks(facts).filter(({ to, dialError }) => dialError && facts.staying.includes(to));
   return candidates
     .map((id, at) => ({
       id,
@@ -125,6 +126,7 @@ export function expected({ facts, target, awaited }: CheckInput): Succession {
     ...facts,
     members: [...kept, ...target.members],
     voters: target.voters,
+    staying: memberIds(target),
     live: new Set([...facts.live, ...awaited]),
     distances: new Map([...facts.distances].map(([id, peers]) => [id, [...peers, ...joined]])),
     lag: (id) => Math.min(lagOf(facts, id) ?? Infinity, awaited.includes(id) ? facts.maxLag : Number.MAX_SAFE_INTEGER),

@@ -126,9 +126,9 @@ class ChangeRun {
     const now = this.context.options.clock();
     this.measuringSinceMs ??= now;
     const waitedMs = now - this.measuringSinceMs;
-    const facts = successionOf(this.context);
+    const facts = successionOf(this.context, goalOf(record));
     if (waitedMs < MEASURING_MS_MAX && lacksRoundTrips(facts, candidates)) return true;
-    const ranked = successors(this.context, candidates, finalVoters(record));
+    const ranked = successors(this.context, candidates, goalOf(record));
     return waitedMs < DIALLING_MS_MAX && ranked.length > 1 && isDialUntested(facts, ranked[0]!);
   }
 
@@ -226,7 +226,7 @@ class ChangeRun {
     const { context } = this;
     this.isHandingOver = true;
     try {
-      await transferLeadership(context, bestSuccessor(context, candidates, finalVoters(record)));
+      await transferLeadership(context, bestSuccessor(context, candidates, goalOf(record)));
     } catch (thrown) {
       this.handOvers.failed++;
       context.options.logger.warn('the leadership was not handed over', { change: this.id, reason: messageOf(thrown) });
@@ -268,6 +268,6 @@ class ChangeRun {
   }
 }
 
-function finalVoters({ abortRequested, from, to }: ChangeRecord): readonly number[] | undefined {
-  return (abortRequested ? from : to)?.voters;
+function goalOf({ abortRequested, from, to }: ChangeRecord) {
+  return abortRequested ? from : to;
 }

@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { nameOrDefault } from '../../base/words.js';
+import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { rankSuccessors, reachesMajority, type Succession, unreached, voterSets } from '../../membership/index.js';
 import { nounWithIds } from '../../membership/words.js';
@@ -74,28 +75,25 @@ export async function handOver(context: NodeContext, call: CallOptions = {}): Pr
 }
 
 /**
- * The best of `among` to lead `voters`. Both default to the incoming voters.
+ * The best of `among` to lead the configuration `goal`. The defaults are its voters, and the applied configuration.
  * @throws RaftctlError E_REFUSED if none can lead
  */
-export function bestSuccessor(context: NodeContext, among?: readonly number[], voters?: readonly number[]): number {
-  const [best] = successors(context, among, voters);
+export function bestSuccessor(context: NodeContext, among?: readonly number[], goal?: ConfState): number {
+  const [best] = successors(context, among, goal);
   if (best === undefined) throw noSuccessorError(context, []);
   return best;
 }
 
 /** Connected, willing voters, best first. */
-export function successors(context: NodeContext, among?: readonly number[], voters?: readonly number[]): number[] {
-  const facts = successionOf(context, voters);
+export function successors(context: NodeContext, among?: readonly number[], goal?: ConfState): number[] {
+  const facts = successionOf(context, goal);
   const isWilling = (link?: LinkStatus) => link?.connected && !link.declinesLeadership;
   const isAble = (id: number) => id !== context.options.id && context.isVoter(id) && isWilling(context.linkTo(id));
   return rankSuccessors(facts, (among ?? facts.voters).filter(isAble));
 }
 
 /** This leader's input for the choice of a successor. */
-export function successionOf(
-  context: NodeContext,
-  voters: readonly number[] = context.applied.confState.voters,
-): Succession {
+export function successionOf(context: NodeContext, goal: ConfState = context.applied.confState): Succession {
   const { id: self, transport, config } = context.options;
   const lastIndex = context.core.raft.raftLog.lastIndex();
   const distances = new Map(
@@ -103,7 +101,8 @@ export function successionOf(
   );
   return {
     members: context.members,
-    voters,
+    voters: goal.voters,
+    staying: [...goal.voters, ...goal.learners, ...goal.learnersNext],
     live: context.quorum.reachableIds(),
     distances: distances.set(self, context.distances),
     preferredZone: context.preference.zone,
