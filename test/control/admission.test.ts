@@ -331,13 +331,12 @@ test('a stranger is disconnected if its call ends with an incomplete request', a
   await until(() => cut.length === 1);
 });
 
-test('without TLS, forwarded writes need no token to escape the size limit of strangers', () => {
-  const rankWith = (clusterId?: string) =>
-    rankOf(
-      '/raftctl.v1.ProposalService/Forward',
-      unauthenticated('a:1'),
-      new Callers({ clusterId, wallClock: Date.now }),
-    );
-  expect(rankWith(undefined)).toBe('client');
-  expect(rankWith('0'.repeat(32))).toBe('stranger');
-});
+test.each(['ProposalService/Forward', 'MemberService/Announce'])(
+  'without TLS, %s has the limits of a client, and needs no token',
+  (method) => {
+    const rankWith = (clusterId?: string) =>
+      rankOf(`/raftctl.v1.${method}`, unauthenticated('a:1'), new Callers({ clusterId, wallClock: Date.now }));
+    expect(rankWith(undefined)).toBe('client');
+    expect(rankWith('0'.repeat(32))).toBe('stranger');
+  },
+);

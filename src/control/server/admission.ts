@@ -280,9 +280,10 @@ export function rankOf(path: string, caller: Caller, callers: Callers): Rank {
   const permission = permissionOf(path);
   // Without TLS, members cannot be told from other callers.
   const isOpen = permission === 'node' && callers.clusterId === undefined;
-  if (permission === 'anyone' || (!isOpen && callers.isStranger(caller))) return 'stranger';
+  const isStranger = callers.isStranger(caller);
+  if (permission === 'anyone' || (isStranger && !isOpen)) return 'stranger';
   if (isTransport && (isOpen || role === 'node')) return 'peer';
-  return role === 'viewer' || role === 'operator' || isDataMethod(path) ? 'client' : 'admin';
+  return isStranger || role === 'viewer' || role === 'operator' || isDataMethod(path) ? 'client' : 'admin';
 }
 
 /** Only these calls show that a connection belongs to an admin with a password, or to a member without TLS. */
