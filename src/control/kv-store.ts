@@ -30,7 +30,7 @@ import {
 } from '../state-machine/index.js';
 import { decode, encode } from '../wire/index.js';
 import { overloaded } from './error-status.js';
-import { type ReadCall, SlicedReads } from './sliced-reads.js';
+import { type ReadCall, readIfSmall, SlicedReads } from './sliced-reads.js';
 
 /** `timeoutMs` is for the route. */
 type StoreCall = ReadCall & { readonly timeoutMs?: number | undefined };
@@ -116,7 +116,9 @@ export class KvStore {
     assert(txn !== undefined, 'a transaction has an outcome');
     const answer = (view: StateView) => answerTxn(view, request, revision, txn);
     try {
-      return await this.#read(answer, returnsPairs(request) ? call : undefined);
+      if (!returnsPairs(request)) return await this.#read(answer);
+      // The write is applied, so only a large response may wait for memory or be refused.
+      return (await readIfSmall(() => answer(this.node.machineView()), call)) ?? (await this.#read(answer, call));
     } catch (thrown) {
       throw unanswered(thrown);
     }

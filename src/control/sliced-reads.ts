@@ -12,6 +12,8 @@ type Answer = Partial<RangeResponse & PutResponse & DeleteRangeResponse & TxnRes
 
 /** Memory for the unfinished responses of a node. One more read may run outside this limit. */
 const sharedBytesMax = 32 * 1024 * 1024;
+/** The limit of open calls bounds the memory of responses up to this size. */
+const smallBytesMax = 32 * 1024;
 
 interface Read<Result = unknown> {
   readonly begin: () => Sliced<Result>;
@@ -119,6 +121,19 @@ export class SlicedReads {
     read.bytes = step.value;
     return undefined;
   }
+}
+
+/** Builds a response if it is small and takes one slice. Otherwise returns undefined, and holds nothing. */
+export async function readIfSmall<Result extends object>(
+  begin: () => Sliced<Result>,
+  call: CallOptions = {},
+): Promise<Result | undefined> {
+  const turn = turnOf(call, true);
+  if (turn !== undefined) await turn;
+  const step = begin().next();
+  const result = step.done && bytesOf(step.value) <= smallBytesMax ? step.value : undefined;
+  call.permits?.found(result === undefined ? 0 : bytesOf(result));
+  return result;
 }
 
 async function pause(call: ReadCall): Promise<void> {

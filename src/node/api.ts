@@ -59,8 +59,11 @@ export type OutcomeListener = (outcome: ProposalResult | RaftctlError, position:
 
 /** Throttles queries, whose results may be far larger than their requests. */
 export interface ReadPermits {
-  /** Returns undefined if the query may run now, or else a promise to wait for. */
-  ask(): Promise<void> | undefined;
+  /**
+   * Returns undefined if the query may run now, or else a promise to wait for.
+   * @param isSmall the caller keeps only a small result, so it does not wait for memory, and is never refused
+   */
+  ask(isSmall?: boolean): Promise<void> | undefined;
   /** Reports the size of a result, before the next query asks. */
   found(bytes: number): void;
 }
@@ -74,8 +77,8 @@ export interface CallOptions {
 }
 
 /** Waits for a read permit; undefined if there is no need to wait. Rejects if the caller has gone by then. */
-export function turnOf(call: CallOptions): Promise<void> | undefined {
-  return call.permits?.ask()?.then(() => {
+export function turnOf(call: CallOptions, isSmall = false): Promise<void> | undefined {
+  return call.permits?.ask(isSmall)?.then(() => {
     if (call.signal?.aborted === true) call.permits?.found(0);
     call.signal?.throwIfAborted();
   });

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
+import { overloaded } from '../../src/control/error-status.js';
 import { KvStore } from '../../src/control/kv-store.js';
 import { KvSweeper } from '../../src/control/kv-sweeper.js';
 import { TxnRequest } from '../../src/gen/etcdserverpb/etcd.js';
@@ -44,6 +45,16 @@ function hex(this: Record<string, unknown>, field: string, value: unknown): unkn
   const given = this[field];
   return given instanceof Uint8Array ? Buffer.from(given).toString('hex') : value;
 }
+
+test('while reads are refused, a write still gets a small response, and only a large one is lost', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const store = await storeOf();
+  const permits = { ask: (isSmall = false) => (isSmall ? undefined : Promise.reject(overloaded('full'))), found() {} };
+  const echo = (length: number) =>
+    store.txn(txn(put(`k${length}`, 'x'.repeat(length)), range(`k${length}`)), { permits });
+  expect((await echo(20_000)).responses).toHaveLength(2);
+  await expect(echo(50_000)).rejects.toMatchObject({ code: 'E_OUTCOME_UNKNOWN', changed: 'yes' });
+});
 
 test('keys and bounds that the database could not hold are only absent', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);

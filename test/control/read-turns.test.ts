@@ -54,6 +54,18 @@ test('if memory is full, reads are refused without blocking others', async () =>
   expect(outcomes.filter((outcome) => outcome.status === 'rejected' && outcome.reason === full)).toHaveLength(10);
 });
 
+test('a small response waits for a turn, but not for memory or for unsent responses', async () => {
+  const turns = new ReadTurns(
+    () => new RaftctlError('E_OVERLOADED', 'full'),
+    () => 0,
+  );
+  const call = callOf('caller');
+  expect(turns.askSmall(call)).toBeUndefined();
+  turns.found(call, 50_000_000);
+  const large = turns.ask(call)?.then(() => 'large');
+  expect(await Promise.race([large, turns.askSmall(call)?.then(() => 'small')])).toBe('small');
+});
+
 test('reads that take long have a few milliseconds in each turn, and callers take turns', async () => {
   const clock = { ms: 0 };
   const turns = new ReadTurns(

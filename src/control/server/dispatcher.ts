@@ -155,7 +155,7 @@ export class Dispatcher {
       const { caller, denial } = authorize(method.path, stream, callers);
       const rank = rankOf(method.path, caller, callers);
       const permits = {
-        ask: () => this.#readTurns.ask(call),
+        ask: (isSmall = false) => (isSmall ? this.#readTurns.askSmall(call) : this.#readTurns.ask(call)),
         found: (bytes: number) => this.#readTurns.found(call, bytes),
       };
       const call: Call = new Call(stream, respond, caller, rank, permits, observe, statusOf);

@@ -22,6 +22,7 @@ export interface Reader extends Pick<Call, 'rank' | 'signal' | 'hasOneResponse'>
 interface Read {
   readonly call: Reader;
   readonly start: () => void;
+  readonly isSmall?: boolean;
 }
 
 /** The unsent responses of a connection, and the reads that wait for them to leave. */
@@ -71,6 +72,12 @@ export class ReadTurns {
     });
   }
 
+  /** Like `ask`, for a small response. It is never refused, and does not wait for the caller's larger ones. */
+  askSmall(call: Reader): Promise<void> | undefined {
+    if (this.#waiting.size === 0 && this.#hasTime()) return undefined;
+    return new Promise((start) => this.#queueOf(call, 'small').push({ call, start, isSmall: true }));
+  }
+
   /** Charges the size of a result to this turn, and to the connection. Streams wait for each response themselves. */
   found(call: Reader, bytes: number): void {
     if (this.#endsMs !== undefined) this.#bytes += bytes;
@@ -83,8 +90,8 @@ export class ReadTurns {
     return rank === 'admin' ? undefined : this.refusal();
   }
 
-  #queueOf({ caller }: Reader): Read[] {
-    const name = caller.via === 'nothing' ? caller.from : caller.identity;
+  #queueOf({ caller }: Reader, size = 'any'): Read[] {
+    const name = `${size} ${caller.via === 'nothing' ? caller.from : caller.identity}`;
     const reads = this.#waiting.get(name) ?? [];
     this.#waiting.set(name, reads);
     return reads;
@@ -156,7 +163,7 @@ export class ReadTurns {
       if (reads.length > 0) this.#waiting.set(caller, reads);
       if (read === undefined) continue;
       const backlog = this.#fullBacklogOf(read.call);
-      if (backlog === undefined || read.call.signal.aborted) {
+      if (backlog === undefined || read.isSmall || read.call.signal.aborted) {
         read.start();
         return;
       }
