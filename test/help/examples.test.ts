@@ -106,10 +106,12 @@ async function causeEvents(script: string): Promise<unknown> {
   if (script.includes('audit tail')) return shell.run('raftctl member update 3 --zone "z$RANDOM"');
   if (!/watch --types? health/.test(script)) return shell.run('raftctl leader transfer');
   const history = () => shell.run('raftctl history --type health');
-  await shell.run('raftctl leader transfer 1');
-  const before = await history();
-  await shell.cluster.stop(3);
-  await expect.poll(history).not.toBe(before);
-  await shell.startNodes([3]);
+  // A leader records two events of a node, and then one a minute. So each round needs a new term.
+  await shell.run('raftctl leader transfer 2 && raftctl leader transfer 1');
+  for (const act of [() => shell.cluster.stop(3), () => shell.startNodes([3])]) {
+    const before = await history();
+    await act();
+    await expect.poll(history).not.toBe(before);
+  }
   return shell.run('raftctl wait node=3:caught-up');
 }
