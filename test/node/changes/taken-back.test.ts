@@ -170,11 +170,12 @@ describe('a joint configuration without one of its majorities', () => {
 });
 
 describe('a new voter that waits for the leader to write a snapshot', () => {
-  const wanted = { voters: sets(1, 2, 3, 4), peers: peers(4), stallMs: 500 };
+  const wanted = { voters: sets(1, 4), peers: peers(4), stallMs: 500 };
 
   /** The state has twelve frames. Each takes 100 ms, and then `afterFrame` runs. */
   async function leaderWithSlowDisk(afterFrame: (position: number) => void): Promise<TestNode> {
-    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    // A follower would look stalled too, because the clock jumps without waiting for it.
+    cluster = await MemoryCluster.bootstrapped([1]);
     await cluster.start(4);
     const leader = await cluster.leader();
     for (let i = 0; i < 12; i++) await put(leader, `key-${i}`, 'x'.repeat(200_000));
@@ -197,7 +198,7 @@ describe('a new voter that waits for the leader to write a snapshot', () => {
   it('is promoted, even if the file takes longer than the stall timeout', async () => {
     const leader = await leaderWithSlowDisk(() => {});
     await change(leader, wanted);
-    expect(shape(leader)).toBe('1234///');
+    expect(shape(leader)).toBe('14///');
   });
 
   it('stalls if the file fails again and again, and the error points to the leader', async () => {
