@@ -3,6 +3,7 @@ import { nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { rankSuccessors, reachesMajority, type Succession, unreached, voterSets } from '../../membership/index.js';
+import { memberIds, settledSets } from '../../membership/target.js';
 import { nounWithIds } from '../../membership/words.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -102,7 +103,7 @@ export function successionOf(context: NodeContext, goal: ConfState = context.app
   return {
     members: context.members,
     voters: goal.voters,
-    staying: [...goal.voters, ...goal.learners, ...goal.learnersNext],
+    staying: memberIds(settledSets(goal)),
     live: context.quorum.reachableIds(),
     distances: distances.set(self, context.distances),
     preferredZone: context.preference.zone,
