@@ -158,11 +158,8 @@ export function leaderRemoved(input: CheckInput): Verdict {
   const stays = target.voters.includes(leader);
   const does = `the leader, ${nodeName(facts, leader)}, ${stays ? 'stays a voter' : 'leaves the voters'}`;
   const transferee = successor(input);
-  const hadPreferred = idsIn(facts, facts.preferredZone).some((id) => input.now.voters.includes(id));
-  const pass = (message: string) =>
-    hadPreferred && preferredVoters(input).length === 0
-      ? warn(`${message}; no voter remains in the preferred zone ${facts.preferredZone}`)
-      : ok(message);
+  const losses = leadershipLosses(input, transferee ?? leader);
+  const pass = (message: string) => (losses.length > 0 ? warn([message, ...losses].join('; ')) : ok(message));
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
     if (!awaited.includes(transferee) && !facts.live.has(transferee))
@@ -182,4 +179,20 @@ export function leaderRemoved(input: CheckInput): Verdict {
   }
   if (stays) return pass(does);
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
+}
+
+/** Warnings about the voters that could follow `leader` after the change. */
+function leadershipLosses(input: CheckInput, leader: number): string[] {
+  const { facts, now, target } = input;
+  const losses: string[] = [];
+  const hadPreferred = idsIn(facts, facts.preferredZone).some((id) => now.voters.includes(id));
+  if (hadPreferred && preferredVoters(input).length === 0) {
+    losses.push(`no voter remains in the preferred zone ${facts.preferredZone}`);
+  }
+  const couldFollow = (id: number) => id !== leader && !facts.said.get(id)?.declinesLeadership;
+  // With fewer than three voters, no election is possible without the leader anyway.
+  if (target.voters.length >= 3 && now.voters.some(couldFollow) && !target.voters.some(couldFollow)) {
+    losses.push(`if ${nodeName(facts, leader)} fails afterwards, no other voter wants to lead`);
+  }
+  return losses;
 }

@@ -223,6 +223,14 @@ const table: CheckRow[] = [
   ],
   [
     'leader-removed',
+    { voters: [1, 2, 3, 4, 5] },
+    { said: new Map([2, 3].map((id) => [id, { declinesLeadership: true }])) },
+    three,
+    'warn: the leader, n1, stays a voter; if n1 fails afterwards, no other voter wants to lead',
+  ],
+  ['leader-removed', { voters: [1, 2, 3, 4, 5] }, declining(2), three, 'ok: the leader, n1, stays a voter'],
+  [
+    'leader-removed',
     three,
     declining(3),
     { voters: [3] },
