@@ -169,7 +169,7 @@ describe('member change status', () => {
         '  joint: commits and elections need both',
         '  in   {1,3,4}  needs 2  acknowledged 1  missing 3,4',
         '  out  {1,2,3}  needs 2  acknowledged 1,2  missing 3',
-        '  do: bring back one of n3, n4: the incoming voters need 2 of {1,3,4}',
+        '  do: start or reconnect one of n3, n4: the incoming voters need 2 of {1,3,4}',
         '  cannot be aborted now: leaving, forwards or back, needs 2 of {1,3,4}: n3, n4 are not in reach',
         '',
       ].join('\n'),

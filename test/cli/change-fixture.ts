@@ -110,7 +110,7 @@ export function stuckChange(): GetChangeResponse {
     stuck: true,
     canAbort: false,
     abortObstacle: 'leaving, forwards or back, needs 2 of {1,3,4}: n3, n4 are not in reach',
-    advice: ['bring back one of n3, n4: the incoming voters need 2 of {1,3,4}'],
+    advice: ['start or reconnect one of n3, n4: the incoming voters need 2 of {1,3,4}'],
     fromLeader: true,
     stillMs: 251_000,
   });

@@ -166,7 +166,7 @@ describe('a new voter that never arrives', () => {
       { set: 'incoming', missing: [absent, frozen] },
       { set: 'outgoing', missing: [] },
     ]);
-    const helps = `bring back one of n${absent} at ${cluster.address(absent)}, n${frozen} at ${cluster.address(frozen)}`;
+    const helps = `start or reconnect one of n${absent} at ${cluster.address(absent)}, n${frozen} at ${cluster.address(frozen)}`;
     expect(json.data?.advice.join('\n')).toContain(helps);
 
     const doctor = await run<Doctor>('doctor');

@@ -100,7 +100,7 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     const lacking = needed - (voters.length - missing.length);
     const which = lacking === missing.length ? '' : `${lacking === 1 ? 'one' : lacking} of `;
     const half = set === 'voters' ? 'voters' : `${set} voters`;
-    return `bring back ${which}${describe(missing)}: the ${half} need ${needed} of ${braces(voters)}`;
+    return `start or reconnect ${which}${describe(missing)}: the ${half} need ${needed} of ${braces(voters)}`;
   });
   if (absent.length > 0) advice.push(`start ${describe(absent)}, which the change needs as a voter`);
   if (hasSplitTarget(context, record)) advice.push('let the new voters reach each other: raftctl check net');

@@ -128,7 +128,7 @@ describe('a joint configuration without one of its majorities', () => {
         'leaving the joint configuration, forwards or back, needs 2 of {3,4,5}: n4, n5 are unreachable',
       );
       expect(situation.advice).toEqual([
-        'bring back one of n4 at 127.0.0.1:7004, n5 at 127.0.0.1:7005: the incoming voters need 2 of {3,4,5}',
+        'start or reconnect one of n4 at 127.0.0.1:7004, n5 at 127.0.0.1:7005: the incoming voters need 2 of {3,4,5}',
         'if they are lost for good, as a last resort: raftctl recover --help',
       ]);
     }
