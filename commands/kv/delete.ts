@@ -8,6 +8,9 @@ import { kvWriteOutput, noSuchKey, prefixDeletedOutput } from '../../src/cli/kv/
 import { confirm } from '../../src/cli/terminal/confirm.js';
 import { escapeControl } from '../../src/cli/terminal/style.js';
 
+/** A deletion is one step on every node. With more keys, it can outlast the default election timeout. */
+const quickKeysMax = 10_000;
+
 export default class KvDelete extends ClusterCommand<typeof KvDelete> {
   static override summary = 'delete a key, or all keys with a prefix';
   static override description =
@@ -47,6 +50,11 @@ export default class KvDelete extends ClusterCommand<typeof KvDelete> {
     if (count > KV_COMMAND_KEYS_MAX) {
       const hint = `one command deletes at most ${KV_COMMAND_KEYS_MAX} keys: use longer prefixes`;
       throw new RaftctlError('E_TOO_LARGE', `there are ${keys}`, { hint });
+    }
+    if (count > quickKeysMax) {
+      const risk = `deleting ${count} keys at once can pause the cluster for seconds and cause an election`;
+      const message = `${risk}; longer prefixes, with up to ${quickKeysMax} keys each, avoid that`;
+      this.caution({ code: 'W_LARGE_DELETION', message });
     }
     if (!this.flags.yes) await confirm(escapeControl(`Delete ${keys} from ${this.context?.name ?? 'this cluster'}?`));
     return prefixDeletedOutput(prefix, await store.deletePrefix(prefix), client.clientId);

@@ -103,6 +103,15 @@ test('a prefix with too many keys is refused before the cluster works on it', as
   expect((await kv('get', 'many/1')).exitCode).toBe(0);
 });
 
+test('a deletion that could cause an election warns before it asks', async () => {
+  vi.spyOn(StoreClient.prototype, 'count').mockResolvedValueOnce(10_000).mockResolvedValueOnce(10_001);
+  expect((await kv('delete', '--prefix', 'many/')).stderr).not.toContain('warning');
+  expect(await kv('delete', '--prefix', 'many/')).toMatchObject({
+    exitCode: 11,
+    stderr: expect.stringContaining('warning: deleting 10001 keys at once can pause the cluster'),
+  });
+});
+
 test('an old revision can be read until it is compacted', async () => {
   const { version } = await dataOf('put', 'old', 'one');
   await kv('put', 'old', 'two');
