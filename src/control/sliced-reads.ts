@@ -131,9 +131,10 @@ export async function readIfSmall<Result extends object>(
   const turn = turnOf(call, true);
   if (turn !== undefined) await turn;
   const step = begin().next();
-  const result = step.done && bytesOf(step.value) <= smallBytesMax ? step.value : undefined;
-  call.permits?.found(result === undefined ? 0 : bytesOf(result));
-  return result;
+  const bytes = step.done ? bytesOf(step.value) : 0;
+  const isSmall = step.done && bytes <= smallBytesMax;
+  call.permits?.found(isSmall ? bytes : 0);
+  return isSmall ? step.value : undefined;
 }
 
 async function pause(call: ReadCall): Promise<void> {

@@ -165,3 +165,27 @@ it('a read of the past counts the values on its way back, and pauses', () => {
   expect([work.next().done, work.next().done]).toEqual([false, false]);
   expect(finish(work).count).toBe(3);
 });
+
+describe('a prefix with 2000 released locks', () => {
+  /** Returns a read of the revision at which `lock/a` and `lock/z` exist. */
+  function releaseLocks(): RangeRequest {
+    for (let holder = 0; holder < 2000; holder++) kv.txn(put(`lock/m${holder}`));
+    kv.txn(remove('lock/', 'lock0'));
+    kv.txn(put('lock/a'), put('lock/z'));
+    return { ...everything, key: bytes('lock/'), rangeEnd: bytes('lock0'), revision: String(kv.revision) };
+  }
+
+  it('is read in one slice at a recent revision', () => {
+    const request = releaseLocks();
+    kv.txn(put('lock/next'), put('other'));
+    kv.txn(remove('other'));
+    expect(answerRange(kv.keyspace, request).next()).toMatchObject({ done: true, value: { count: 2 } });
+  });
+
+  it.each([0, 300])('still has a key that was deleted %i writes after that revision', (writes) => {
+    const request = releaseLocks();
+    for (let count = 0; count < writes; count++) kv.txn(put('other'));
+    kv.txn(remove('lock/z'));
+    expect(kv.range(request).kvs.map(({ key }) => text(key))).toEqual(['lock/a', 'lock/z']);
+  });
+});

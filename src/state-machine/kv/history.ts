@@ -35,6 +35,11 @@ type Visited = Omit<Found, 'at'> & { readonly at: KvVersion | undefined };
 
 type Read = (at: KvPosition) => Change;
 
+/** With this many deleted keys in a range, a read of the past first searches the recent changes, within these limits. */
+const MANY_DELETIONS = 64;
+const RECENT_CHANGES_MAX = 256;
+const RECENT_BYTES_MAX = 512 * 1024;
+
 /** Whether a range contains a key. */
 export function inRange({ key: start, rangeEnd }: KeyRange, key: Uint8Array): boolean {
   const order = Buffer.compare(key, start);
@@ -95,7 +100,10 @@ export function* keysBefore(view: StateView, range: KeyRange, position: KvPositi
   const live = liveKeys(view, range);
   try {
     let next = live.next().value;
+    let deletions = 0;
     for (const record of recordsIn(view, Table.deleted, range)) {
+      // Each holder of a lock leaves a deleted key. Only keys that were deleted after the position matter.
+      if (++deletions === MANY_DELETIONS && !mayHaveDeleted(view, range, position)) break;
       const gone = { key: record.key.subarray(1), at: undefined };
       for (; next !== undefined && Buffer.compare(next.key, gone.key) < 0; next = live.next().value) yield past(next);
       if (next !== undefined && Buffer.compare(next.key, gone.key) === 0) continue;
@@ -105,6 +113,18 @@ export function* keysBefore(view: StateView, range: KeyRange, position: KvPositi
   } finally {
     live.return(undefined);
   }
+}
+
+/** Whether a key of the range was deleted at or after the position. Also true if that would take long to find out. */
+function mayHaveDeleted(view: StateView, range: KeyRange, position: KvPosition): boolean {
+  let [changes, bytes] = [0, 0];
+  for (const { value } of view.range(restOfTable(changeKey(position)))) {
+    bytes += value.length;
+    if (++changes > RECENT_CHANGES_MAX || bytes > RECENT_BYTES_MAX) return true;
+    const { key, at } = decodeChange(value);
+    if (at.version === 0 && inRange(range, key)) return true;
+  }
+  return false;
 }
 
 /** Follows the links of a key backwards, from the first entry point at or after the position. */
