@@ -11,7 +11,7 @@ import {
   TxnRequest,
   type TxnResponse,
 } from '../gen/etcdserverpb/etcd.js';
-import { KvCommand, KvQuery, KvResult } from '../gen/raftctl/v1/kv.js';
+import { KvCommand, KvQuery, KvResult, type KvTxnOutcome } from '../gen/raftctl/v1/kv.js';
 import { Consistency } from '../gen/raftctl/v1/proposal.js';
 import { type NodeApi, type ProposalResult, turnOf } from '../node/api.js';
 import type { StateView } from '../node/ports.js';
@@ -120,7 +120,7 @@ export class KvStore {
       // The write is applied, so only a large response may wait for memory or be refused.
       return (await readIfSmall(() => answer(this.node.machineView()), call)) ?? (await this.#read(answer, call));
     } catch (thrown) {
-      throw unanswered(thrown);
+      throw unanswered(thrown, txn);
     }
   }
 
@@ -178,7 +178,7 @@ export class KvStore {
     try {
       await this.node.untilApplied(index, call);
     } catch (thrown) {
-      throw unanswered(thrown);
+      throw unanswered(thrown, txn);
     }
     return { revision, txn };
   }
@@ -207,8 +207,11 @@ function isSerializable({ success, failure }: TxnRequest): boolean {
 }
 
 /** After a write, an error must not look like a refusal: the caller would take the write for undone. */
-function unanswered(cause: unknown): unknown {
+function unanswered(cause: unknown, txn: KvTxnOutcome | undefined): unknown {
   if (!(cause instanceof RaftctlError)) return cause;
-  const message = `the command was applied, but its response is lost: ${cause.message}`;
-  return new RaftctlError('E_OUTCOME_UNKNOWN', message, { changed: 'yes', cause });
+  const branch = txn?.succeeded[0] ? 'success' : 'failure';
+  const outcome = txn === undefined ? 'the command was applied' : `the transaction ran its ${branch} branch`;
+  const changed = txn?.changes.every((count) => count === 0) ? 'no' : 'yes';
+  const message = `${outcome}, but its response is lost: ${cause.message}`;
+  return new RaftctlError('E_OUTCOME_UNKNOWN', message, { changed, cause });
 }

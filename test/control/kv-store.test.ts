@@ -46,6 +46,22 @@ function hex(this: Record<string, unknown>, field: string, value: unknown): unkn
   return given instanceof Uint8Array ? Buffer.from(given).toString('hex') : value;
 }
 
+test('a lost response still says that the comparison failed, and that nothing changed', async () => {
+  cluster = await MemoryCluster.bootstrapped([1]);
+  const store = await storeOf();
+  await store.txn(txn(put('a', 'x'.repeat(50_000))));
+  const permits = { ask: () => Promise.reject(overloaded('full')), found() {} };
+  const create = TxnRequest.create({
+    compare: [{ key: Buffer.from('a') }],
+    success: [put('a')],
+    failure: [range('a')],
+  });
+  await expect(store.txn(create, { permits })).rejects.toMatchObject({
+    message: expect.stringContaining('ran its failure branch'),
+    changed: 'no',
+  });
+});
+
 test('while reads are refused, a write still gets a small response, and only a large one is lost', async () => {
   cluster = await MemoryCluster.bootstrapped([1]);
   const store = await storeOf();

@@ -146,7 +146,7 @@ export function errorText(error: RaftctlError, style: Style, mutating: boolean):
 
 const changedText = {
   no: 'nothing was changed',
-  yes: 'a part was changed',
+  yes: 'something was changed',
   unknown: 'it is not known whether anything was changed',
 } as const;
 

@@ -23,6 +23,7 @@ import {
   RegisterValue,
 } from '../../gen/raftctl/v1/register.js';
 import type { NodeApi } from '../../node/api.js';
+import { KvError } from '../../state-machine/index.js';
 import { decode, encode, type MessageCodec } from '../../wire/index.js';
 import { KvStore } from '../kv-store.js';
 import { badField, checkSession, decodeRequest, readConsistency } from '../request-checks.js';
@@ -113,10 +114,19 @@ async function transact(node: NodeApi, { request, session }: TransactRequest, ca
     query: () => Promise.reject(badField('request', 'must have a put or a deletion')),
   });
   const txn = decodeRequest((bytes) => decode(TxnRequest, bytes), Buffer.from(request));
-  const response = encode(TxnResponse, await store.txn(txn, call));
+  const answer = await store.txn(txn, call).catch(rethrowAsFinal);
+  const response = encode(TxnResponse, answer);
   if (response.length <= txnResponseBytesMax) return { response, duplicate };
-  const message = `the transaction was applied, but its response of ${response.length} bytes is too large`;
+  const branch = answer.succeeded ? 'success' : 'failure';
+  const message = `the transaction ran its ${branch} branch, but its response of ${response.length} bytes is too large`;
   throw new RaftctlError('E_TOO_LARGE', message, { changed: 'yes', hint: 'read fewer keys in a transaction' });
+}
+
+/** The client retries for a lost response. That is useless if the store itself cannot build the response. */
+function rethrowAsFinal(thrown: unknown): never {
+  if (!(thrown instanceof RaftctlError && thrown.cause instanceof KvError)) throw thrown;
+  const hint = 'read the keys with a separate request';
+  throw new RaftctlError(thrown.cause.code, thrown.message, { changed: thrown.changed, hint });
 }
 
 function check(field: string, problem: string | undefined): void {
