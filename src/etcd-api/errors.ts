@@ -3,6 +3,7 @@ import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
 import type { Caller } from '../control/callers/callers.js';
 import { type Status, toStatus } from '../control/error-status.js';
+import { isAbsentError } from '../node/calls/absence.js';
 import { KvError } from '../state-machine/index.js';
 
 /** etcd's clients recognize an error by its exact text and its status. Source: etcd, `api/v3rpc/rpctypes`. */
@@ -60,17 +61,12 @@ export function etcdError(code: ErrorCode, text: EtcdText): RaftctlError {
   return new RaftctlError(code, text, { retryable: statusOfText[text] === status.UNAVAILABLE });
 }
 
-const removedMessage = 'this node is not a member of its cluster';
-
-/** Refuses a call on a removed node. etcd has no such error, because its removed members exit. */
-export function removedError(): RaftctlError {
-  return new RaftctlError('E_NO_LEADER', removedMessage, { retryable: true, hint: 'raftctl member list' });
-}
-
 /** The status that etcd would send. An error that etcd does not have keeps its own message, followed by its hint. */
 export function toEtcdStatus(error: RaftctlError, caller: Caller): Status {
   // Only after this text does etcd's Go client send a write to another endpoint. Source: etcd, `client/v3/retry.go`.
-  if (error.message === removedMessage) return toStatus(error, status.UNAVAILABLE, 'there is no connection available');
+  if (isAbsentError(error)) {
+    return toStatus(error, status.UNAVAILABLE, 'there is no connection available');
+  }
   const text = etcdText(error, caller);
   if (text !== undefined) return toStatus(error, statusOfText[text], `etcdserver: ${text}`);
   return toStatus(

@@ -34,6 +34,8 @@ export class NodeContext {
   preference: LeaderPreference = { zone: '', pins: [] };
   /** Undefined unless this node is the leader. */
   leaderSinceMs: number | undefined;
+  /** The tick at which this node last found or lost a leader. */
+  leaderChangedTick = 0;
   stopping = false;
   /** Set if the cluster was recovered to this incarnation without this node. */
   supersededBy: number | undefined;

@@ -227,6 +227,7 @@ export class NodeParts {
     if (before.leaderId !== state.leaderId) {
       options.logger.info('leader', { leader: state.leaderId, term: context.core.raft.term });
       this.reading.onLeaderChanged();
+      context.leaderChangedTick = context.ticks;
     }
     if (state.raftState === 'leader') {
       if (before.raftState !== 'leader') context.progresses.reset(context.core.raft.raftLog.committed);

@@ -2,6 +2,7 @@ import { type LeaderHint, messageOf } from '../base/errors.js';
 import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
 import type { PeerMembers } from '../gen/raftctl/v1/member.js';
 import type { CallOptions, NodeApi } from './api.js';
+import { type Absence, absenceOf } from './calls/absence.js';
 import { requireNoActiveChange } from './changes/refusals.js';
 import type { NodeContext } from './context.js';
 import { handOver } from './leadership/transfer.js';
@@ -71,9 +72,9 @@ export class RaftNode implements NodeApi {
     return member && { id, address: member.address, term };
   }
 
-  /** Whether this node knows the members, and is not among them. It then gets no more entries. */
-  isRemoved(): boolean {
-    return this.context.members.length > 0 && this.context.memberById(this.options.id) === undefined;
+  /** Why this node applies no more entries. Undefined if it does, or only waits for an election. */
+  absence(): Absence | undefined {
+    return absenceOf(this.context);
   }
 
   /** @throws RaftctlError E_NOT_BOOTSTRAPPED if this node has no state of a cluster yet */

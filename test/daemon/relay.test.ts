@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { Relay } from '../../src/daemon/relay/relay.js';
 import type { Proposal, ProposalResult } from '../../src/node/api.js';
+import type { Absence } from '../../src/node/calls/absence.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
 
 const applied = { index: 5, term: 1, result: Uint8Array.of(1), duplicate: false };
@@ -9,11 +10,12 @@ const unknown = new RaftctlError('E_OUTCOME_UNKNOWN', 'lost', { changed: 'unknow
 const expired = new RaftctlError('E_SESSION_EXPIRED', 'evicted', { changed: 'unknown' });
 
 /** Makes one proposal on a node that gives these outcomes in turn, and then none. */
-function proposeWith(outcomes: (ProposalResult | RaftctlError)[], timeoutMs = Infinity) {
+function proposeWith(outcomes: (ProposalResult | RaftctlError)[], timeoutMs = Infinity, absence?: Absence) {
   const sent: Proposal[] = [];
   const relay = new Relay(
     {
       id: 1,
+      absence: () => absence,
       leader: () => undefined,
       onStatusChange: () => () => {},
       query: () => expect.unreachable(),
@@ -35,6 +37,12 @@ test('a retry has the session and sequence of the first attempt', async () => {
   expect(await outcome).toBe(applied);
   expect(sent[0]?.session?.sequence).toBe(1);
   expect(sent[1]).toEqual(sent[0]);
+});
+
+test('a removed node does not retry, and refuses a command only if it cannot have been applied', async () => {
+  const refused = new RaftctlError('E_PERMISSION', 'only members may forward requests');
+  expect(await proposeWith([refused], Infinity, 'removed').outcome).toBe('E_NO_LEADER');
+  expect(await proposeWith([unknown, applied], Infinity, 'removed').outcome).toBe('E_OUTCOME_UNKNOWN');
 });
 
 test('an evicted session is replaced', async () => {

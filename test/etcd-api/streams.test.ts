@@ -1,6 +1,6 @@
 import { on } from 'node:events';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { createClient } from '../../src/client/library/index.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import {
@@ -15,6 +15,7 @@ import {
   WatchClient,
   WatchCreateRequest,
 } from '../../src/gen/etcdserverpb/etcd.js';
+import { LmdbStore } from '../../src/storage/lmdb-store.js';
 import { afterThisTest } from '../clean-up.js';
 import { unary } from '../control/control-server.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
@@ -109,6 +110,35 @@ test('a removed node ends its watches, and refuses calls in a way that sends the
   await ended;
   const written = unary(daemons.clientOf(KVClient, follower), KVService.put, PutRequest.create({ key: bytes('a') }));
   await expect(written).rejects.toThrow('UNAVAILABLE: there is no connection available');
+});
+
+test('a follower with a full disk sends watches, reads and writes elsewhere, until it has caught up', async () => {
+  const { daemons, leader, follower } = await start([1, 2, 3]);
+  const [kv, leases] = [daemons.clientOf(KVClient, follower), daemons.clientOf(LeaseClient, follower)];
+  const read = (serializable: boolean) => unary(kv, KVService.range, { ...everything, serializable });
+  const elsewhere = 'UNAVAILABLE: there is no connection available';
+  const { ID } = await unary(leases, LeaseService.leaseGrant, { ID: '0', TTL: '600' });
+  const keepAlive = leases.leaseKeepAlive();
+  const nextRenewal = reader(keepAlive);
+  const nextEvent = await watch(daemons.clientOf(WatchClient, follower), 'a');
+  const ended = expect(nextEvent()).rejects.toThrow(elsewhere);
+
+  const { id } = await daemons.until(follower, () => true);
+  const disk = vi.spyOn(LmdbStore.prototype, 'freeBytes').mockImplementation(function (this: LmdbStore) {
+    return this.identity.nodeId === id ? 0 : 2 ** 40;
+  });
+  afterThisTest(() => disk.mockRestore());
+  await waitUntil(async () => (await daemons.until(follower, () => true)).space?.freeBytes === 0);
+  await unary(daemons.clientOf(KVClient, leader), KVService.put, PutRequest.create({ key: bytes('a') }));
+  await ended;
+  await expect(read(false)).rejects.toThrow(elsewhere);
+  await expect(unary(kv, KVService.put, PutRequest.create({ key: bytes('b') }))).rejects.toThrow(elsewhere);
+  expect(await read(true)).toMatchObject({ count: 1 });
+  keepAlive.write({ ID });
+  expect(await nextRenewal()).toMatchObject({ TTL: 600 });
+
+  disk.mockRestore();
+  expect(await waitUntil(() => read(false).catch(() => undefined))).toMatchObject({ count: 2 });
 });
 
 test('10,000 keys come at one revision while others write, whole or in pages with exact counts', async () => {

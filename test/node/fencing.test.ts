@@ -54,6 +54,7 @@ describe('a node that hears of a later incarnation of its cluster', () => {
     expect([statusOf(1).hardState?.term, statusOf(1).leader, statusOf(2).leader]).toEqual([term, 0, 0]);
     await startAgain();
     expect([1, 2].map((id) => statusOf(id).supersededBy)).toEqual([later, later]);
+    expect(cluster.at(1).node.absence()).toBe('out-of-service');
     await expect(
       cluster.at(1).node.propose({ kind: CommandKind.RAW, payload: new Uint8Array() }),
     ).rejects.toMatchObject({

@@ -148,6 +148,7 @@ class MemoryTransport implements Transport {
           id,
           address,
           connected: obstacle === undefined,
+          commit: other?.committed?.index,
           lastSeenMs: undefined,
           rttMs: undefined,
           baseRttMs: this.network.rttMs?.(this.id, id),

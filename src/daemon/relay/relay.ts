@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { type LeaderHint, RaftctlError } from '../../base/errors.js';
 import { CommandKind, type Consistency, type Session } from '../../gen/raftctl/v1/proposal.js';
 import type { ProposalResult, QueryResult } from '../../node/api.js';
+import { absentError } from '../../node/calls/absence.js';
 import { tooLarge } from '../../node/calls/proposing.js';
 import type { NodeConfig } from '../../node/options.js';
 import type { RaftNode } from '../../node/raft-node.js';
@@ -51,7 +52,7 @@ export class Relay {
   #sparesTimer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly node: Pick<RaftNode, 'id' | 'leader' | 'onStatusChange' | 'proposeMany' | 'query'>,
+    private readonly node: Pick<RaftNode, 'id' | 'absence' | 'leader' | 'onStatusChange' | 'proposeMany' | 'query'>,
     private readonly config: Pick<NodeConfig, 'callsMax' | 'proposalBytesMax'>,
     private readonly dial: (leader: LeaderHint, onLost: () => void) => Route,
     private readonly renewSpares: () => void,
@@ -112,6 +113,7 @@ export class Relay {
           release();
         } catch (thrown) {
           if (ended.signal.aborted || !(thrown instanceof RaftctlError) || !mayRetry(thrown, true)) return fail(thrown);
+          if (this.node.absence() === 'removed') return fail(absentError('removed'));
           lastError = thrown;
           setTimeout(attempt, retryMs);
         }
@@ -226,7 +228,8 @@ export class Relay {
       this.#schedule();
     } else {
       if (outcome.changed === 'no') pending.openAttempts--;
-      if (mayRetry(outcome, isLocal)) this.#retryLater(pending, outcome);
+      if (this.node.absence() === 'removed') pending.settle(absentError('removed'));
+      else if (mayRetry(outcome, isLocal)) this.#retryLater(pending, outcome);
       else pending.settle(outcome);
     }
   }

@@ -8,6 +8,7 @@ import type { NodeContext } from '../context.js';
 import { defaultNodeConfig, type Timing } from '../options.js';
 import type { StateView } from '../ports.js';
 import { KeyspacePrefix, readU64, scopedView, u64Bytes } from '../state/keyspace.js';
+import { absenceOf } from './absence.js';
 
 /** Ticks that a voter may count early: one right after the leader's message, and two after a late tick. */
 const earlyTicksMax = 3;
@@ -67,7 +68,12 @@ export class Reading {
     const isExpired = context.electionTimer(appliedElections);
     // The entry may be committed already, and wait for a batch.
     context.wake();
-    await context.conditions.untilOrAborted(() => isApplied() || isExpired(), call.signal);
+    // A node that is only slow may still get the entry.
+    const isHopeless = () => {
+      const absence = absenceOf(context);
+      return absence === 'removed' || (absence === 'stalled' && context.space.isFull);
+    };
+    await context.conditions.untilOrAborted(() => isApplied() || isExpired() || isHopeless(), call.signal);
     if (!isApplied()) throw new RaftctlError('E_CONN_TIMEOUT', `this node did not get entry ${index} in time`);
   }
 

@@ -1,0 +1,90 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import type { RaftctlError } from '../base/errors.js';
+import { RenewedMap } from '../base/renewed-map.js';
+import type { Call } from '../control/server/call.js';
+import type { Effect } from '../control/server/handler.js';
+import { type Absence, absentError } from '../node/calls/absence.js';
+import type { EtcdContext } from './context.js';
+import { etcdError } from './errors.js';
+
+/** Election timeouts without a leader, after which calls that require one fail. etcd ends its streams then too. */
+const leaderlessElections = 3;
+/** Some clients open a refused stream again at once. This delay limits their rate. */
+const streamRefusalMs = 100;
+
+/** A call may need its node to be a member, or also to receive new entries. */
+export type Need = 'nothing' | 'membership' | 'entries';
+
+/**
+ * Sends clients to another node. A node that gets no entries refuses calls and ends its streams. A node that is cut
+ * off does that to calls with the metadata `hasleader: true`. An ordinary election is only a pause for them too.
+ */
+export class Availability {
+  /** The open reads and streams. */
+  readonly #calls = new RenewedMap<Call, Need>();
+  #absence: Absence | undefined;
+  #isCutOff = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly context: EtcdContext) {
+    context.node.onStatusChange(() => this.#followNode());
+    void context.node.untilOutOfService().then(() => this.#followNode());
+    this.#followNode();
+  }
+
+  /** Returns undefined if the call may run, or else a promise that rejects with E_NO_LEADER. */
+  admit(call: Call, effect: Effect, need: Need): Promise<never> | undefined {
+    const refusal = refusalOf(need, this.context.node.absence());
+    if (refusal && call.hasOneResponse) return Promise.reject(refusal);
+    // For a stream, "no leader" comes first, because its client then stops retrying.
+    if (this.#isCutOff && needsLeader(call)) return Promise.reject(noLeader());
+    if (refusal) return pause(streamRefusalMs).then(() => Promise.reject(refusal));
+    // A client may repeat a write after these errors, so a write that has begun must not get them.
+    if (call.hasOneResponse && effect === 'changes') return undefined;
+    this.#calls.set(call, need);
+    call.stream.on('cancelled', () => this.#calls.delete(call));
+    return undefined;
+  }
+
+  #followNode(): void {
+    const { node, config } = this.context;
+    const before = this.#absence;
+    this.#absence = node.absence();
+    if (this.#absence !== before) this.#endCalls((_, need) => refusalOf(need, this.#absence));
+    if (node.leader() === undefined) {
+      const patienceMs = leaderlessElections * config.electionTicks * config.tickMs;
+      this.#timer ??= setTimeout(() => this.#cutOff(), patienceMs).unref();
+      return;
+    }
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#isCutOff = false;
+  }
+
+  #cutOff(): void {
+    this.#isCutOff = true;
+    this.#endCalls((call) => (needsLeader(call) ? noLeader() : undefined));
+  }
+
+  #endCalls(errorOf: (call: Call, need: Need) => RaftctlError | undefined): void {
+    for (const [call, need] of [...this.#calls]) {
+      const error = errorOf(call, need);
+      if (error === undefined) continue;
+      call.fail(error);
+      call.abort(error);
+    }
+  }
+}
+
+function refusalOf(need: Need, absence: Absence | undefined): RaftctlError | undefined {
+  if (absence === undefined || need === 'nothing') return undefined;
+  return absence === 'stalled' && need === 'membership' ? undefined : absentError(absence);
+}
+
+function needsLeader(call: Call): boolean {
+  return call.stream.metadata.get('hasleader')[0] === 'true';
+}
+
+function noLeader(): RaftctlError {
+  return etcdError('E_NO_LEADER', 'no leader');
+}

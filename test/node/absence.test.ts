@@ -1,0 +1,32 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { MessageType } from '../../src/gen/raft/v1/raft.js';
+import { put } from './calls.js';
+import { change, lead, sets } from './changes/changes.js';
+import { MemoryCluster } from './memory-cluster.js';
+
+let cluster: MemoryCluster;
+beforeEach(async () => {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  await lead(cluster, 1);
+});
+afterEach(() => cluster.close());
+
+test('a follower that gets heartbeats but no entries is stalled, until the network is repaired', async () => {
+  const { node } = cluster.at(3);
+  cluster.network.lose(MessageType.APPEND, 3);
+  await put(cluster.at(1), 'key');
+  expect(node.absence()).toBeUndefined();
+  expect(await cluster.until(() => node.absence())).toBe('stalled');
+  cluster.network.heal();
+  await cluster.until(() => node.absence() === undefined || undefined);
+});
+
+test('a node stops waiting for an entry as soon as it is removed', async () => {
+  const { node } = cluster.at(3);
+  const waited = node.untilApplied(1000).catch(({ code }) => code);
+  await change(cluster.at(1), { voters: sets(1, 2) });
+  expect(await cluster.until(() => node.absence())).toBe('removed');
+  const removedAtMs = cluster.clock.nowMs;
+  expect(await waited).toBe('E_CONN_TIMEOUT');
+  expect(cluster.clock.nowMs).toBe(removedAtMs);
+});
