@@ -14,7 +14,7 @@ import { NodeContext } from './context.js';
 import { HistoryFeed } from './history/feed.js';
 import { HistoryRecording } from './history/recording.js';
 import { Candidacy } from './leadership/candidacy.js';
-import { LeaderPlacement } from './leadership/placement.js';
+import { PreferredZone } from './leadership/preferred-zone.js';
 import { Applier } from './loop/applier.js';
 import { Driver, type DriverHooks } from './loop/driver.js';
 import { haltIfLost, onLossRevealed, recordLoss } from './members/data-loss.js';
@@ -36,7 +36,7 @@ export class NodeParts {
   readonly reading: Reading;
   readonly stateHashes: StateHashing;
   readonly candidacy: Candidacy;
-  readonly placement: LeaderPlacement;
+  readonly preferredZone: PreferredZone;
   readonly history: HistoryFeed;
   readonly snapshots: Snapshots;
   readonly roster: Roster;
@@ -84,7 +84,7 @@ export class NodeParts {
       this.loadRecords(options.store.view());
     });
     this.changes = new MembershipChanges(context, this.proposing, this.roster.announcements);
-    this.placement = new LeaderPlacement(
+    this.preferredZone = new PreferredZone(
       context,
       (command, call) => this.proposing.proposeControl(command, call),
       () => forbidsTransfer(this.changes.records.running),
@@ -202,7 +202,7 @@ export class NodeParts {
     // Record first: a leader with a full disk starts a transfer next, which blocks proposals.
     this.recording.onTick();
     this.candidacy.onTick();
-    this.placement.onTick();
+    this.preferredZone.onTick();
     this.reading.onTick();
     this.updates.onTick();
     if (!this.context.isLeader) return;

@@ -129,13 +129,13 @@ export class RaftNode implements NodeApi {
 
   transferLeader: NodeApi['transferLeader'] = async (target, maxLag, call) => {
     requireNoActiveChange(this.parts.changes.records.running, this.parts.changes.absent());
-    return this.parts.placement.transfer(target, maxLag, call);
+    return this.parts.preferredZone.transfer(target, maxLag, call);
   };
   stepDown: NodeApi['stepDown'] = async (cooldownMs, call) => {
     requireNoActiveChange(this.parts.changes.records.running, this.parts.changes.absent());
     return this.parts.candidacy.stepDown(cooldownMs, call);
   };
-  preferZone: NodeApi['preferZone'] = (zone, call) => this.parts.placement.prefer(zone, call);
+  preferZone: NodeApi['preferZone'] = (zone, call) => this.parts.preferredZone.set(zone, call);
   drain: NodeApi['drain'] = (call) => this.parts.candidacy.drain(call);
   undrain: NodeApi['undrain'] = () => this.parts.candidacy.undrain();
   setElections: NodeApi['setElections'] = (paused, call) => this.parts.candidacy.setElections(paused, call);

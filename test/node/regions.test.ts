@@ -105,40 +105,6 @@ describe('a voter that cannot be dialled', () => {
   });
 });
 
-describe('a leader that a voter cannot dial', () => {
-  it('hands over once, and its preferred zone leads again after the repair', async () => {
-    await inZones('abc');
-    await prefer('a');
-    cluster.network.blockDialling(3, 1);
-    expect(await leaderAfter(5)).toBe(1);
-    await leads(2);
-    const term = node(2).status().hardState?.term;
-    await leaderAfter(25);
-    expect(node(2).status()).toMatchObject({ leader: 2, hardState: { term } });
-    cluster.network.heal();
-    await leads(1);
-  });
-
-  it('hands over if no voter can dial it', async () => {
-    await inZones('abc');
-    for (const from of [2, 3]) cluster.network.blockDialling(from, 1);
-    expect(await leaderAfter(13)).not.toBe(1);
-  });
-
-  it('stays if that voter can dial no node', async () => {
-    await inZones('abc');
-    for (const to of [1, 2]) cluster.network.blockDialling(3, to);
-    expect(await leaderAfter(13)).toBe(1);
-  });
-
-  it('stays once that voter is a learner', async () => {
-    await inZones('abc');
-    await change(cluster.at(1), { voters: sets(1, 2), learners: sets(3) });
-    cluster.network.blockDialling(3, 1);
-    expect(await leaderAfter(13)).toBe(1);
-  });
-});
-
 describe('the preferred zone', () => {
   it('gets the leadership back only after the members have dialled its voter', async () => {
     await inZones('abc');

@@ -39,17 +39,6 @@ export function isDialUntested(facts: Succession, target: number): boolean {
   return liveLinks(facts).some(({ to, dialUntested }) => to === target && dialUntested);
 }
 
-/**
- * The voters that should take over because a voter cannot dial the leader. Empty if all can. Every member can dial such
- * a successor, so it has no reason to hand over again. It can also dial the others, to send them snapshots.
- */
-export function dialableSuccessors(facts: Succession): number[] {
-  const { leader, voters, live } = facts;
-  const failed = liveLinks(facts).filter(({ to, dialError }) => dialError && live.has(to));
-  if (!failed.some(({ from, to }) => to === leader && voters.includes(from))) return [];
-  return voters.filter((id) => !failed.some(({ from, to }) => to === id || (from === id && to !== leader)));
-}
-
 /** How many live members would lose service under this leader. They need its stream, and dial it to pass on writes. */
 export function countCutOff(facts: Succession, leader: number): number {
   const voters = facts.voters.filter((id) => facts.live.has(id));

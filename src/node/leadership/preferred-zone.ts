@@ -1,30 +1,21 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
-import { countCutOff, dialableSuccessors, dialFailures, idsIn, isDialUntested } from '../../membership/index.js';
+import { countCutOff, dialFailures, idsIn, isDialUntested } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
 import { bestSuccessor, checkTarget, successionOf, transferLeadership, untilLinked } from './transfer.js';
 
-/** Election timeouts for which a voter must be healthy before the leadership moves to it. */
+/** Election timeouts for which a voter must be healthy before the leadership returns to it. */
 const healthyElections = 10;
 /** Each attempt doubles that time, up to this many times, so that an unstable zone interrupts few writes. */
 const doublingsMax = 5;
 /** Election timeouts after the last attempt at which the time is short again. */
 const forgetElections = 600;
 
-/** Why the leader should hand over, and to which nodes. */
-interface Move {
-  readonly reason: string;
-  readonly among: readonly number[];
-}
-
-/**
- * Moves the leadership to the preferred zone, and away from a node that voters cannot dial. It uses ordinary transfers,
- * so it never delays an election.
- */
-export class LeaderPlacement {
-  /** The tick since which each possible successor has been healthy. Empty unless this node should hand over. */
+/** Returns the leadership to the preferred zone. It uses ordinary transfers, so a lost zone never delays an election. */
+export class PreferredZone {
+  /** The tick since which each voter of the zone has been healthy. Empty unless this node should hand over. */
   private healthySince = new Map<number, number>();
   /** The commit index at each tick of the last election timeout, oldest first. */
   private commits: number[] = [];
@@ -42,7 +33,7 @@ export class LeaderPlacement {
    * Stores the zone, and hands over at once if a voter there is healthy.
    * @throws RaftctlError E_NOT_FOUND if no member is in the zone; as `Proposing.propose`
    */
-  async prefer(zone: string, call: CallOptions = {}): Promise<PreferZoneResponse> {
+  async set(zone: string, call: CallOptions = {}): Promise<PreferZoneResponse> {
     const { context } = this;
     await context.untilLeaderReady({ signal: call.signal, onAbort: () => context.notLeaderError() });
     if (zone !== '' && idsIn(context, zone).length === 0) throw unknownZone(context, zone);
@@ -50,8 +41,8 @@ export class LeaderPlacement {
     await this.propose({ $case: 'setPreferredZone', value: { zone } }, call);
     this.attempts = 0;
     const index = context.applied.index - context.options.config.maxLagEntries;
-    const move = this.wantedMove(index);
-    if (move !== undefined) await this.handOver(move, call);
+    const healthy = this.shouldReturn() ? this.healthyVoters(index) : [];
+    if (healthy.length > 0) await this.handOver(healthy, call);
     const leader = context.core.raft.leaderId;
     return { previous, leader, leaderZone: context.memberById(leader)?.zone ?? '' };
   }
@@ -79,26 +70,26 @@ export class LeaderPlacement {
   }
 
   onTick(): void {
+    if (!this.shouldReturn()) {
+      this.healthySince.clear();
+      return;
+    }
     const { ticks, core, options } = this.context;
     const { electionTicks } = options.config;
     // Lag is judged in time: under load, a distant voter always lacks the entries of one round trip.
     this.commits = [...this.commits, core.raft.raftLog.committed].slice(-electionTicks);
-    const move = this.wantedMove(this.commits[0]!);
-    if (move === undefined) {
-      this.healthySince.clear();
-      return;
-    }
-    this.healthySince = new Map(move.among.map((id) => [id, this.healthySince.get(id) ?? ticks]));
+    const healthy = this.healthyVoters(this.commits[0]!);
+    this.healthySince = new Map(healthy.map((id) => [id, this.healthySince.get(id) ?? ticks]));
 
     if (ticks - this.attemptTick > forgetElections * electionTicks) this.attempts = 0;
     const waitTicks = healthyElections * electionTicks * 2 ** Math.min(this.attempts, doublingsMax);
-    const proven = move.among.filter(
+    const proven = healthy.filter(
       (id) => ticks - this.healthySince.get(id)! >= waitTicks && !isDialUntested(successionOf(this.context), id),
     );
     if (proven.length === 0) return;
     this.attempts++;
     this.attemptTick = ticks;
-    void this.handOver({ ...move, among: proven });
+    void this.handOver(proven);
   }
 
   private isOutside(id: number): boolean {
@@ -106,30 +97,29 @@ export class LeaderPlacement {
     return zone !== '' && this.context.memberById(id)?.zone !== zone;
   }
 
-  /** Undefined unless this node leads, and a better voter is healthy and has the log up to `index`. */
-  private wantedMove(index: number): Move | undefined {
+  private shouldReturn(): boolean {
     const { context } = this;
-    const isSettled = context.isLeader && context.hasAppliedOwnTerm && context.core.raft.leadTransferee === 0;
-    if (!isSettled || this.isChanging()) return undefined;
+    if (!context.isLeader || !this.isOutside(context.options.id) || context.isPinned) return false;
+    return context.hasAppliedOwnTerm && context.core.raft.leadTransferee === 0 && !this.isChanging();
+  }
+
+  /** The voters of the zone that answer, want to lead, reach all live voters, and have the log up to `index`. */
+  private healthyVoters(index: number): number[] {
+    const { context } = this;
     const facts = successionOf(context);
-    const isHealthy = (id: number) =>
-      this.isWilling(id) && context.matchOf(id) >= index && countCutOff(facts, id) === 0;
-    const dialable = dialableSuccessors(facts).filter(isHealthy);
-    if (dialable.length > 0) return { reason: 'new connections to this node fail', among: dialable };
-    if (!this.isOutside(facts.leader) || context.isPinned) return undefined;
-    const among = idsIn(facts, facts.preferredZone).filter((id) => facts.voters.includes(id) && isHealthy(id));
-    return among.length > 0 ? { reason: `zone ${facts.preferredZone} is preferred`, among } : undefined;
+    const { voters } = facts;
+    return idsIn(facts, facts.preferredZone).filter((id) => {
+      const { connected, declinesLeadership, lastSeenMs = 0 } = context.linkTo(id) ?? {};
+      if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
+        return false;
+      return context.matchOf(id) >= index && countCutOff(facts, id) === 0;
+    });
   }
 
-  /** Whether a peer answers and wants to lead. */
-  private isWilling(id: number): boolean {
-    const { connected = false, declinesLeadership, lastSeenMs = 0 } = this.context.linkTo(id) ?? {};
-    return connected && !declinesLeadership && lastSeenMs <= this.context.electionTimeoutMs;
-  }
-
-  private async handOver({ reason, among }: Move, call?: CallOptions): Promise<void> {
+  private async handOver(among: readonly number[], call?: CallOptions): Promise<void> {
     const { context } = this;
     const { logger } = context.options;
+    const reason = `zone ${context.preference.zone} is preferred`;
     try {
       const { to } = await transferLeadership(context, bestSuccessor(context, among), Infinity, call);
       logger.info('handed over', { reason, to });
