@@ -158,20 +158,22 @@ export function leaderRemoved(input: CheckInput): Verdict {
   const stays = target.voters.includes(leader);
   const does = `the leader, ${nodeName(facts, leader)}, ${stays ? 'stays a voter' : 'leaves the voters'}`;
   const transferee = successor(input);
-  const losses = leadershipLosses(input, transferee ?? leader);
-  const pass = (message: string) => (losses.length > 0 ? warn([message, ...losses].join('; ')) : ok(message));
+  const declines = transferee !== undefined && facts.said.get(transferee)?.declinesLeadership === true;
+  const losses = leadershipLosses(input, declines ? leader : (transferee ?? leader));
+  const warnOfAll = (message: string) => warn([message, ...losses].join('; '));
+  const pass = (message: string) => (losses.length > 0 ? warnOfAll(message) : ok(message));
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
     if (!awaited.includes(transferee) && !facts.live.has(transferee))
       return fail(`${does}; ${name}, the successor, is not live`);
-    if (facts.said.get(transferee)?.declinesLeadership === true) {
+    if (declines) {
       const message = `${does}; ${name}, the successor, declines leadership`;
-      return stays ? warn(message) : fail(message);
+      return stays ? warnOfAll(message) : fail(message);
     }
     const cutOff = dialFailures(expected(input), transferee).map(({ from }) => from);
     if (cutOff.length > 0) {
       const message = `${does}; ${name}, the successor, takes no new connection from ${nounWithIds('node', cutOff)}`;
-      return transferee === input.request.leaderAfter ? fail(message) : warn(message);
+      return transferee === input.request.leaderAfter ? fail(message) : warnOfAll(message);
     }
     return pass(
       `${does}; it hands over to ${name} ${changes.joint ? 'before the joint configuration is left' : 'first'}`,
@@ -192,7 +194,7 @@ function leadershipLosses(input: CheckInput, leader: number): string[] {
   const couldFollow = (id: number) => id !== leader && !facts.said.get(id)?.declinesLeadership;
   // With fewer than three voters, no election is possible without the leader anyway.
   if (target.voters.length >= 3 && now.voters.some(couldFollow) && !target.voters.some(couldFollow)) {
-    losses.push(`if ${nodeName(facts, leader)} fails afterwards, no other voter wants to lead`);
+    losses.push(`if ${nodeName(facts, leader)} fails afterwards, writes may stop: no other voter wants to lead`);
   }
   return losses;
 }

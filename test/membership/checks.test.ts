@@ -226,7 +226,14 @@ const table: CheckRow[] = [
     { voters: [1, 2, 3, 4, 5] },
     { said: new Map([2, 3].map((id) => [id, { declinesLeadership: true }])) },
     three,
-    'warn: the leader, n1, stays a voter; if n1 fails afterwards, no other voter wants to lead',
+    'warn: the leader, n1, stays a voter; if n1 fails afterwards, writes may stop: no other voter wants to lead',
+  ],
+  [
+    'leader-removed',
+    { voters: [1, 2, 3, 4, 5] },
+    { said: new Map([2, 3].map((id) => [id, { declinesLeadership: true }])) },
+    { ...three, leaderAfter: 2 },
+    'warn: the leader, n1, stays a voter; n2, the successor, declines leadership; if n1 fails afterwards, writes may stop: no other voter wants to lead',
   ],
   ['leader-removed', { voters: [1, 2, 3, 4, 5] }, declining(2), three, 'ok: the leader, n1, stays a voter'],
   [

@@ -44,6 +44,14 @@ describe('a voter that cannot be dialled', () => {
     await leads(2);
   });
 
+  it('is not the planned leader, even in the preferred zone', async () => {
+    await inZones('abcc');
+    cluster.network.blockDialling(3, 2);
+    await prefer('b');
+    const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3), dryRun: true });
+    expect(first?.plan?.latency?.leaderAfter).toBe(1);
+  });
+
   it('is passed over by a leader that drains', async () => {
     await inZones('abc');
     cluster.network.blockDialling(3, 2);
