@@ -201,7 +201,8 @@ function returnsPairs({ success, failure }: TxnRequest): boolean {
   });
 }
 
-function isSerializable({ success, failure }: TxnRequest): boolean {
+/** Whether a transaction has only serializable ranges. */
+export function isSerializable({ success, failure }: TxnRequest): boolean {
   const all = [...success, ...failure];
   return all.length > 0 && all.every(({ request }) => request?.$case === 'requestRange' && request.value.serializable);
 }

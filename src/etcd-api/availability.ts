@@ -3,7 +3,7 @@ import type { RaftctlError } from '../base/errors.js';
 import { RenewedMap } from '../base/renewed-map.js';
 import type { Call } from '../control/server/call.js';
 import type { Effect } from '../control/server/handler.js';
-import { type Absence, absentError } from '../node/calls/absence.js';
+import { type Absence, absentError } from '../node/health/absence.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
 

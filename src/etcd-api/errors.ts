@@ -3,7 +3,7 @@ import type { ErrorCode } from '../base/error-codes.js';
 import { RaftctlError } from '../base/errors.js';
 import type { Caller } from '../control/callers/callers.js';
 import { type Status, toStatus } from '../control/error-status.js';
-import { isAbsentError } from '../node/calls/absence.js';
+import { isAbsentError } from '../node/health/absence.js';
 import { KvError } from '../state-machine/index.js';
 
 /** etcd's clients recognize an error by its exact text and its status. Source: etcd, `api/v3rpc/rpctypes`. */

@@ -1,9 +1,17 @@
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { RaftctlError } from '../base/errors.js';
+import { isSerializable } from '../control/kv-store.js';
 import { limitHistory } from '../control/kv-sweeper.js';
 import type { Dispatcher } from '../control/server/dispatcher.js';
 import type { Handler, Handlers } from '../control/server/handler.js';
-import { AuthService, ClusterService, LeaseService, MaintenanceService } from '../gen/etcdserverpb/etcd.js';
+import {
+  AuthService,
+  ClusterService,
+  LeaseService,
+  MaintenanceService,
+  type RangeRequest,
+  type TxnRequest,
+} from '../gen/etcdserverpb/etcd.js';
 import { LeaseClockServiceService } from '../gen/raftctl/v1/lease.js';
 import { authService, clusterService, maintenanceService } from './admin-services.js';
 import { Availability, type Need } from './availability.js';
@@ -29,19 +37,19 @@ export interface EtcdServices {
 export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): EtcdServices {
   const { stateMachine } = context.node;
   const availability = new Availability(context);
-  const guarded = (handler: AnyHandler, need: Need): AnyHandler => ({
+  const guarded = (handler: AnyHandler, service: ServiceDefinition, method: string): AnyHandler => ({
     ...handler,
     run(request, call) {
       if (stateMachine !== 'kv') {
         const message = `etcd's API needs the state machine kv, and this cluster runs ${stateMachine}`;
         throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
       }
-      const refusal = availability.admit(call, handler.effect, isSerializable(request) ? 'membership' : need);
+      const refusal = availability.admit(call, handler.effect, needOf(service, method, request));
       return refusal ?? handler.run(request, call);
     },
   });
   const add = <Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>) => {
-    const entries = Object.entries(handlers).map(([name, handler]) => [name, guarded(handler, needOf(service, name))]);
+    const entries = Object.entries(handlers).map(([name, handler]) => [name, guarded(handler, service, name)]);
     dispatcher.add(service, Object.fromEntries(entries), toEtcdStatus);
   };
 
@@ -74,13 +82,11 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
 }
 
 /** The leader answers keep-alives, so a node that lags can still pass them on. */
-function needOf(service: ServiceDefinition, method: string): Need {
+function needOf(service: ServiceDefinition, method: string, request: unknown): Need {
   if (service === AuthService || service === MaintenanceService) return 'nothing';
+  if (method === 'range' && (request as RangeRequest).serializable) return 'membership';
+  if (method === 'txn' && isSerializable(request as TxnRequest)) return 'membership';
   return service === ClusterService || method === 'leaseKeepAlive' ? 'membership' : 'entries';
-}
-
-function isSerializable(request: unknown): boolean {
-  return request instanceof Object && 'serializable' in request && request.serializable === true;
 }
 
 /** Catches up as soon as there is a leader. Local reads and watches then work even if the quorum is lost later. */

@@ -4,6 +4,7 @@ import { type LogStatus, type NodeStatus, Role } from '../gen/raftctl/v1/cluster
 import type { TermRun } from '../gen/raftctl/v1/log.js';
 import { configuredIds, decodeConfChange, stringifyConfChange } from '../raft/conf-change.js';
 import type { NodeContext } from './context.js';
+import { absenceOf } from './health/absence.js';
 import type { LogStore } from './ports.js';
 import type { ReplicatedState } from './state/replicated-state.js';
 
@@ -59,7 +60,7 @@ export function nodeStatus(context: NodeContext) {
     space: context.space.report(),
     diskStalledMs: context.stalls.diskStalledMs,
     diskSlow: context.stalls.isDiskSlow || undefined,
-    applyStalled: context.stalls.isApplyStalled || undefined,
+    applyStalled: context.stalls.isApplyStalled || absenceOf(context) === 'stalled' || undefined,
     catchingUp: context.stalls.isCatchingUp(context.applied.index, context.clusterCommit) || undefined,
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { Relay } from '../../src/daemon/relay/relay.js';
 import type { Proposal, ProposalResult } from '../../src/node/api.js';
-import type { Absence } from '../../src/node/calls/absence.js';
+import type { Absence } from '../../src/node/health/absence.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
 
 const applied = { index: 5, term: 1, result: Uint8Array.of(1), duplicate: false };

@@ -134,6 +134,9 @@ test('a follower with a full disk sends watches, reads and writes elsewhere, unt
   await expect(read(false)).rejects.toThrow(elsewhere);
   await expect(unary(kv, KVService.put, PutRequest.create({ key: bytes('b') }))).rejects.toThrow(elsewhere);
   expect(await read(true)).toMatchObject({ count: 1 });
+  const success = [{ request: { $case: 'requestRange' as const, value: { ...everything, serializable: true } } }];
+  expect(await unary(kv, KVService.txn, TxnRequest.create({ success }))).toMatchObject({ succeeded: true });
+  expect(await daemons.until(follower, () => true)).toMatchObject({ applyStalled: true });
   keepAlive.write({ ID });
   expect(await nextRenewal()).toMatchObject({ TTL: 600 });
 

@@ -17,6 +17,8 @@ test('a follower that gets heartbeats but no entries is stalled, until the netwo
   await put(cluster.at(1), 'key');
   expect(node.absence()).toBeUndefined();
   expect(await cluster.until(() => node.absence())).toBe('stalled');
+  const events = node.watchEvents({ types: [] })[Symbol.asyncIterator]();
+  await expect(events.next()).rejects.toMatchObject({ code: 'E_NO_LEADER' });
   cluster.network.heal();
   await cluster.until(() => node.absence() === undefined || undefined);
 });

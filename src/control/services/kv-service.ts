@@ -119,7 +119,8 @@ async function transact(node: NodeApi, { request, session }: TransactRequest, ca
   if (response.length <= txnResponseBytesMax) return { response, duplicate };
   const branch = answer.succeeded ? 'success' : 'failure';
   const message = `the transaction ran its ${branch} branch, but its response of ${response.length} bytes is too large`;
-  throw new RaftctlError('E_TOO_LARGE', message, { changed: 'yes', hint: 'read fewer keys in a transaction' });
+  const changed = answer.responses.every(({ response }) => response?.$case === 'responseRange') ? 'no' : 'yes';
+  throw new RaftctlError('E_TOO_LARGE', message, { changed, hint: 'read fewer keys in a transaction' });
 }
 
 /** The client retries for a lost response. That is useless if the store itself cannot build the response. */

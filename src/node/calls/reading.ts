@@ -5,10 +5,10 @@ import type { RawNode } from '../../raft/raw-node.js';
 import type { ReadState } from '../../raft/read-only.js';
 import { type CallOptions, type QueryResult, turnOf } from '../api.js';
 import type { NodeContext } from '../context.js';
+import { absenceOf } from '../health/absence.js';
 import { defaultNodeConfig, type Timing } from '../options.js';
 import type { StateView } from '../ports.js';
 import { KeyspacePrefix, readU64, scopedView, u64Bytes } from '../state/keyspace.js';
-import { absenceOf } from './absence.js';
 
 /** Ticks that a voter may count early: one right after the leader's message, and two after a late tick. */
 const earlyTicksMax = 3;

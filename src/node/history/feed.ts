@@ -7,6 +7,7 @@ import type {
 } from '../../gen/raftctl/v1/history.js';
 import { type CallOptions, turnOf } from '../api.js';
 import type { NodeContext } from '../context.js';
+import { absenceOf } from '../health/absence.js';
 import type { StateView } from '../ports.js';
 import { eventsAfter, historyBounds, isOfTypes, visibleEvents } from '../state/history-records.js';
 import { withHindsight } from './hindsight.js';
@@ -46,7 +47,7 @@ export class HistoryFeed {
    * Streams the events after `since` until the call is aborted. Each arrives at the latest when it is flushed here.
    * @param onPassed gets the position after events that the watcher does not want
    * @throws RaftctlError E_NOT_FOUND if events after `since` (above 0) are already deleted; E_OVERLOADED if events are
-   * deleted before the watcher reads them; E_NO_LEADER if this node is removed or cut off; E_STOPPED
+   * deleted before the watcher reads them; E_NO_LEADER if this node is removed, stalled or cut off; E_STOPPED
    */
   async *watch(
     { since, types }: WatchEventsRequest,
@@ -83,13 +84,14 @@ export class HistoryFeed {
     }
   }
 
-  /** A node that is removed or cut off gets no more events. Its watchers must not take that for a quiet cluster. */
+  /** A node that is absent or cut off gets no more events. Its watchers must not take that for a quiet cluster. */
   private async untilEventAfter(position: number, signal: AbortSignal | undefined): Promise<void> {
     const { context } = this;
     let isExpired = context.electionTimer(CUT_OFF_ELECTIONS);
     await context.conditions.untilOrAborted(() => {
       if (this.newestSeq() > position) return true;
-      if (context.core.raft.leaderId !== 0 && context.quorum.isReachable && context.memberById(context.options.id)) {
+      const hasLeader = context.core.raft.leaderId !== 0 && context.quorum.isReachable;
+      if (hasLeader && context.members.length > 0 && absenceOf(context) === undefined) {
         isExpired = context.electionTimer(CUT_OFF_ELECTIONS);
       }
       if (!isExpired()) return false;

@@ -1,11 +1,32 @@
 import { RaftctlError } from '../../base/errors.js';
-import type { NodeContext } from '../context.js';
+import type { LostEntries } from '../../gen/raftctl/v1/cluster.js';
+import type { Member } from '../../gen/raftctl/v1/member.js';
+import type { RawNode } from '../../raft/raw-node.js';
+import type { NodeOptions } from '../options.js';
+import type { SpaceWatch } from './disk-space.js';
+import type { StallWatch } from './stalls.js';
 
 /**
  * Why a node applies no more entries, so that its clients should use another one. It is out of service if it is fenced
  * off or has lost entries. It is stalled if it hears a leader but makes no progress, as with a full disk.
  */
 export type Absence = 'removed' | 'out-of-service' | 'stalled';
+
+/** The part of `NodeContext` that decides it. */
+interface Facts {
+  readonly options: NodeOptions;
+  readonly core: RawNode;
+  readonly members: readonly Member[];
+  readonly lost: LostEntries | undefined;
+  readonly supersededBy: number | undefined;
+  readonly space: SpaceWatch;
+  readonly stalls: StallWatch;
+  readonly isLeader: boolean;
+  readonly clusterCommit: number;
+  readonly ticks: number;
+  readonly leaderChangedTick: number;
+  memberById(id: number): Member | undefined;
+}
 
 const messages: Record<Absence, string> = {
   removed: 'this node is not a member of its cluster',
@@ -14,13 +35,13 @@ const messages: Record<Absence, string> = {
 };
 
 /** Undefined if the node applies entries, or only waits for an election. */
-export function absenceOf(context: NodeContext): Absence | undefined {
+export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
   if (context.members.length > 0 && context.memberById(context.options.id) === undefined) return 'removed';
   return isStalled(context) ? 'stalled' : undefined;
 }
 
-function isStalled(context: NodeContext): boolean {
+function isStalled(context: Facts): boolean {
   const { leaderId, raftLog } = context.core.raft;
   if (context.isLeader || leaderId === 0) return false;
   if (context.space.isFull && raftLog.lastIndex() < context.clusterCommit) return true;
