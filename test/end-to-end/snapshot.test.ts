@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { waitUntil } from '../wait-until.js';
 import type { ClusterStatus, SnapshotList } from './documents.js';
 import { InProcessCluster } from './in-process-cluster.js';
 import { Load, missingWrites } from './load.js';
@@ -12,6 +13,11 @@ describe('snapshots', () => {
     load = Load.start([1, 2, 3].map((id) => cluster.address(id)));
     await load.acknowledges(500);
     await load.stop();
+    // Followers learn the last commit only at the next tick.
+    for (const id of [1, 2, 3]) {
+      const missing = async () => missingWrites(load.acknowledged.values(), await localPairs(cluster.address(id)));
+      await waitUntil(async () => (await missing()).length === 0);
+    }
   });
   afterAll(() => cluster.close());
 
