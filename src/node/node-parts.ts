@@ -150,7 +150,7 @@ export class NodeParts {
     return {
       beforeReady: () => this.reading.beginRound(),
       onTick: () => this.onTick(),
-      isDiskFull: () => this.context.space.isFull,
+      fitToDisk: (message) => this.context.space.fit(message),
       onFlushed: (elapsedMs) => this.context.stalls.onFlushed(elapsedMs),
       isQuorumDistant: () => this.context.quorum.isDistant,
       hasWaiters: () => this.context.conditions.hasWaiters,

@@ -42,7 +42,7 @@ class Follower {
       },
       isQuorumDistant: () => false,
       hasWaiters: () => this.hasWaiters,
-      isDiskFull: () => false,
+      fitToDisk: (message) => message,
       toEntries: () => [],
       apply,
       onFatal: (reason) => {

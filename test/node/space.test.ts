@@ -191,6 +191,32 @@ describe('a cluster', () => {
     expect(await cluster.onLeader((now) => get(now, 'a', Consistency.LINEARIZABLE))).toBe('"second"');
   });
 
+  it('keeps a leader with a full disk if a successor would need that disk too', async () => {
+    const { leader, others } = await three();
+    for (const id of [others[0], leader.id]) await setFree(id, 0, FULL);
+    await cluster.turns(leader.id, 100);
+    expect(leader.node.isLeader()).toBe(true);
+    expect(await get(leader, 'a', Consistency.LINEARIZABLE)).toBe('"first"');
+  });
+
+  it('serves reads after an election among full disks, and still refuses writes', async () => {
+    const { leader, others } = await three();
+    for (const id of others) await setFree(id, 799, FULL);
+    await cluster.crash(leader.id);
+    expect(await cluster.onLeader((now) => get(now, 'a', Consistency.LINEARIZABLE))).toBe('"first"');
+    await expect(put(await cluster.leader(), 'a')).rejects.toMatchObject({ code: 'E_NO_SPACE' });
+  });
+
+  it('writes not even the first entry of a term to the last quarter of the reserve', async () => {
+    const { leader, others } = await three();
+    await setFree(others[0], 199, FULL);
+    const lastIndex = () => cluster.at(others[0]).node.status().log?.last;
+    const before = lastIndex();
+    await leader.node.transferLeader(others[1], undefined);
+    await cluster.turns(others[0], 100);
+    expect(lastIndex()).toBe(before);
+  });
+
   it('installs no snapshot on a node without space for it', async () => {
     const { leader, others } = await three();
     const [filled] = others;

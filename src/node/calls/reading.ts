@@ -169,7 +169,8 @@ export class Reading {
 
   private lateError(): RaftctlError {
     if (!this.context.quorum.isReachable) return this.context.quorum.error();
-    return new RaftctlError('E_NO_LEADER', 'no quorum confirmed the read in time', { retryable: true });
+    const hint = 'raftctl doctor';
+    return new RaftctlError('E_NO_LEADER', 'no quorum confirmed the read in time', { retryable: true, hint });
   }
 }
 

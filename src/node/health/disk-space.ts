@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { EntryType, type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { SpaceStatus } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { CommandKind } from '../../gen/raftctl/v1/proposal.js';
@@ -7,6 +8,8 @@ import type { NodeConfig, NodeOptions } from '../options.js';
 
 /** Hysteresis: the level improves only when the free space exceeds its bound by this share. */
 const leavingShare = 1 / 8;
+/** No entry from a leader may use this share of the append reserve. */
+const untouchedShare = 1 / 4;
 
 const freeSpaceHint = 'free some disk space, and writes resume automatically; for details: raftctl status';
 
@@ -45,7 +48,7 @@ export class SpaceWatch {
     return this.level !== SpaceLevel.AMPLE;
   }
 
-  /** Below `appendReserveBytes`: the node also stops accepting entries. */
+  /** Below `appendReserveBytes`: the node also stops accepting entries; see `fit`. */
   get isFull(): boolean {
     return this.level === SpaceLevel.FULL;
   }
@@ -72,6 +75,21 @@ export class SpaceWatch {
     const free = `${this.freeBytes ?? 0} bytes free, and needs an eighth more than its reserve of ${this.reserveBytes}`;
     const facts = [`data directory: ${store.status().dataDir}`];
     return noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
+  }
+
+  /**
+   * The part of a peer's message that this node accepts. A full disk takes only the append with a new leader's empty
+   * entry, up to that entry. Until it is committed, the leader serves no reads and renews no leases (Thesis §6.4).
+   */
+  fit(message: Message): Message | undefined {
+    if (!this.isFull || message.msgType !== MessageType.APPEND || message.entries.length === 0) return message;
+    const at = message.entries.findIndex(
+      ({ term, entryType, data }) => term === message.term && entryType === EntryType.NORMAL && data.length === 0,
+    );
+    if (at < 0) return undefined;
+    const entries = message.entries.slice(0, at + 1);
+    const leftBytes = entries.reduce((left, { data }) => left - data.length, this.freeBytes ?? 0);
+    return leftBytes < this.options.config.appendReserveBytes * untouchedShare ? undefined : { ...message, entries };
   }
 
   /** @throws RaftctlError E_NO_SPACE if a snapshot of this size would use the reserve for entries */

@@ -184,12 +184,14 @@ export class Candidacy {
   }
 
   private get reasonToYield(): string | undefined {
-    const { space, stalls, quorum, applied, options } = this.context;
-    if (stalls.diskStalledMs !== undefined) {
-      // This node cannot store a vote. If the election needs it, handing over would also stop the reads.
-      const others = new Set([...quorum.reachableIds()].filter((id) => id !== options.id));
-      return tolerance(voterSets(applied.confState), others) === STOPPED ? undefined : 'the disk completes no flush';
+    const { space, stalls, applied, options } = this.context;
+    const isHung = stalls.diskStalledMs !== undefined;
+    if (isHung || space.isFull) {
+      // If a successor needed this disk too, handing over would not help the writes, and could stop the reads.
+      const able = options.transport.links().filter((link) => link.connected && link.space !== SpaceLevel.FULL);
+      if (tolerance(voterSets(applied.confState), new Set(able.map(({ id }) => id))) === STOPPED) return undefined;
     }
+    if (isHung) return 'the disk completes no flush';
     if (stalls.isDiskSlow) return 'each flush takes longer than an election timeout';
     if (space.isLow) return 'the disk is low on space';
     return this.isLastResort ? 'it led only because no other node could' : undefined;

@@ -24,8 +24,8 @@ export interface DriverHooks {
   /** The core has all input of this turn, and is about to be asked for a Ready. */
   beforeReady(): void;
   onTick(): void;
-  /** While true, appends from the leader are dropped as if the network had lost them. */
-  isDiskFull(): boolean;
+  /** The part of a message for which the disk has space. The rest is dropped as if the network had lost it. */
+  fitToDisk(message: Message): Message | undefined;
   isQuorumDistant(): boolean;
   /** Whether a call may be waiting for this node to apply entries. */
   hasWaiters(): boolean;
@@ -239,8 +239,9 @@ export class Driver {
     if (heartbeatElapsed > 0) this.core.ping();
   }
 
-  private step(message: Message): void {
-    if (message.msgType === MessageType.APPEND && message.entries.length > 0 && this.options.hooks.isDiskFull()) return;
+  private step(received: Message): void {
+    const message = this.options.hooks.fitToDisk(received);
+    if (message === undefined) return;
     try {
       this.core.step(message);
     } catch (thrown) {
