@@ -108,7 +108,7 @@ export class KvStore {
   /** A transaction without writes does not enter the log. */
   async txn(request: TxnRequest, call?: StoreCall): Promise<TxnResponse> {
     checkTxn(request);
-    if (!hasOperation(request, 'requestPut') && !hasOperation(request, 'requestDeleteRange')) {
+    if (isReadOnly(request)) {
       await this.#beforeRead(isSerializable(request), call);
       return this.#read((view) => answerReadOnlyTxn(view, request), call);
     }
@@ -199,6 +199,11 @@ function returnsPairs({ success, failure }: TxnRequest): boolean {
     if (request?.$case === 'requestTxn') return returnsPairs(request.value);
     return request?.$case === 'requestRange' || request?.value.prevKv;
   });
+}
+
+/** Whether a transaction has no write in any branch. */
+export function isReadOnly(request: TxnRequest): boolean {
+  return !hasOperation(request, 'requestPut') && !hasOperation(request, 'requestDeleteRange');
 }
 
 /** Whether a transaction has only serializable ranges. */

@@ -1,4 +1,5 @@
 import { isAllowed, permissionOf } from '../base/permissions.js';
+import { isReadOnly } from '../control/kv-store.js';
 import { type Handlers, unary } from '../control/server/handler.js';
 import { pooledCodecs } from '../control/services/kv-service.js';
 import {
@@ -12,7 +13,6 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../gen/etcdserverpb/etcd.js';
-import { hasOperation } from '../state-machine/index.js';
 import type { EtcdContext } from './context.js';
 import { etcdError } from './errors.js';
 
@@ -34,9 +34,7 @@ export function kvService(context: EtcdContext): Handlers<KVService> {
     deleteRange: unary('changes', async (request, call) => context.withHeader(await store.deleteRange(request, call))),
     txn: unary('changes', async (request, call) => {
       const mayWrite = isAllowed(call.caller.role, permissionOf(KVService.put.path));
-      if (!mayWrite && (hasOperation(request, 'requestPut') || hasOperation(request, 'requestDeleteRange'))) {
-        throw etcdError('E_PERMISSION', 'permission denied');
-      }
+      if (!mayWrite && !isReadOnly(request)) throw etcdError('E_PERMISSION', 'permission denied');
       return context.withHeader(await store.txn(request, call));
     }),
     // `physical` is ignored. Old revisions are unreadable at once, and the leader frees their space in the background.

@@ -1,6 +1,6 @@
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { RaftctlError } from '../base/errors.js';
-import { isSerializable } from '../control/kv-store.js';
+import { isReadOnly, isSerializable } from '../control/kv-store.js';
 import { limitHistory } from '../control/kv-sweeper.js';
 import type { Dispatcher } from '../control/server/dispatcher.js';
 import type { Handler, Handlers } from '../control/server/handler.js';
@@ -44,7 +44,8 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
         const message = `etcd's API needs the state machine kv, and this cluster runs ${stateMachine}`;
         throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
       }
-      const refusal = availability.admit(call, handler.effect, needOf(service, method, request));
+      const effect = method === 'txn' && isReadOnly(request as TxnRequest) ? 'reads' : handler.effect;
+      const refusal = availability.admit(call, effect, needOf(service, method, request));
       return refusal ?? handler.run(request, call);
     },
   });

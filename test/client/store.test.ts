@@ -28,6 +28,16 @@ async function reasonOf(signal: AbortSignal): Promise<unknown> {
 }
 
 describe('raftctl/client', () => {
+  test('a transaction whose response is too large says whether it has changed a key', async () => {
+    const { kv } = await start();
+    await kv.put('large', 'x'.repeat(1_000_000));
+    await kv.put('old', '');
+    const reads = Array.from({ length: 16 }, () => ({ op: 'get', key: 'large' }) as const);
+    const remove = () => kv.txn({ success: [{ op: 'delete', key: 'old' }, ...reads] });
+    await expect(remove()).rejects.toMatchObject({ code: 'E_TOO_LARGE', changed: 'yes' });
+    await expect(remove()).rejects.toMatchObject({ code: 'E_TOO_LARGE', changed: 'no' });
+  });
+
   test('a watch continues a list, and sees binary data and an expiry', async () => {
     const { kv, etcd } = await start();
     // A transaction that only reads must leave the session usable.

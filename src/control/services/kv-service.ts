@@ -119,8 +119,15 @@ async function transact(node: NodeApi, { request, session }: TransactRequest, ca
   if (response.length <= txnResponseBytesMax) return { response, duplicate };
   const branch = answer.succeeded ? 'success' : 'failure';
   const message = `the transaction ran its ${branch} branch, but its response of ${response.length} bytes is too large`;
-  const changed = answer.responses.every(({ response }) => response?.$case === 'responseRange') ? 'no' : 'yes';
+  const changed = hasWritten(answer) ? 'yes' : 'no';
   throw new RaftctlError('E_TOO_LARGE', message, { changed, hint: 'read fewer keys in a transaction' });
+}
+
+function hasWritten({ responses }: TxnResponse): boolean {
+  return responses.some(({ response }) => {
+    if (response?.$case === 'responseTxn') return hasWritten(response.value);
+    return response?.$case === 'responseDeleteRange' ? response.value.deleted > 0 : response?.$case === 'responsePut';
+  });
 }
 
 /** The client retries for a lost response. That is useless if the store itself cannot build the response. */
