@@ -24,7 +24,10 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   const cuts = worst.minimalCuts.map(({ ids }) => ids);
   const single = cuts.filter((cut) => cut.length === 1).flat();
   const lost = single.length > 0 ? single.map((id) => nodeName(facts, id)).join(' or ') : describeCuts(cuts);
-  return warn(`${drop}: ${when}, losing ${lost} stops writes`);
+  const loss = `${drop}: ${when}, ${cuts.length === 0 ? 'no voter may lead' : `losing ${lost} stops writes`}`;
+  const paused = worst.sets.flatMap(({ voters }) => voters).find((id) => facts.said.get(id)?.electionsPaused);
+  const lacksLeaders = cuts.length === 0 || worst.sets.every(({ live, needed }) => live - needed > worst.tolerates);
+  return warn(lacksLeaders ? `${loss}; let a paused voter lead: raftctl node election resume ${paused}` : loss);
 }
 
 /** An even number of voters needs one more acknowledgement, but tolerates no more failures. */
@@ -158,15 +161,14 @@ export function leaderRemoved(input: CheckInput): Verdict {
   const stays = target.voters.includes(leader);
   const does = `the leader, ${nodeName(facts, leader)}, ${stays ? 'stays a voter' : 'leaves the voters'}`;
   const transferee = successor(input);
-  const declines = transferee !== undefined && facts.said.get(transferee)?.declinesLeadership === true;
-  const losses = leadershipLosses(input, declines ? leader : (transferee ?? leader));
+  const losses = zoneLosses(input);
   const warnOfAll = (message: string) => warn([message, ...losses].join('; '));
   const pass = (message: string) => (losses.length > 0 ? warnOfAll(message) : ok(message));
   if (transferee !== undefined) {
     const name = nodeName(facts, transferee);
     if (!awaited.includes(transferee) && !facts.live.has(transferee))
       return fail(`${does}; ${name}, the successor, is not live`);
-    if (declines) {
+    if (facts.said.get(transferee)?.declinesLeadership) {
       const message = `${does}; ${name}, the successor, declines leadership`;
       return stays ? warnOfAll(message) : fail(message);
     }
@@ -183,18 +185,9 @@ export function leaderRemoved(input: CheckInput): Verdict {
   return fail(`${does}, and none of those that could take over, ${listIds(target.voters)}, is live and willing`);
 }
 
-/** Warnings about the voters that could follow `leader` after the change. */
-function leadershipLosses(input: CheckInput, leader: number): string[] {
-  const { facts, now, target } = input;
-  const losses: string[] = [];
+function zoneLosses(input: CheckInput): string[] {
+  const { facts, now } = input;
   const hadPreferred = idsIn(facts, facts.preferredZone).some((id) => now.voters.includes(id));
-  if (hadPreferred && preferredVoters(input).length === 0) {
-    losses.push(`no voter remains in the preferred zone ${facts.preferredZone}`);
-  }
-  const couldFollow = (id: number) => id !== leader && !facts.said.get(id)?.declinesLeadership;
-  // With fewer than three voters, no election is possible without the leader anyway.
-  if (target.voters.length >= 3 && now.voters.some(couldFollow) && !target.voters.some(couldFollow)) {
-    losses.push(`if ${nodeName(facts, leader)} fails afterwards, writes may stop: no other voter wants to lead`);
-  }
-  return losses;
+  if (!hadPreferred || preferredVoters(input).length > 0) return [];
+  return [`no voter remains in the preferred zone ${facts.preferredZone}`];
 }

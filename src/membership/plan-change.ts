@@ -1,5 +1,5 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
-import type { ChangeMembersRequest, ChangePlan, Member } from '../gen/raftctl/v1/member.js';
+import type { ChangeMembersRequest, ChangePlan, Member, PlanSafety } from '../gen/raftctl/v1/member.js';
 import { checkAcceptedRisks, refusalOf, runChecks } from './checks.js';
 import { plannedLatency } from './placement/successors.js';
 import type { PlanningFacts } from './planning-facts.js';
@@ -16,7 +16,8 @@ import {
   type Transition,
   transition,
 } from './target.js';
-import { phasesOf, safetyOf, tolerance, voterSets } from './tolerance.js';
+import { quorumSets, type VoterSets, voterSets } from './tolerance.js';
+import { marginOf } from './what-if.js';
 
 /** A plan to show to the operator, and the transition that executes it. */
 export interface PlannedChange extends Transition {
@@ -43,7 +44,7 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
   if (!unchanged) checkPromotion(request, now, target);
   const changes = transition(now, target, target.members, request.explicitLeave);
   const awaited = awaitedVoters(request, now, target);
-  const safety = safetyOf(phasesOf(facts, now, target, changes.joint, awaited));
+  const safety = safetyOf(facts, now, target, changes.joint, awaited);
   const input = { facts, request, now, target, changes, awaited, safety };
   const checks = runChecks(input);
   checkAcceptedRisks(request.acceptRisks, checks, unchanged);
@@ -81,6 +82,28 @@ function awaitedVoters({ peers, acceptRisks }: ChangeMembersRequest, now: Target
   return except(target.voters, [...now.voters, ...except(now.learners, named)]);
 }
 
+/** The safety of each phase in which the same voters decide. The awaited nodes count as live in future phases. */
+function safetyOf(
+  facts: PlanningFacts,
+  now: TargetSets,
+  target: TargetSets,
+  joint: boolean,
+  awaited: readonly number[],
+): PlanSafety[] {
+  const later = { ...facts, live: new Set([...facts.live, ...awaited]) };
+  return [
+    phaseSafety(facts, 'now', voterSets(facts.confState)),
+    ...(joint ? [phaseSafety(later, 'joint', [now.voters, target.voters])] : []),
+    phaseSafety(later, 'after', [target.voters]),
+  ];
+}
+
+function phaseSafety({ live, leader, said }: PlanningFacts, phase: string, sets: VoterSets): PlanSafety {
+  const declining = new Set(sets.flat().filter((id) => said.get(id)?.electionsPaused));
+  const { tolerates, minimalCuts } = marginOf({ sets, live, leader, declining, logs: new Map() });
+  return { phase, sets: quorumSets(sets, live), tolerates, minimalCuts: minimalCuts.map((ids) => ({ ids: [...ids] })) };
+}
+
 function checkSuccessor({ leaderAfter }: ChangeMembersRequest, { voters }: TargetSets): void {
   if (leaderAfter === undefined || voters.includes(leaderAfter)) return;
   const message = `node ${leaderAfter} is to lead afterwards, but is not among the new voters: ${voters.join(', ')}`;
@@ -116,7 +139,7 @@ function betterTarget(
   now: TargetSets,
   target: TargetSets,
 ): string {
-  const today = tolerance(voterSets(facts.confState), facts.live);
+  const today = phaseSafety(facts, 'now', voterSets(facts.confState)).tolerates;
   let best = { target, worst: worstOf(facts, request, now, target) };
   if (best.worst >= today || target.learners.length > LEARNERS_TRIED_MAX) return '';
   for (const other of promotions(target)) {
@@ -129,8 +152,8 @@ function betterTarget(
 }
 
 function worstOf(facts: PlanningFacts, request: ChangeMembersRequest, now: TargetSets, target: TargetSets): number {
-  const [, ...ahead] = phasesOf(facts, now, target, transition(now, target).joint, awaitedVoters(request, now, target));
-  return Math.min(...ahead.map(({ sets, live }) => tolerance(sets, live)));
+  const [, ...ahead] = safetyOf(facts, now, target, transition(now, target).joint, awaitedVoters(request, now, target));
+  return Math.min(...ahead.map(({ tolerates }) => tolerates));
 }
 
 /** The target with each non-empty subset of its learners promoted. */

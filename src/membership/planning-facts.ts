@@ -23,6 +23,8 @@ export interface SaidFacts {
   readonly clockOffsetMs?: number | undefined;
   /** The node does not campaign, because it is drained, paused, or has just stepped down. */
   readonly declinesLeadership?: boolean | undefined;
+  /** The node does not lead even if no other voter can. */
+  readonly electionsPaused?: boolean | undefined;
 }
 
 /** The leader's view of the cluster at the time of planning. */

@@ -1,8 +1,7 @@
 import { majority } from '../base/majority.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
-import type { PlanSafety, QuorumSet } from '../gen/raftctl/v1/member.js';
-import type { PlanningFacts } from './planning-facts.js';
-import { ascending, type TargetSets } from './target.js';
+import type { QuorumSet } from '../gen/raftctl/v1/member.js';
+import { ascending } from './target.js';
 
 /** Tolerance of a configuration whose writes have stopped. */
 export const STOPPED = -1;
@@ -82,37 +81,4 @@ export function* combinations(from: readonly number[], size: number): Iterable<n
 function compareLists(left: readonly number[], right: readonly number[]): number {
   const differs = left.findIndex((id, at) => id !== right[at]);
   return differs < 0 ? 0 : (left[differs] ?? 0) - (right[differs] ?? 0);
-}
-
-/** A part of a change during which the same voters decide. */
-interface Phase {
-  readonly name: 'now' | 'joint' | 'after';
-  readonly sets: VoterSets;
-  /** The nodes that are expected to respond. */
-  readonly live: ReadonlySet<number>;
-}
-
-/** The phases of a change. The nodes that the change waits for count as live in future phases. */
-export function phasesOf(
-  facts: PlanningFacts,
-  now: TargetSets,
-  target: TargetSets,
-  joint: boolean,
-  awaited: readonly number[],
-): Phase[] {
-  const live = new Set([...facts.live, ...awaited]);
-  const phases: Phase[] = [{ name: 'now', sets: voterSets(facts.confState), live: facts.live }];
-  if (joint) phases.push({ name: 'joint', sets: [now.voters, target.voters], live });
-  phases.push({ name: 'after', sets: [target.voters], live });
-  return phases;
-}
-
-/** The quorums, tolerance and minimal cuts of each phase. */
-export function safetyOf(phases: readonly Phase[]): PlanSafety[] {
-  return phases.map(({ name, sets, live }) => ({
-    phase: name,
-    sets: quorumSets(sets, live),
-    tolerates: tolerance(sets, live),
-    minimalCuts: minimalCuts(sets, live).map((ids) => ({ ids })),
-  }));
 }

@@ -243,6 +243,7 @@ export interface LinkStatus extends Readonly<PeerLink> {
   readonly abilities?: NodeAbilities | undefined;
   /** The commit index in the last ping of a connected peer. */
   readonly commit?: number | undefined;
+  readonly electionsPaused?: boolean | undefined;
   /** Whether the peer was restarted with a new address. */
   readonly hasMoved?: boolean | undefined;
 }
@@ -302,8 +303,9 @@ export interface PeerIdentity {
   isKnown(id: number): boolean;
   /** Members of the applied configuration, for peers that lag. */
   readonly members: PeerMembers;
-  /** This and `space` are sent periodically, and at once by `Transport.announceIntent`. */
+  /** These three are sent periodically, and at once by `Transport.announceIntent`. */
   readonly declinesLeadership: boolean;
+  readonly electionsPaused?: boolean;
   readonly space: SpaceLevel;
   /** The newest committed entry on this node's disk. Peers remember it and report it back after a restart. */
   readonly committed?: EntryId | undefined;

@@ -22,7 +22,7 @@ export class DialProbe {
   /** Set while a probe runs. */
   private hangUp: (() => void) | undefined;
 
-  /** @param hasDialled whether this node has just dialled the peer, which needs no proof */
+  /** @param hasDialled whether this node has just dialled the address in the member list, which needs no proof */
   constructor(
     private readonly peer: number,
     hasDialled: boolean,
@@ -40,6 +40,15 @@ export class DialProbe {
     } catch (thrown) {
       this.record(messageOf(thrown));
     }
+  }
+
+  /** Forgets the results, because the peer has a new address. */
+  restart(): void {
+    this.close();
+    this.error = undefined;
+    this.isUntested = true;
+    this.hasFailed = false;
+    this.intervalsLeft = 1;
   }
 
   close(): void {

@@ -51,7 +51,7 @@ export class LiveStream {
   ) {
     this.lastSeenAt = context.clock();
     this.timer = setInterval(() => this.onInterval(), context.config.pingIntervalMs);
-    this.probe = new DialProbe(hello.from, stream.dialled, context);
+    this.probe = new DialProbe(hello.from, stream.dialled && owner.address === owner.memberAddress(), context);
     if (hello.lane === PeerLane.CONTROL) {
       this.bulk = new BulkStream(hello, owner.address, context, {
         deliver: (messages) => this.deliver(messages),
@@ -185,14 +185,14 @@ export class LiveStream {
     if (!this.stream.canWrite()) return;
     this.isPingDue = false;
     const { identity, clock } = this.context;
-    const { declinesLeadership, space, committed, hasMoved, configIndex } = identity;
+    const { declinesLeadership, electionsPaused, space, committed, hasMoved, configIndex } = identity;
     const members = configIndex === this.sentConfigIndex ? undefined : identity.members;
     this.sentConfigIndex = configIndex;
     const elsewhere = this.context.movedPeers().filter(({ id }) => id !== this.hello.from);
     const nonce = this.pulse.ping(clock());
     const distances = identity.distances && { peers: identity.distances };
-    const value = { nonce, echo: false, declinesLeadership, space, committed, hasMoved, elsewhere, members, distances };
-    this.stream.write({ $case: 'ping', value });
+    const state = { declinesLeadership, electionsPaused, space, committed, hasMoved, elsewhere, members, distances };
+    this.stream.write({ $case: 'ping', value: { nonce, echo: false, ...state } });
   }
 }
 

@@ -120,7 +120,10 @@ export class PeerLink {
     if (address === this.addresses.listed || state.kind === 'closed') return;
     this.addresses.list(address);
     // An inbound stream reaches the peer at any address.
-    if (state.kind === 'live' && (state.address === undefined || state.address === address)) return;
+    if (state.kind === 'live' && (state.address === undefined || state.address === address)) {
+      state.live.probe.restart();
+      return;
+    }
     this.reset('address changed');
     this.backOff.reset();
     this.flush();
@@ -153,11 +156,6 @@ export class PeerLink {
     if (this.state.kind === 'live') this.state.live.pingNow();
   }
 
-  /** The address that probes dial; undefined if the peer is not a member, or has moved. */
-  private get memberAddress(): string | undefined {
-    return this.addresses.elsewhere === undefined ? this.addresses.listed : undefined;
-  }
-
   status(): LinkStatus {
     const { latest } = this;
     const live = this.isLive ? latest : undefined;
@@ -167,7 +165,7 @@ export class PeerLink {
       connected: this.isLive,
       error: live ? '' : (this.error ?? (this.inUse ? 'dialled, no answer yet' : 'not dialled yet')),
       dialError: live?.probe.error,
-      dialUntested: (live?.probe.isUntested && this.memberAddress !== undefined) || undefined,
+      dialUntested: (live?.probe.isUntested && this.isMember) || undefined,
       isUntried: !live && this.error === undefined,
       lastSeenMs: latest && this.context.clock() - latest.lastSeenAt,
       abilities: latest && (latest.hello.abilities ?? { features: [], certificateNames: [] }),
@@ -178,6 +176,7 @@ export class PeerLink {
       distances: live?.lastPing?.distances?.peers,
       clockOffsetMs: live?.pulse.clockOffsetMs,
       declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),
+      electionsPaused: live?.lastPing?.electionsPaused,
       commit: live?.lastPing?.committed?.index,
       space: live?.lastPing?.space,
       hasMoved: live?.lastPing?.hasMoved ?? false,
@@ -271,7 +270,7 @@ export class PeerLink {
     const live = new LiveStream(stream, hello, this.context, {
       queue: this.queue,
       address,
-      memberAddress: () => this.memberAddress,
+      memberAddress: () => this.addresses.listed,
       onCommitted: (entry) => {
         this.peerCommit = { ...entry, instance: hello.instance };
       },

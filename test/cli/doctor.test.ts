@@ -6,17 +6,10 @@ import { toHealthData } from '../../src/cli/health/health.js';
 import { toOkToStopData } from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
-import {
-  type NodeStatus,
-  PeerLink,
-  ProgressState,
-  Role,
-  SpaceStatus,
-  StorageStatus,
-} from '../../src/gen/raftctl/v1/cluster.js';
+import { type NodeStatus, ProgressState, Role, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import { joint, leaderless, oneDown, steady } from './views.js';
+import { joint, leaderless, link, oneDown, saying, steady } from './views.js';
 
 const now = new Date('2026-09-15T10:22:31Z');
 
@@ -34,17 +27,6 @@ function examined(view: ClusterView, { before, change, events = [], misplaced: i
 }
 
 const ids = (view: ClusterView, more?: More) => examined(view, more).findings.map(({ id, severity }) => [id, severity]);
-
-/** The view with changes to the status of one node. */
-function saying(view: ClusterView, id: number, fields: Partial<NodeStatus>): ClusterView {
-  const nodes = view.nodes.map((node) =>
-    node.id === id && node.status ? { ...node, status: { ...node.status, ...fields } } : node,
-  );
-  return { ...view, nodes, leader: view.leader && nodes.find((node) => node.id === view.leader?.id)?.status };
-}
-
-const link = (id: number, fields: Partial<PeerLink> = {}) =>
-  PeerLink.fromPartial({ id, address: `10.0.0.${id}:7400`, connected: true, lastSeenMs: 20, ...fields });
 
 describe('the doctor', () => {
   test('names a member that does not answer at its listed address', () => {
@@ -295,6 +277,22 @@ describe('between nodes', () => {
     expect(assess(undialable(3), { now }).health).toBe('healthy');
     expect(ids(undialable(1))).toEqual([['undialable', 'acts-now']]);
     expect(assess(undialable(1), { now }).health).toBe('degraded');
+  });
+
+  test('a leader with a wrong address in the member list is one finding, with the command that repairs it', () => {
+    const view = saying(steady(), 2, { links: [link(1, { dialError: 'no answer', saysAddress: 'right:1' })] });
+    expect(examined(view, { misplaced: [1] }).findings).toMatchObject([
+      { severity: 'acts-now', next: ['raftctl member update 1 --address right:1 --endpoints right:1'] },
+    ]);
+  });
+
+  test('the leadership is sent only to a voter that all nodes can dial', () => {
+    const failing = (view: ClusterView, from: number, ...to: number[]) =>
+      saying(view, from, { links: to.map((id) => link(id, { dialError: 'no answer' })) });
+    const advice = (view: ClusterView) => examined(view).findings[0]?.next.slice(1);
+    expect(advice(failing(steady(), 3, 1))).toEqual(['until then: raftctl leader step-down']);
+    expect(advice(failing(steady(), 3, 1, 2))).toEqual(['until then: raftctl leader transfer 3']);
+    expect(advice(failing(failing(steady(), 3, 1, 2), 2, 3))).toEqual([]);
   });
 
   test('a cut between a follower and a learner is only a warning', () => {

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../src/base/errors.js';
 import type { ClusterView, NodeView } from '../../src/client/index.js';
 import type { ConfState } from '../../src/gen/raft/v1/raft.js';
-import { NodeStatus, PeerProgress, ProgressState, Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { NodeStatus, PeerLink, PeerProgress, ProgressState, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import type { Member } from '../../src/gen/raftctl/v1/member.js';
 
 const stable: ConfState = { voters: [1, 2, 3], learners: [4], votersOutgoing: [], learnersNext: [], autoLeave: false };
@@ -139,3 +139,14 @@ export function joint(): ClusterView {
   };
   return { ...steady(), configIndex: 119, confState };
 }
+
+/** The view with changes to the status of one node. */
+export function saying(view: ClusterView, id: number, fields: Partial<NodeStatus>): ClusterView {
+  const nodes = view.nodes.map((node) =>
+    node.id === id && node.status ? { ...node, status: { ...node.status, ...fields } } : node,
+  );
+  return { ...view, nodes, leader: view.leader && nodes.find((node) => node.id === view.leader?.id)?.status };
+}
+
+export const link = (id: number, fields: Partial<PeerLink> = {}) =>
+  PeerLink.fromPartial({ id, address: `10.0.0.${id}:7400`, connected: true, lastSeenMs: 20, ...fields });

@@ -24,3 +24,11 @@ test('a voter of another cluster or incarnation is reported as up, with the reas
     ],
   });
 });
+
+test('waiting is the advice only if a running voter may campaign', () => {
+  const probes = [answer(2, 'ours', 1), answer(3, 'ours', 1)];
+  probes[0]!.status.electionsPaused = true;
+  expect(explainAbsence(probes, true).hint).toContain('wait leader');
+  probes[1]!.status.electionsPaused = true;
+  expect(explainAbsence(probes, true).hint).toBe('raftctl node election resume 2');
+});

@@ -158,6 +158,7 @@ class MemoryTransport implements Transport {
           instance: other?.instance,
           abilities: this.heard.get(id),
           declinesLeadership: other?.declinesLeadership,
+          electionsPaused: other?.electionsPaused,
           space: other?.space,
           saysAddress: other?.address,
           hasMoved: other?.hasMoved,

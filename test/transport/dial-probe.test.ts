@@ -28,3 +28,17 @@ test('a node reports that it cannot dial a peer that has connected to it, until 
   isForwarding = true;
   await outside.until(() => outside.link(1).connected && outside.link(1).dialError === undefined);
 });
+
+test('a wrong address in the member list is found out, although the peer advertises the right one', async () => {
+  const [one, two] = [await nodes.make(1).start(), await nodes.make(2).start()];
+  Object.assign(one.identity, { address: one.member.address });
+  const list = (address: string) => {
+    for (const { transport } of [one, two]) transport.setPeers([{ ...one.member, address }, two.member]);
+    return two.until(() => two.link(1).connected && !two.link(1).dialUntested);
+  };
+  await list(one.member.address);
+  await list('127.0.0.1:1');
+  expect(two.link(1)).toMatchObject({ dialError: 'connection refused', saysAddress: one.member.address });
+  await list(one.member.address);
+  expect(two.link(1).dialError).toBeUndefined();
+});

@@ -19,7 +19,9 @@ export const networkRules: Rules = {
     const cutOff = movedNodes(statusesOf(view));
     for (const { id, address: listed, saysAddress: address } of statusesOf(view)) {
       const isCutOff = cutOff.some((node) => node.id === id);
-      if (!isCutOff && !extra?.misplaced?.some((node) => node.id === id)) continue;
+      const isMisplaced = extra?.misplaced?.some((node) => node.id === id);
+      // If the other nodes cannot dial the address either, `undialable` reports it.
+      if (!isCutOff && (!isMisplaced || dialFailures(id, view).length > 0)) continue;
       if (address === undefined) {
         yield {
           id: 'wrong-address',
@@ -38,7 +40,7 @@ export const networkRules: Rules = {
         severity: isCutOff ? 'acts-now' : 'warning',
         what: movedText({ id, name: nameOf(id, view), address, listed }),
         evidence: [isCutOff ? 'the other nodes do not find it' : 'the other nodes may not find it after a restart'],
-        next: [`raftctl member update ${id} --address ${address}`],
+        next: [updateHint(id, address, id === view.ledBy?.id)],
         explains: isCutOff ? shutOut : [],
         nodes: [id],
       };
@@ -77,14 +79,18 @@ export const networkRules: Rules = {
       const needsSnapshot = progress?.needsSnapshot || progress?.state === 'snapshot';
       const isStuck = needsSnapshot && failures.some(({ from }) => from.id === view.ledBy?.id);
       const names = failures.map(({ from }) => nameOf(from.id, view)).join(', ');
-      const effect = leads ? 'writes that they pass on to it fail' : 'it cannot get a snapshot from them';
+      const effect = leads ? `writes through ${names} fail` : `it cannot get a snapshot from ${names}`;
+      const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
+      const [cause, remedy] = advertised
+        ? [movedText({ id, name, address: advertised, listed: address }), updateHint(id, advertised, leads)]
+        : [`new connections to ${name} fail`, `let every node connect to ${address}`];
       yield {
         id: 'undialable',
         code: 'W_LINK',
         severity: leads || isStuck ? 'acts-now' : 'warning',
-        what: `${name} takes no new connection from ${names}: ${effect}`,
+        what: `${cause}: ${effect}`,
         evidence: failures.map(({ from, error }) => `${nameOf(from.id, view)} to ${name}: ${error}`),
-        next: [`let every node connect to ${address}`, ...(leads ? ['until then: raftctl leader step-down'] : [])],
+        next: [remedy, ...(leads && !advertised ? handOverHint(members, view) : [])],
         checks: leads ? { leader: 'warn' } : {},
         nodes: [id],
       };
@@ -144,9 +150,27 @@ export const networkRules: Rules = {
 /** The nodes that are connected to node `id`, but cannot open another connection to it. */
 export function dialFailures(id: number, view: ClusterView) {
   return statusesOf(view).flatMap((from) => {
-    const error = from.links.find((link) => link.id === id)?.dialError;
-    return error === undefined ? [] : { from, error };
+    const { dialError: error, saysAddress } = from.links.find((link) => link.id === id) ?? {};
+    return error === undefined ? [] : { from, error, saysAddress };
   });
+}
+
+/** The other nodes would send the client to the wrong address of a leader, so the command names the right one. */
+function updateHint(id: number, address: string, leads: boolean): string {
+  return `raftctl member update ${id} --address ${address}${leads ? ` --endpoints ${address}` : ''}`;
+}
+
+/** The command that moves the leadership to a voter that all nodes can dial. Empty if there is no such voter. */
+function handOverHint(members: readonly NodeData[], view: ClusterView): string[] {
+  const willing = members.filter(
+    ({ id, running, drained, electionsPaused }) =>
+      id !== view.ledBy?.id && votes(id, view) && running && !drained && !electionsPaused,
+  );
+  const dialable = willing.filter(({ id }) => dialFailures(id, view).length === 0);
+  if (dialable[0] === undefined) return [];
+  // A named successor would stay outside the preferred zone after the repair.
+  const command = dialable.length === willing.length ? 'step-down' : `transfer ${dialable[0].id}`;
+  return [`until then: raftctl leader ${command}`];
 }
 
 /** A node that hears a peer: the leader or, if that is hidden too, any other. */

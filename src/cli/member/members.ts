@@ -153,7 +153,8 @@ export async function updateMember(
   if (address !== undefined) {
     const silent = await checkJoiners(client, [{ id, address, name: '', addedIndex: 0 }]);
     if (silent.length > 0) {
-      await accept({ code: 'W_NOT_UP_YET', message: `no node answers at ${address} yet`, nodes: [id] });
+      const message = `no node answers at ${address} yet: while node ${id} leads, writes through other nodes would fail`;
+      await accept({ code: 'W_NOT_UP_YET', message, nodes: [id] });
     }
   }
   const { member, changed } = await client.updateMember(request);

@@ -106,7 +106,10 @@ function noLeader(
       hint: hint ?? (mayBeCut ? `${cutHint}; if not, ${start}` : start),
     });
   }
-  const details = { facts, retryable: true, hint: hint ?? 'raftctl wait leader --timeout 30s' };
+  const voters = statuses.filter(({ id }) => sets.flat().includes(id));
+  const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
+  const remedy = arePaused && voters[0] ? `node election resume ${voters[0].id}` : 'wait leader --timeout 30s';
+  const details = { facts, retryable: true, hint: hint ?? `raftctl ${remedy}` };
   return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);
 }
 
@@ -140,9 +143,10 @@ const roleText: Record<Role, string> = {
   [Role.NONE]: 'not a member',
 };
 
-function stateText({ supersededBy, lost, hardState, role }: NodeStatus): string {
+function stateText({ supersededBy, lost, hardState, role, electionsPaused }: NodeStatus): string {
   if (supersededBy !== undefined) return `fenced off: it has heard that the cluster is at incarnation ${supersededBy}`;
-  return lost === undefined ? `term ${hardState?.term ?? 0}, ${roleText[role]}` : `but ${describeLoss('it', lost)}`;
+  if (lost !== undefined) return `but ${describeLoss('it', lost)}`;
+  return `term ${hardState?.term ?? 0}, ${roleText[role]}${electionsPaused ? ', elections paused' : ''}`;
 }
 
 /** Why the probe of a voter's address did not find that voter. */

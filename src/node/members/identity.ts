@@ -42,6 +42,9 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
     get declinesLeadership() {
       return !context.core.raft.campaigns || context.space.isLow;
     },
+    get electionsPaused() {
+      return context.options.store.settings.electionsPaused;
+    },
     get space() {
       return context.space.level;
     },

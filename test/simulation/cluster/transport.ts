@@ -194,6 +194,7 @@ export class SimulatedTransport implements Transport {
           error: connected ? '' : 'not connected',
           instance: other?.instance,
           declinesLeadership: other?.declinesLeadership,
+          electionsPaused: other?.electionsPaused,
           abilities: other?.abilities,
         };
       });
