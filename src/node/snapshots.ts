@@ -134,7 +134,10 @@ export class Snapshots {
    */
   async save(reason: string, flushed: Promise<unknown>): Promise<SnapshotSource> {
     const { store, logger } = this.context.options;
-    const { index } = await this.unlessDiskHangs(flushed.then(() => this.create()));
+    const { index } = await this.unlessDiskHangs(flushed.then(() => this.create())).catch((thrown: unknown) => {
+      if (!(thrown instanceof RaftctlError && thrown.code === 'E_NO_SPACE')) throw thrown;
+      throw thrown.with({ hint: 'free some space there, or save from another node: --from ID' });
+    });
     const source = store.snapshots.open(index);
     logger.info('a snapshot is read', { index, reason });
     if (source !== undefined) return source;

@@ -58,7 +58,9 @@ export function requireReadableFormat(code: RaftctlError['code'], name: string, 
 /** Wraps an error of the system in E_DISK. Our own errors pass through unchanged. */
 export function diskError(what: string, cause: unknown, details: ErrorDetails = {}): Error {
   if (cause instanceof RaftctlError || cause instanceof AssertionError) return cause;
-  return new RaftctlError('E_DISK', `${what}: ${messageOf(cause)}`, { cause, ...details });
+  const message = `${what}: ${messageOf(cause)}`;
+  const hint = /no space left on device/i.test(message) ? 'free some disk space, and try again' : undefined;
+  return new RaftctlError('E_DISK', message, { cause, hint, ...details });
 }
 
 /** The error for any use of a store after `close`. */

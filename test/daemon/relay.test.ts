@@ -45,6 +45,12 @@ test('a removed node does not retry, and refuses a command only if it cannot hav
   expect(await proposeWith([unknown, applied], Infinity, 'removed').outcome).toBe('E_OUTCOME_UNKNOWN');
 });
 
+test('a write outlasts a short lack of space, and reports a long one before its timeout', async () => {
+  const full = new RaftctlError('E_NO_SPACE', 'full', { retryable: true });
+  expect(await proposeWith([full, full, applied]).outcome).toBe(applied);
+  expect(await proposeWith([...Array(30).fill(full), applied]).outcome).toBe('E_NO_SPACE');
+});
+
 test('an evicted session is replaced', async () => {
   const { sent, outcome } = proposeWith([expired, applied]);
   expect(await outcome).toBe(applied);

@@ -52,6 +52,7 @@ describe('a single node', () => {
     const { node } = await cluster.leader();
     await setFree(1, full, FULL);
     await expect(node.triggerSnapshot(0)).rejects.toMatchObject({ code: 'E_NO_SPACE', retryable: true });
+    await expect(node.saveSnapshot(false, '')).rejects.toMatchObject({ hint: expect.stringContaining('--from ID') });
     await setFree(1, ample, AMPLE);
     expect((await node.triggerSnapshot(0)).snapshot.index).toBeGreaterThan(0);
   });
@@ -197,6 +198,27 @@ describe('a cluster', () => {
     await cluster.turns(leader.id, 100);
     expect(leader.node.isLeader()).toBe(true);
     expect(await get(leader, 'a', Consistency.LINEARIZABLE)).toBe('"first"');
+  });
+
+  it('hands over neither on request nor for a low disk while a majority is full', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3, 4, 5], reserves);
+    const leader = await cluster.leader();
+    await put(leader, 'a', '"first"');
+    const [roomy, ...filled] = [1, 2, 3, 4, 5].filter((id) => id !== leader.id);
+    for (const id of filled) await setFree(id, 0, FULL);
+    await expect(leader.node.transferLeader(roomy!, undefined)).rejects.toThrow('too many disks are full');
+    await setFree(leader.id, low, LOW);
+    await cluster.turns(leader.id, 100);
+    expect(leader.node.isLeader()).toBe(true);
+    expect(await get(leader, 'a', Consistency.LINEARIZABLE)).toBe('"first"');
+  });
+
+  it('lets a full leader hand over to a voter that reaches a majority without it', async () => {
+    const { leader, others } = await three();
+    cluster.network.cut(leader.id, others[1]);
+    await setFree(leader.id, 0, FULL);
+    await leader.node.transferLeader(others[0], undefined);
+    await put(cluster.at(others[0]), 'a');
   });
 
   it('serves reads after an election among full disks, and still refuses writes', async () => {

@@ -12,6 +12,8 @@ import type { ForwardStream } from './forward-stream.js';
 
 /** The pause before a retry. A new leader ends it for proposals. */
 const retryMs = 50;
+/** Retries after E_NO_SPACE. They outlast the hand-over to a node with space, but do not wait for an operator. */
+const spaceRetriesMax = 20;
 /** Payload bytes in flight. Further proposals wait. */
 const sentBytesMax = 8 * 1024 * 1024;
 /** How often the spare connections are renewed while there are proposals. */
@@ -27,6 +29,7 @@ interface Pending {
   slot?: { readonly window: SessionWindow; readonly session: Session } | undefined;
   /** Attempts that are in flight, or whose outcome is unknown. */
   openAttempts: number;
+  spaceRefusals: number;
   lastError?: RaftctlError;
 }
 
@@ -87,7 +90,7 @@ export class Relay {
         if ('result' in outcome) resolve(outcome);
         else reject(pending.openAttempts > 0 ? outcomeUnknown(outcome) : outcome);
       };
-      const pending: Pending = { payload, settle, openAttempts: 0 };
+      const pending: Pending = { payload, settle, openAttempts: 0, spaceRefusals: 0 };
       const release = limitCall(options, () => pending.lastError ?? this.#refusal(), settle);
       this.#pending.add(pending);
       this.#queued.add(pending);
@@ -228,8 +231,10 @@ export class Relay {
       this.#schedule();
     } else {
       if (outcome.changed === 'no') pending.openAttempts--;
+      if (outcome.code === 'E_NO_SPACE') pending.spaceRefusals++;
+      const retries = mayRetry(outcome, isLocal) && pending.spaceRefusals <= spaceRetriesMax;
       if (this.node.absence() === 'removed') pending.settle(absentError('removed'));
-      else if (mayRetry(outcome, isLocal)) this.#retryLater(pending, outcome);
+      else if (retries) this.#retryLater(pending, outcome);
       else pending.settle(outcome);
     }
   }

@@ -7,7 +7,7 @@ import { except } from '../../membership/target.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { LinkStatus, NodeSettings, NodeSwitches } from '../ports.js';
-import { handOver, successionOf, whyDeclines } from './transfer.js';
+import { blockingDisks, handOver, successionOf, whyDeclines } from './transfer.js';
 
 /** Election timeouts without a leader after which an unwilling node campaigns anyway. */
 const patienceElections = 4;
@@ -142,6 +142,7 @@ export class Candidacy {
     const { isLeader, stopping, ticks, options } = this.context;
     const reason = this.reasonToYield;
     if (!isLeader || stopping || ticks < this.nextYieldTick || reason === undefined || !this.hasSuccessor) return;
+    if (blockingDisks(this.context).length > 0) return;
     this.nextYieldTick = ticks + options.config.electionTicks * retryElections;
     handOver(this.context).then(
       ({ to }) => options.logger.info('handed over', { reason, to }),
@@ -184,14 +185,8 @@ export class Candidacy {
   }
 
   private get reasonToYield(): string | undefined {
-    const { space, stalls, applied, options } = this.context;
-    const isHung = stalls.diskStalledMs !== undefined;
-    if (isHung || space.isFull) {
-      // If a successor needed this disk too, handing over would not help the writes, and could stop the reads.
-      const able = options.transport.links().filter((link) => link.connected && link.space !== SpaceLevel.FULL);
-      if (tolerance(voterSets(applied.confState), new Set(able.map(({ id }) => id))) === STOPPED) return undefined;
-    }
-    if (isHung) return 'the disk completes no flush';
+    const { space, stalls } = this.context;
+    if (stalls.diskStalledMs !== undefined) return 'the disk completes no flush';
     if (stalls.isDiskSlow) return 'each flush takes longer than an election timeout';
     if (space.isLow) return 'the disk is low on space';
     return this.isLastResort ? 'it led only because no other node could' : undefined;

@@ -3,7 +3,8 @@ import { nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { rankSuccessors, reachesMajority, type Succession, unreached, voterSets } from '../../membership/index.js';
-import { memberIds, settledSets } from '../../membership/target.js';
+import { ascending, memberIds, settledSets } from '../../membership/target.js';
+import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { nounWithIds } from '../../membership/words.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
@@ -116,7 +117,7 @@ export function successionOf(context: NodeContext, goal: ConfState = context.app
   };
 }
 
-/** Throws unless `target` is a willing voter that has caught up and reaches a majority, and no transfer is running. */
+/** Throws unless `target` is a willing voter that has caught up and could commit, and no transfer is running. */
 export function checkTarget(context: NodeContext, target: number, maxLag: number): void {
   const { voters, learners } = context.applied.confState;
   if (learners.includes(target)) {
@@ -149,11 +150,35 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     const message = `node ${target} could not win an election: it does not reach ${nounWithIds('node', missing)}`;
     throw new RaftctlError('E_REFUSED', message, { hint: 'raftctl check net' });
   }
+  const disks = blockingDisks(context, link);
+  // A stopping leader is replaced in any case.
+  if (disks.length > 0 && !context.stopping) {
+    const message = `node ${target} could commit nothing, and reads might stop: too many disks are full or hung`;
+    const facts = [`no entries are stored by ${nounWithIds('node', disks)}`];
+    throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl doctor' });
+  }
   const lag = raftLog.lastIndex() - context.matchOf(target);
   if (lag > maxLag) {
     const message = `node ${target} lags ${lag} entries behind, more than ${maxLag}`;
     throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });
   }
+}
+
+/**
+ * The voters with a full or hung disk, if a successor would have no quorum without them. Otherwise empty.
+ * @param successor it may reach voters that this node does not
+ */
+export function blockingDisks(context: NodeContext, successor?: LinkStatus): number[] {
+  const { options, space, stalls, quorum, applied } = context;
+  const isBroken = (id: number) =>
+    id === options.id
+      ? space.isFull || stalls.diskStalledMs !== undefined
+      : context.linkTo(id)?.space === SpaceLevel.FULL;
+  const reached = quorum.reachableIds();
+  for (const { id } of successor?.distances ?? []) reached.add(id);
+  const voters = ascending(reached).filter((id) => context.isVoter(id));
+  const working = new Set(voters.filter((id) => !isBroken(id)));
+  return tolerance(voterSets(applied.confState), working) === STOPPED ? voters.filter(isBroken) : [];
 }
 
 /**
