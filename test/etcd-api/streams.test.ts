@@ -15,6 +15,7 @@ import {
   WatchClient,
   WatchCreateRequest,
 } from '../../src/gen/etcdserverpb/etcd.js';
+import { Reading } from '../../src/node/calls/reading.js';
 import { LmdbStore } from '../../src/storage/lmdb-store.js';
 import { afterThisTest } from '../clean-up.js';
 import { unary } from '../control/control-server.js';
@@ -116,12 +117,20 @@ test('a follower with a full disk sends watches, reads and writes elsewhere, unt
   const { daemons, leader, follower } = await start([1, 2, 3]);
   const [kv, leases] = [daemons.clientOf(KVClient, follower), daemons.clientOf(LeaseClient, follower)];
   const read = (serializable: boolean) => unary(kv, KVService.range, { ...everything, serializable });
+  const readInTxn = (serializable: boolean) => {
+    const success = [{ request: { $case: 'requestRange' as const, value: { ...everything, serializable } } }];
+    return unary(kv, KVService.txn, TxnRequest.create({ success }));
+  };
   const elsewhere = 'UNAVAILABLE: there is no connection available';
   const { ID } = await unary(leases, LeaseService.leaseGrant, { ID: '0', TTL: '600' });
   const keepAlive = leases.leaseKeepAlive();
   const nextRenewal = reader(keepAlive);
   const nextEvent = await watch(daemons.clientOf(WatchClient, follower), 'a');
   const ended = expect(nextEvent()).rejects.toThrow(elsewhere);
+  const query = vi.spyOn(Reading.prototype, 'query').mockReturnValueOnce(new Promise(() => {}));
+  afterThisTest(() => query.mockRestore());
+  const interrupted = expect(readInTxn(false)).rejects.toThrow(elsewhere);
+  await waitUntil(() => query.mock.calls.length > 0);
 
   const { id } = await daemons.until(follower, () => true);
   const disk = vi.spyOn(LmdbStore.prototype, 'freeBytes').mockImplementation(function (this: LmdbStore) {
@@ -130,12 +139,11 @@ test('a follower with a full disk sends watches, reads and writes elsewhere, unt
   afterThisTest(() => disk.mockRestore());
   await waitUntil(async () => (await daemons.until(follower, () => true)).space?.freeBytes === 0);
   await unary(daemons.clientOf(KVClient, leader), KVService.put, PutRequest.create({ key: bytes('a') }));
-  await ended;
+  await Promise.all([ended, interrupted]);
   await expect(read(false)).rejects.toThrow(elsewhere);
   await expect(unary(kv, KVService.put, PutRequest.create({ key: bytes('b') }))).rejects.toThrow(elsewhere);
   expect(await read(true)).toMatchObject({ count: 1 });
-  const success = [{ request: { $case: 'requestRange' as const, value: { ...everything, serializable: true } } }];
-  expect(await unary(kv, KVService.txn, TxnRequest.create({ success }))).toMatchObject({ succeeded: true });
+  expect(await readInTxn(true)).toMatchObject({ succeeded: true });
   expect(await daemons.until(follower, () => true)).toMatchObject({ applyStalled: true });
   keepAlive.write({ ID });
   expect(await nextRenewal()).toMatchObject({ TTL: 600 });
