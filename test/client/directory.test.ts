@@ -4,7 +4,7 @@ import { Directory } from '../../src/client/routing/directory.js';
 import type { Settings } from '../../src/client/routing/options.js';
 import { timeoutError } from '../../src/client/routing/status-error.js';
 import { locatesLeader } from '../../src/client/routing/survey.js';
-import { NodeStatus } from '../../src/gen/raftctl/v1/cluster.js';
+import { NodeStatus, PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
 import { TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
 import { afterThisTest } from '../clean-up.js';
 import { errorOf, startTrio } from './fake-node.js';
@@ -87,4 +87,17 @@ test('through a tunnel to a follower, a write does not reach a restored copy at 
   await Promise.all(Array.from({ length: 100 }, () => client.transferLeader(2)));
   expect(copy.requests('transferLeader')).toHaveLength(100);
   expect(copy.requests('getStatus').length - asked).toBeLessThan(50);
+});
+
+test('the advertised address replaces a listed one that other nodes cannot dial, unless the client can', () => {
+  const directory = new Directory({ endpoints: ['one:1'], discover: true } as Partial<Settings> as Settings);
+  const addressAfter = (dialError: string | undefined) => {
+    const links = [PeerLink.create({ id: 2, saysAddress: 'advertised:2', dialError })];
+    directory.learn('one:1', { ...status(1, 5, 'listed:2'), links });
+    return directory.addressOf(2);
+  };
+  expect(addressAfter(undefined)).toBe('listed:2');
+  expect(addressAfter('no answer')).toBe('advertised:2');
+  directory.learn('listed:2', status(2, 5, 'listed:2'));
+  expect(addressAfter('no answer')).toBe('listed:2');
 });

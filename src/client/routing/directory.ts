@@ -140,7 +140,10 @@ export class Directory {
     }
     this.askedMs = performance.now();
     this.#confirmed.add(address);
-    if (this.settings.discover) this.#learnMembers(status);
+    if (this.settings.discover) {
+      this.#learnMembers(status);
+      this.#learnAdvertised(status);
+    }
     this.#addressOf.set(status.id, address);
     return true;
   }
@@ -162,6 +165,15 @@ export class Directory {
     }
     if (isNewer) this.#listed = { index, addressOf: new Map(listed.map(({ id, address }) => [id, address])) };
     if (index === this.#listed.index && listed.length > 0) this.#forgetRemoved();
+  }
+
+  /** If a node cannot dial a peer's listed address, the one that the peer advertises is the better guess. */
+  #learnAdvertised({ links }: NodeStatus): void {
+    for (const { id, dialError, saysAddress = '' } of links) {
+      const known = this.#addressOf.get(id);
+      const isGuess = known !== undefined && !this.#confirmed.has(known);
+      if (isGuess && dialError !== undefined && isEndpoint(saysAddress)) this.#addressOf.set(id, saysAddress);
+    }
   }
 
   #add(id: number, address: string): void {
