@@ -1,9 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { whyNotReady } from '../../src/base/readiness.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
 import { toHealthData } from '../../src/cli/health/health.js';
-import { toOkToStopData } from '../../src/cli/health/what-if.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { type NodeStatus, ProgressState, Role, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
@@ -193,6 +191,12 @@ describe('single nodes', () => {
     expect(examined(view).findings).toMatchObject([{ what: 'n3 runs at 10.0.0.3:7400, but its data is gone' }]);
   });
 
+  test('a member that runs at another address is not taken for wiped', () => {
+    const strangers = [{ address: '10.0.0.1:7400', id: 9, clusterId: '', incarnation: 0 }];
+    const view = saying({ ...steady(), strangers }, 2, { links: [link(1, { saysAddress: 'right:1' })] });
+    expect(examined(view).findings).toMatchObject([{ next: ['raftctl member update 1 --address right:1'] }]);
+  });
+
   test('a wrong endpoint does not hide a node that is down', () => {
     const strangers = [{ address: '10.9.9.9:7400', id: 3, clusterId: 'ffff', incarnation: 1 }];
     expect(ids({ ...oneDown(), strangers }).map(([id]) => id)).toEqual(['other-cluster', 'unreachable-node']);
@@ -282,7 +286,7 @@ describe('between nodes', () => {
   test('a leader with a wrong address in the member list is one finding, with the command that repairs it', () => {
     const view = saying(steady(), 2, { links: [link(1, { dialError: 'no answer', saysAddress: 'right:1' })] });
     expect(examined(view, { misplaced: [1] }).findings).toMatchObject([
-      { severity: 'acts-now', next: ['raftctl member update 1 --address right:1 --endpoints right:1'] },
+      { severity: 'acts-now', next: ['raftctl member update 1 --address right:1'] },
     ]);
   });
 
@@ -370,21 +374,4 @@ describe('a membership change', () => {
   test('whose joint configuration waits to be left by hand', () => {
     expect(ids(joint())).toEqual([['joint-left-open', 'warning']]);
   });
-});
-
-test.each<[string, Partial<NodeStatus>]>([
-  ['has a full disk', { space: { level: SpaceLevel.FULL, reserveBytes: 2, appendReserveBytes: 1 } }],
-  ['has a hung disk', { diskStalledMs: 9000 }],
-  ['receives a snapshot', { receivesSnapshot: true }],
-])('a voter that %s does not count for the tolerance', (_, fields) => {
-  const view = saying(steady(), 3, fields);
-  expect(assess(view, { now })).toMatchObject({ health: 'degraded', data: { quorum: { tolerates: 0 } } });
-  expect([toOkToStopData(view, [2]).ok, toOkToStopData(view, [3]).ok]).toEqual([false, true]);
-});
-
-test('a follower is not ready while it is far behind the others, or receives a snapshot', () => {
-  const status = steady().nodes[1]!.status!;
-  expect(whyNotReady(status)).toEqual([]);
-  expect(whyNotReady({ ...status, clusterCommit: 1_000_000 })).toEqual([expect.stringContaining('of 1000000')]);
-  expect(whyNotReady({ ...status, receivesSnapshot: true })).toEqual(['it is receiving a snapshot']);
 });

@@ -2,11 +2,12 @@ import { cutHint, mayBeCutOff, sameReleaseHint, startAdvice } from '../../base/p
 import { counted, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
+import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn, situationOf } from '../cluster/configuration.js';
 import { formatDuration, formatIds } from '../terminal/units.js';
-import { type Facts, type Finding, nodeLine, type Rules, shutOut } from './finding.js';
+import { type Facts, type Finding, nodeLine, type Rules, shutOut, votes } from './finding.js';
 
 /** A change that takes no step for this long is reported as stuck. */
 const changeIdleMsMax = 30_000;
@@ -24,6 +25,24 @@ export const clusterRules = {
       ...cause,
       what: `${leader === null ? 'there is no leader' : 'writes have stopped'}: ${cause.what}`,
       checks: { ...(leader === null && { leader: 'fail' }), ...(!quorum.available && { quorum: 'fail' }) },
+    };
+  },
+
+  /** `nodeRules` names each disk. Writes need a leader with ample space, and a majority whose disks are not full. */
+  *noSpace({ view, members, data: { leader, quorum } }) {
+    if (leader === null || !quorum.available) return;
+    const { sets, live } = situationOf(view);
+    const able = members.filter(({ id, space }) => live.has(id) && votes(id, view) && space !== 'full');
+    const hasMajority = tolerance(sets, new Set(able.map(({ id }) => id))) !== STOPPED;
+    if (hasMajority && able.some(({ space }) => space !== 'low')) return;
+    yield {
+      id: 'disk',
+      code: 'W_NO_SPACE',
+      severity: 'acts-now',
+      what: 'writes have stopped: too few voters have disk space',
+      evidence: hasMajority ? [] : ['after a change of leader, linearizable reads and leases may fail too'],
+      next: ['free some space on the nodes named below'],
+      checks: { quorum: 'fail' },
     };
   },
 

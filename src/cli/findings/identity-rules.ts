@@ -2,6 +2,7 @@ import { describeFormat, describeLoss, replaceCommand, sameReleaseHint } from '.
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
 import { type Rules, shutOut } from './finding.js';
+import { updateHint } from './network-rules.js';
 
 /** Findings about nodes that are not what the cluster expects: fenced, copied, foreign, wiped or removed. */
 export const identityRules: Rules = {
@@ -57,7 +58,12 @@ export const identityRules: Rules = {
       const finding = { severity: 'acts-now', nodes: member ? [member.id] : [], explains } as const;
       const belongs = `node ${id} at ${address} belongs to`;
       const correct = ['correct --endpoints, or stop that node'];
-      if (clusterId === '') {
+      const links = statusesOf(view).flatMap((status) => status.links);
+      const advertised = links.find((link) => link.id === member?.id && link.saysAddress)?.saysAddress;
+      if (member?.address === address && advertised !== undefined) {
+        const what = `${member.name} runs at ${advertised}, and another node answers at its listed address, ${address}`;
+        yield { ...finding, id: 'wrong-address', code: 'W_MOVED', what, next: [updateHint(member.id, advertised)] };
+      } else if (clusterId === '') {
         const what =
           member?.id === id ? `${member.name} runs at ${address}, but its data is gone` : `${belongs} no cluster`;
         const evidence = ['it was started with an empty data directory'];

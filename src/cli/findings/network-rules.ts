@@ -40,7 +40,7 @@ export const networkRules: Rules = {
         severity: isCutOff ? 'acts-now' : 'warning',
         what: movedText({ id, name: nameOf(id, view), address, listed }),
         evidence: [isCutOff ? 'the other nodes do not find it' : 'the other nodes may not find it after a restart'],
-        next: [updateHint(id, address, id === view.ledBy?.id)],
+        next: [updateHint(id, address)],
         explains: isCutOff ? shutOut : [],
         nodes: [id],
       };
@@ -82,8 +82,11 @@ export const networkRules: Rules = {
       const effect = leads ? `writes through ${names} fail` : `it cannot get a snapshot from ${names}`;
       const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
       const [cause, remedy] = advertised
-        ? [movedText({ id, name, address: advertised, listed: address }), updateHint(id, advertised, leads)]
-        : [`new connections to ${name} fail`, `let every node connect to ${address}`];
+        ? [movedText({ id, name, address: advertised, listed: address }), updateHint(id, advertised)]
+        : [
+            `new connections to ${name} fail`,
+            `let every node connect to ${address}, or correct --advertise on ${name}`,
+          ];
       yield {
         id: 'undialable',
         code: 'W_LINK',
@@ -155,9 +158,8 @@ export function dialFailures(id: number, view: ClusterView) {
   });
 }
 
-/** The other nodes would send the client to the wrong address of a leader, so the command names the right one. */
-function updateHint(id: number, address: string, leads: boolean): string {
-  return `raftctl member update ${id} --address ${address}${leads ? ` --endpoints ${address}` : ''}`;
+export function updateHint(id: number, address: string): string {
+  return `raftctl member update ${id} --address ${address}`;
 }
 
 /** The command that moves the leadership to a voter that all nodes can dial. Empty if there is no such voter. */

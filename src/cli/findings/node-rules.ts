@@ -1,5 +1,5 @@
 import { replaceCommand } from '../../base/peer-facts.js';
-import { formatBytes } from '../../base/words.js';
+import { counted, formatBytes } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
@@ -136,6 +136,7 @@ export const nodeRules = {
           severity: 'acts-now',
           what: `${free}: it ${effect}${spaceSince === null ? '' : ` (since ${formatTime(spaceSince)})`}`,
           next: [`free some space in ${dataDir} on ${name}: the node resumes automatically`],
+          explains: space === 'full' ? ['W_LAG'] : [],
           checks: { storage: 'fail', ...(space === 'full' && { replication: 'fail' }) },
           forMs: spaceSince === null ? null : now.getTime() - Date.parse(spaceSince),
         };
@@ -278,7 +279,9 @@ function replicationProblem(
   }
   if (progress.farBehind && progress.recentActive) {
     const what =
-      lag === null ? 'has acknowledged no entry of this leader yet' : `has not caught up: it lags ${lag} entries`;
+      lag === null
+        ? 'has acknowledged no entry of this leader yet'
+        : `has not caught up: it lags ${counted(lag, 'entry', 'entries')}`;
     return { id: 'far-behind', severity: 'warning', what };
   }
   if (lag === null || lag <= maxLag) return undefined;
