@@ -17,7 +17,7 @@ import {
   transition,
 } from './target.js';
 import { quorumSets, type VoterSets, voterSets } from './tolerance.js';
-import { marginOf } from './what-if.js';
+import { marginOf, type Situation, toleratedFailures } from './what-if.js';
 
 /** A plan to show to the operator, and the transition that executes it. */
 export interface PlannedChange extends Transition {
@@ -44,7 +44,7 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
   if (!unchanged) checkPromotion(request, now, target);
   const changes = transition(now, target, target.members, request.explicitLeave);
   const awaited = awaitedVoters(request, now, target);
-  const safety = safetyOf(facts, now, target, changes.joint, awaited);
+  const safety = [currentPhase(facts), ...phasesAhead(facts, request, now, target, changes.joint)].map(safetyOf);
   const input = { facts, request, now, target, changes, awaited, safety };
   const checks = runChecks(input);
   checkAcceptedRisks(request.acceptRisks, checks, unchanged);
@@ -82,26 +82,37 @@ function awaitedVoters({ peers, acceptRisks }: ChangeMembersRequest, now: Target
   return except(target.voters, [...now.voters, ...except(now.learners, named)]);
 }
 
-/** The safety of each phase in which the same voters decide. The awaited nodes count as live in future phases. */
-function safetyOf(
+/** A part of a change during which the same voters decide. */
+interface Phase extends Situation {
+  readonly name: 'now' | 'joint' | 'after';
+}
+
+/** The phases after the current one. The nodes that the change waits for count as live. */
+function phasesAhead(
   facts: PlanningFacts,
+  request: ChangeMembersRequest,
   now: TargetSets,
   target: TargetSets,
   joint: boolean,
-  awaited: readonly number[],
-): PlanSafety[] {
-  const later = { ...facts, live: new Set([...facts.live, ...awaited]) };
-  return [
-    phaseSafety(facts, 'now', voterSets(facts.confState)),
-    ...(joint ? [phaseSafety(later, 'joint', [now.voters, target.voters])] : []),
-    phaseSafety(later, 'after', [target.voters]),
-  ];
+): Phase[] {
+  const later = { ...facts, live: new Set([...facts.live, ...awaitedVoters(request, now, target)]) };
+  const after = phaseOf(later, 'after', [target.voters]);
+  return joint ? [phaseOf(later, 'joint', [now.voters, target.voters]), after] : [after];
 }
 
-function phaseSafety({ live, leader, said }: PlanningFacts, phase: string, sets: VoterSets): PlanSafety {
+function currentPhase(facts: PlanningFacts): Phase {
+  return phaseOf(facts, 'now', voterSets(facts.confState));
+}
+
+function phaseOf({ live, leader, said }: PlanningFacts, name: Phase['name'], sets: VoterSets): Phase {
   const declining = new Set(sets.flat().filter((id) => said.get(id)?.electionsPaused));
-  const { tolerates, minimalCuts } = marginOf({ sets, live, leader, declining, logs: new Map() });
-  return { phase, sets: quorumSets(sets, live), tolerates, minimalCuts: minimalCuts.map((ids) => ({ ids: [...ids] })) };
+  return { name, sets, live, leader, declining, logs: new Map() };
+}
+
+function safetyOf(phase: Phase): PlanSafety {
+  const { tolerates, minimalCuts } = marginOf(phase);
+  const sets = quorumSets(phase.sets, phase.live);
+  return { phase: phase.name, sets, tolerates, minimalCuts: minimalCuts.map((ids) => ({ ids: [...ids] })) };
 }
 
 function checkSuccessor({ leaderAfter }: ChangeMembersRequest, { voters }: TargetSets): void {
@@ -139,7 +150,7 @@ function betterTarget(
   now: TargetSets,
   target: TargetSets,
 ): string {
-  const today = phaseSafety(facts, 'now', voterSets(facts.confState)).tolerates;
+  const today = toleratedFailures(currentPhase(facts));
   let best = { target, worst: worstOf(facts, request, now, target) };
   if (best.worst >= today || target.learners.length > LEARNERS_TRIED_MAX) return '';
   for (const other of promotions(target)) {
@@ -152,8 +163,8 @@ function betterTarget(
 }
 
 function worstOf(facts: PlanningFacts, request: ChangeMembersRequest, now: TargetSets, target: TargetSets): number {
-  const [, ...ahead] = safetyOf(facts, now, target, transition(now, target).joint, awaitedVoters(request, now, target));
-  return Math.min(...ahead.map(({ tolerates }) => tolerates));
+  const ahead = phasesAhead(facts, request, now, target, transition(now, target).joint);
+  return Math.min(...ahead.map(toleratedFailures));
 }
 
 /** The target with each non-empty subset of its learners promoted. */

@@ -55,17 +55,31 @@ export function judgeSituation(situation: Situation): Outcome {
 
 /** The tolerance and the minimal cuts. Writes stop without a majority, and also without a voter that may lead one. */
 export function marginOf(situation: Situation): Pick<Outcome, 'tolerates' | 'minimalCuts'> {
-  const { sets, live } = situation;
-  const [tolerates, cuts] = [tolerance(sets, live), minimalCuts(sets, live)];
-  const leaders = possibleLeaders(situation);
-  if (leaders.length === 0) return { tolerates: Math.min(tolerates, 0), minimalCuts: [] };
+  const losses = leaderlessLosses(situation);
+  const tolerates = toleranceWith(losses, situation);
+  if (losses[0]?.length === 0) return { tolerates, minimalCuts: [] };
   const contains = (set: readonly number[], subset: readonly number[]) => subset.every((id) => set.includes(id));
-  let all = cuts;
-  for (const added of [leaders, ...dividingLosses(situation, tolerates)]) {
+  let all = minimalCuts(situation.sets, situation.live);
+  for (const added of losses) {
     if (!all.some((cut) => contains(added, cut))) all = [added, ...all.filter((cut) => !contains(cut, added))];
   }
-  all.sort((a, b) => a.length - b.length);
-  return { tolerates: Math.min(tolerates, (all[0]?.length ?? Infinity) - 1), minimalCuts: all };
+  return { tolerates, minimalCuts: all.sort((a, b) => a.length - b.length) };
+}
+
+/** The tolerance of `marginOf`, without the cost of listing the cuts. */
+export function toleratedFailures(situation: Situation): number {
+  return toleranceWith(leaderlessLosses(situation), situation);
+}
+
+function toleranceWith(losses: readonly number[][], { sets, live }: Situation): number {
+  return Math.min(tolerance(sets, live), ...losses.map(({ length }) => Math.max(0, length - 1)));
+}
+
+/** The sets of voters whose loss leaves no possible leader. If no voter can lead now, only the empty set. */
+function leaderlessLosses(situation: Situation): number[][] {
+  const leaders = possibleLeaders(situation);
+  if (leaders.length === 0) return [[]];
+  return [leaders, ...dividingLosses(situation, tolerance(situation.sets, situation.live))];
 }
 
 /** The live voters that may lead, and reach a majority. */
