@@ -153,6 +153,7 @@ export class NodeParts {
       fitToDisk: (message) => this.context.space.fit(message),
       onFlushed: (elapsedMs) => this.context.stalls.onFlushed(elapsedMs),
       isQuorumDistant: () => this.context.quorum.isDistant,
+      mayAnyLead: () => this.context.quorum.mayAnyLead,
       hasWaiters: () => this.context.conditions.hasWaiters,
       apply: (entries) => {
         const mark = this.applier.apply(entries);

@@ -8,7 +8,7 @@ const readerTicks = 10;
 /** Node 1 leads. Node 3 was slow once, so entry 2 was committed without it, and its answer is still in flight. */
 function withSpareFollower() {
   const network = withLogs([[], [], []], { skipBcastCommit: true });
-  const batcher = new AppendBatcher(readerTicks);
+  const batcher = new AppendBatcher(readerTicks, () => true);
   const leader = network.node(1);
   const stalled = new Set([3]);
   const sent: string[] = [];
@@ -17,7 +17,10 @@ function withSpareFollower() {
       const { to, entries, msgType } = outgoing;
       if (msgType === MessageType.APPEND) sent.push(`${entries.map(({ index }) => index)} to ${to}`);
       network.node(to).step(outgoing);
-      if (!stalled.has(to)) for (const answer of network.peer(to).work()) network.node(answer.to).step(answer);
+      for (const answer of stalled.has(to) ? [] : network.peer(to).work()) {
+        network.node(answer.to).step(answer);
+        batcher.onProgress(leader.raft);
+      }
     }
     if (leader.hasReady()) send(batcher.filter(network.peer(1).work(), leader.raft));
   };
@@ -39,6 +42,18 @@ it('the quorum gets each entry at once, and a spare follower gets them in one ap
   release();
   expect(sent).toEqual(['3 to 2', '4 to 2', '5 to 2', '3,4,5 to 3']);
   expect(network.node(3).raft.raftLog.committed).toBe(5);
+});
+
+it('a follower that answers just after the commit is spare, until a tick lets it compete again', () => {
+  const { batcher, leader, sent, write, release } = withSpareFollower();
+  write();
+  release();
+  batcher.onTick();
+  sent.length = 0;
+  write();
+  expect(leader.raft.tracker.get(3)?.matched).toBe(leader.raft.raftLog.committed);
+  write();
+  expect(sent).toEqual(['4 to 2', '4 to 3', '5 to 2']);
 });
 
 it('a spare follower takes the place of one that stalls', () => {

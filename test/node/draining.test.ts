@@ -24,6 +24,10 @@ describe('a node whose elections are paused', () => {
     const [paused, heir] = others;
     expect(await cluster.at(paused).node.setElections(true)).toEqual({ unchanged: false, leader: leader.id });
     expect(await cluster.at(paused).node.setElections(true)).toMatchObject({ unchanged: true });
+    // Once the leader knows of the pause, it holds back no entry from the heir.
+    await cluster.until(() => leader.node.status().links.some((link) => link.declinesLeadership) || undefined);
+    await cluster.turns(leader.id, 10);
+    for (const key of ['x', 'y', 'z']) await put(leader, key);
     await cluster.crash(leader.id);
     expect((await cluster.leader()).id).toBe(heir);
     await put(cluster.at(heir), 'a');

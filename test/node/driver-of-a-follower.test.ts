@@ -41,6 +41,7 @@ class Follower {
         afterTurn: nothing,
       },
       isQuorumDistant: () => false,
+      mayAnyLead: () => true,
       hasWaiters: () => this.hasWaiters,
       fitToDisk: (message) => message,
       toEntries: () => [],

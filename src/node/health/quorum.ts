@@ -21,6 +21,7 @@ const isNear = ({ baseRttMs = 0 }: LinkStatus) => baseRttMs < networkBoundRttMs;
 export class QuorumWatch {
   #isReachable: boolean | undefined;
   #isDistant: boolean | undefined;
+  #mayAnyLead: boolean | undefined;
   #fullDisks: readonly number[] | undefined;
   #supported: Partial<Record<Feature, boolean>> = {};
 
@@ -30,6 +31,7 @@ export class QuorumWatch {
   invalidate(): void {
     this.#isReachable = undefined;
     this.#isDistant = undefined;
+    this.#mayAnyLead = undefined;
     this.#fullDisks = undefined;
     this.#supported = {};
   }
@@ -44,6 +46,19 @@ export class QuorumWatch {
   get isDistant(): boolean {
     this.#isDistant ??= this.isReachable && this.#shortfall(this.#links.filter(isNear)) !== undefined;
     return this.#isDistant;
+  }
+
+  /** Whether all other voters are equally welcome as the next leader: none declines, and their priorities are equal. */
+  get mayAnyLead(): boolean {
+    if (this.#mayAnyLead === undefined) {
+      const { members, applied, options } = this.context;
+      const voters = voterSets(applied.confState).flat();
+      const isOtherVoter = ({ id }: { id: number }) => id !== options.id && voters.includes(id);
+      const priorities = new Set(members.filter(isOtherVoter).map(({ priority = 0 }) => priority));
+      const declines = this.#links.some((link) => isOtherVoter(link) && link.declinesLeadership);
+      this.#mayAnyLead = !declines && priorities.size <= 1;
+    }
+    return this.#mayAnyLead;
   }
 
   /** The peers with full disks, if there is no quorum without them. Otherwise empty. */

@@ -19,8 +19,15 @@ export class AppendBatcher {
   private readonly held = new Map<number, { readonly append: Message; bytes: number }>();
   /** Followers that serve linearizable reads, with the ticks for which they still get each entry at once. */
   private readonly readers = new Map<number, number>();
+  /** The followers that the last commit did not wait for, even if they have answered since. */
+  private readonly late = new Set<number>();
+  /** The commit index that `late` refers to. */
+  private committed = 0;
 
-  constructor(private readonly readerTicks: number) {}
+  constructor(
+    private readonly readerTicks: number,
+    private readonly mayHold: () => boolean,
+  ) {}
 
   get isEmpty(): boolean {
     return this.held.size === 0;
@@ -44,7 +51,17 @@ export class AppendBatcher {
     return [...this.held.keys()].flatMap((id) => this.take(id, raft));
   }
 
+  /** Call it after each acknowledgement and each flush, before the core gets the next one. */
+  onProgress({ role, raftLog, tracker }: Raft): void {
+    if (role !== 'leader' || raftLog.committed === this.committed) return;
+    this.committed = raftLog.committed;
+    this.late.clear();
+    for (const [id, { matched }] of tracker.progress) if (matched < this.committed) this.late.add(id);
+  }
+
   onTick(): void {
+    // Let all followers compete again, so that the fastest ones form the quorum.
+    this.late.clear();
     for (const [id, ticks] of this.readers) {
       if (ticks > 1) this.readers.set(id, ticks - 1);
       else this.readers.delete(id);
@@ -53,9 +70,9 @@ export class AppendBatcher {
 
   /** Commits are broadcast if followers wait for them: for writes that they forwarded, or for a membership change. */
   private isSpare(id: number, raft: Raft): boolean {
-    if (raft.shouldBcastCommit || raft.leadTransferee !== 0 || this.readers.has(id)) return false;
+    if (raft.shouldBcastCommit || raft.leadTransferee !== 0 || this.readers.has(id) || !this.mayHold()) return false;
     const progress = raft.tracker.get(id);
-    return progress?.state === 'replicate' && progress.matched < raft.raftLog.committed;
+    return progress?.state === 'replicate' && (this.late.has(id) || progress.matched < raft.raftLog.committed);
   }
 
   /** Returns false if the append is too large, or does not continue the held one. */

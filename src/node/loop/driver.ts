@@ -27,6 +27,8 @@ export interface DriverHooks {
   /** The part of a message for which the disk has space. The rest is dropped as if the network had lost it. */
   fitToDisk(message: Message): Message | undefined;
   isQuorumDistant(): boolean;
+  /** If false, no append is held back, because a follower without the last entries cannot win an election. */
+  mayAnyLead(): boolean;
   /** Whether a call may be waiting for this node to apply entries. */
   hasWaiters(): boolean;
   /** Entries or a vote have reached the disk. */
@@ -64,8 +66,9 @@ interface Unflushed {
 
 /** Keeps turns short. */
 const readysPerTurnMax = 16;
-/** The longest delay of work that no write waits for: appends to spare followers, and applying on followers. */
-const batchMs = 10;
+/** The longest delays of work that no write waits for: appends to spare followers, and applying on followers. */
+const appendBatchMs = 25;
+const applyBatchMs = 10;
 
 /**
  * The node's loop. A turn feeds the inbox to the core and handles each `Ready`: it sends the messages that need no
@@ -99,7 +102,7 @@ export class Driver {
     private readonly options: DriverOptions,
   ) {
     this.inbox = new Inbox(options.config);
-    this.batcher = new AppendBatcher(options.config.electionTicks);
+    this.batcher = new AppendBatcher(options.config.electionTicks, () => options.hooks.mayAnyLead());
   }
 
   /** Stops the turns until `resume`, so that storage can be replaced. Input waits in the inbox. */
@@ -174,13 +177,13 @@ export class Driver {
     return this.unapplied.length > 0 && this.writesInFlight === 0 && !this.mayBatchApply();
   }
 
-  /** A busy follower applies once in `batchMs`, because many entries at a time cost less. */
+  /** A busy follower applies once in `applyBatchMs`, because many entries at a time cost less. */
   private mayBatchApply(): boolean {
     const { hooks, config } = this.options;
     return this.isBatching && !hooks.hasWaiters() && payloadSize(this.unapplied) < config.applyBytesPerTurnMax;
   }
 
-  private beginBatch(): void {
+  private beginBatch(delayMs: number): void {
     if (this.isBatching) return;
     this.isBatching = true;
     this.options.later(() => {
@@ -188,7 +191,7 @@ export class Driver {
       const appends = this.batcher.release(this.core.raft);
       if (!this.stopped && !this.paused) this.send(appends);
       this.scheduleIfNeeded();
-    }, batchMs);
+    }, delayMs);
   }
 
   private get diskIsBusy(): boolean {
@@ -244,6 +247,7 @@ export class Driver {
     if (message === undefined) return;
     try {
       this.core.step(message);
+      this.batcher.onProgress(this.core.raft);
     } catch (thrown) {
       if (!(thrown instanceof RaftError) || thrown instanceof FatalRaftError) throw thrown;
       if (thrown instanceof LostEntriesError || thrown instanceof CommitConflictError) {
@@ -272,7 +276,7 @@ export class Driver {
   private handleReady(ready: Ready): void {
     const { hooks } = this.options;
     this.send(this.batcher.filter(ready.messages, this.core.raft));
-    if (!this.batcher.isEmpty) this.beginBatch();
+    if (!this.batcher.isEmpty) this.beginBatch(appendBatchMs);
     const snapshot = ready.snapshot?.metadata;
     if (snapshot !== undefined) {
       this.apply();
@@ -309,7 +313,7 @@ export class Driver {
     const entries = this.unapplied.length === 0 ? committed : [...this.unapplied, ...committed];
     const last = entries.at(-1);
     if (last === undefined) return false;
-    if (this.unapplied.length > 0) this.beginBatch();
+    if (this.unapplied.length > 0) this.beginBatch(applyBatchMs);
     this.unapplied = [];
     this.heldApplied = this.options.hooks.apply(entries);
     this.core.advanceApplyTo(last.index);
@@ -357,6 +361,7 @@ export class Driver {
     if (count === 0 || this.stopped) return;
     const settled = this.unflushed.splice(0, count);
     this.core.onPersistReady((settled[count - 1] as Unflushed).number);
+    this.batcher.onProgress(this.core.raft);
     for (const { messages } of settled) this.send(messages);
   }
 
