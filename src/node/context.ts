@@ -11,6 +11,7 @@ import { PeerProgresses, type SnapshotTransfer } from './health/peer-progress.js
 import { QuorumWatch } from './health/quorum.js';
 import { StallWatch } from './health/stalls.js';
 import { RunningCalls, Workload } from './health/workload.js';
+import { AppendBatcher } from './loop/append-batcher.js';
 import { Conditions, type WaitLimits } from './loop/conditions.js';
 import { newCore } from './loop/core.js';
 import type { NodeOptions, Timing } from './options.js';
@@ -57,6 +58,7 @@ export class NodeContext {
   /** Snapshots being sent, by peer. */
   readonly snapshotTransfers = new Map<number, SnapshotTransfer>();
   readonly progresses: PeerProgresses;
+  readonly batcher: AppendBatcher;
 
   constructor(
     readonly options: NodeOptions,
@@ -73,6 +75,7 @@ export class NodeContext {
     this.space = new SpaceWatch(options);
     this.stalls = new StallWatch(options);
     this.progresses = new PeerProgresses(options, this.snapshotTransfers);
+    this.batcher = new AppendBatcher(options.config.electionTicks, () => this.quorum.mayAnyLead);
   }
 
   /** The highest commit index that a connected peer reports. */

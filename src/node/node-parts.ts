@@ -63,7 +63,8 @@ export class NodeParts {
     const context = new NodeContext(options, wake, () => this.halt());
     this.context = context;
     this.startedMs = options.clock();
-    this.driver = new Driver(context.core, { ...options, workload: context.workload, hooks: this.driverHooks() });
+    const { workload, batcher } = context;
+    this.driver = new Driver(context.core, { ...options, workload, batcher, hooks: this.driverHooks() });
     this.proposing = new Proposing(context, this.driver.inbox);
     this.reading = new Reading(context);
     this.stateHashes = new StateHashing(context, this.proposing);
@@ -153,7 +154,6 @@ export class NodeParts {
       fitToDisk: (message) => this.context.space.fit(message),
       onFlushed: (elapsedMs) => this.context.stalls.onFlushed(elapsedMs),
       isQuorumDistant: () => this.context.quorum.isDistant,
-      mayAnyLead: () => this.context.quorum.mayAnyLead,
       hasWaiters: () => this.context.conditions.hasWaiters,
       apply: (entries) => {
         const mark = this.applier.apply(entries);

@@ -36,9 +36,10 @@ function withSpareFollower() {
 }
 
 it('the quorum gets each entry at once, and a spare follower gets them in one append', () => {
-  const { network, leader, sent, write, release } = withSpareFollower();
+  const { network, batcher, leader, sent, write, release } = withSpareFollower();
   for (let count = 0; count < 3; count++) write();
   expect(leader.raft.raftLog.committed).toBe(5);
+  expect([2, 3].map((id) => batcher.heldEntries(id))).toEqual([0, 3]);
   release();
   expect(sent).toEqual(['3 to 2', '4 to 2', '5 to 2', '3,4,5 to 3']);
   expect(network.node(3).raft.raftLog.committed).toBe(5);

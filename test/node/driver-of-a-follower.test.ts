@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { type Entry, EntryType, MessageType } from '../../src/gen/raft/v1/raft.js';
+import { AppendBatcher } from '../../src/node/loop/append-batcher.js';
 import { Driver, type DriverHooks } from '../../src/node/loop/driver.js';
 import { defaultNodeConfig, noMetrics } from '../../src/node/options.js';
 import { RawNode } from '../../src/raft/index.js';
@@ -41,7 +42,6 @@ class Follower {
         afterTurn: nothing,
       },
       isQuorumDistant: () => false,
-      mayAnyLead: () => true,
       hasWaiters: () => this.hasWaiters,
       fitToDisk: (message) => message,
       toEntries: () => [],
@@ -53,6 +53,7 @@ class Follower {
     this.driver = new Driver(new RawNode(testConfig(2), this.storage), {
       ...{ config: defaultNodeConfig, logger: silentLogger, metrics: noMetrics, hooks },
       clock: () => 0,
+      batcher: new AppendBatcher(0, () => true),
       workload: { flushed: nothing },
       defer: (turn) => this.turns.push(turn),
       later: (run) => this.timers.push(run),

@@ -70,6 +70,7 @@ describe('a transfer of the leadership is refused', () => {
     const { leader, others } = await three();
     cluster.network.lose(MessageType.APPEND, others[0]);
     await put(leader, 'a');
+    await cluster.turns(leader.id, 10);
     const refused = leader.node.transferLeader(others[0], 0);
     await expect(refused).rejects.toMatchObject({ code: 'E_TARGET_LAG', exitCode: 9, changed: 'no' });
     cluster.network.heal();

@@ -11,6 +11,7 @@ interface QuorumContext {
   readonly options: NodeOptions;
   readonly applied: AppliedMark;
   readonly members: readonly Member[];
+  readonly preference: { readonly zone: string };
 }
 
 /** From this round trip on, a write spends most of its time on the network. */
@@ -48,15 +49,16 @@ export class QuorumWatch {
     return this.#isDistant;
   }
 
-  /** Whether all other voters are equally welcome as the next leader: none declines, and their priorities are equal. */
+  /** True unless another voter declines to lead, or is preferred to the rest by its priority or zone. */
   get mayAnyLead(): boolean {
     if (this.#mayAnyLead === undefined) {
-      const { members, applied, options } = this.context;
+      const { members, applied, options, preference } = this.context;
       const voters = voterSets(applied.confState).flat();
       const isOtherVoter = ({ id }: { id: number }) => id !== options.id && voters.includes(id);
-      const priorities = new Set(members.filter(isOtherVoter).map(({ priority = 0 }) => priority));
+      const rankOf = ({ priority = 0, zone }: Member) => `${priority} ${Boolean(zone) && zone === preference.zone}`;
+      const ranks = new Set(members.filter(isOtherVoter).map(rankOf));
       const declines = this.#links.some((link) => isOtherVoter(link) && link.declinesLeadership);
-      this.#mayAnyLead = !declines && priorities.size <= 1;
+      this.#mayAnyLead = !declines && ranks.size <= 1;
     }
     return this.#mayAnyLead;
   }

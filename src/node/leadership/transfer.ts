@@ -157,7 +157,8 @@ export function checkTarget(context: NodeContext, target: number, maxLag: number
     const facts = [`no entries are stored by ${nounWithIds('node', disks)}`];
     throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl doctor' });
   }
-  const lag = raftLog.lastIndex() - context.matchOf(target);
+  // Entries that this leader holds back go out as soon as the transfer starts.
+  const lag = raftLog.lastIndex() - context.matchOf(target) - context.batcher.heldEntries(target);
   if (lag > maxLag) {
     const message = `node ${target} lags ${lag} entries behind, more than ${maxLag}`;
     throw new RaftctlError('E_TARGET_LAG', message, { hint: retryHint(target) });

@@ -26,11 +26,17 @@ export class AppendBatcher {
 
   constructor(
     private readonly readerTicks: number,
+    /** False if it matters which node leads next: a follower without the last entries cannot win an election. */
     private readonly mayHold: () => boolean,
   ) {}
 
   get isEmpty(): boolean {
     return this.held.size === 0;
+  }
+
+  /** The number of entries that are held back from a follower. */
+  heldEntries(id: number): number {
+    return this.held.get(id)?.append.entries.length ?? 0;
   }
 
   /** Returns the messages to send now. Only heartbeats overtake a held append. */
@@ -60,7 +66,7 @@ export class AppendBatcher {
   }
 
   onTick(): void {
-    // Let all followers compete again, so that the fastest ones form the quorum.
+    // A follower that has caught up competes for the next commit again. It may be the faster one by now.
     this.late.clear();
     for (const [id, ticks] of this.readers) {
       if (ticks > 1) this.readers.set(id, ticks - 1);

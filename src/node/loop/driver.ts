@@ -15,7 +15,7 @@ import type { Ready } from '../../raft/ready.js';
 import type { Workload } from '../health/workload.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark, LogStore, Transport } from '../ports.js';
-import { AppendBatcher } from './append-batcher.js';
+import type { AppendBatcher } from './append-batcher.js';
 import { dropReason } from './core.js';
 import { Inbox, type QueuedProposal } from './inbox.js';
 
@@ -27,8 +27,6 @@ export interface DriverHooks {
   /** The part of a message for which the disk has space. The rest is dropped as if the network had lost it. */
   fitToDisk(message: Message): Message | undefined;
   isQuorumDistant(): boolean;
-  /** If false, no append is held back, because a follower without the last entries cannot win an election. */
-  mayAnyLead(): boolean;
   /** Whether a call may be waiting for this node to apply entries. */
   hasWaiters(): boolean;
   /** Entries or a vote have reached the disk. */
@@ -54,6 +52,7 @@ interface DriverOptions extends Pick<NodeOptions, 'config' | 'clock' | 'logger' 
   readonly store: Pick<LogStore, 'write'>;
   readonly transport: Pick<Transport, 'send'>;
   readonly workload: Pick<Workload, 'flushed'>;
+  readonly batcher: AppendBatcher;
   readonly hooks: DriverHooks;
 }
 
@@ -102,7 +101,7 @@ export class Driver {
     private readonly options: DriverOptions,
   ) {
     this.inbox = new Inbox(options.config);
-    this.batcher = new AppendBatcher(options.config.electionTicks, () => options.hooks.mayAnyLead());
+    this.batcher = options.batcher;
   }
 
   /** Stops the turns until `resume`, so that storage can be replaced. Input waits in the inbox. */
@@ -276,7 +275,7 @@ export class Driver {
   private handleReady(ready: Ready): void {
     const { hooks } = this.options;
     this.send(this.batcher.filter(ready.messages, this.core.raft));
-    if (!this.batcher.isEmpty) this.beginBatch(appendBatchMs);
+    if (!this.batcher.isEmpty) this.beginBatch(Math.min(appendBatchMs, this.options.config.tickMs));
     const snapshot = ready.snapshot?.metadata;
     if (snapshot !== undefined) {
       this.apply();

@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest';
+import { ConfState } from '../../src/gen/raft/v1/raft.js';
+import { Member } from '../../src/gen/raftctl/v1/member.js';
+import { QuorumWatch } from '../../src/node/health/quorum.js';
+import type { NodeOptions } from '../../src/node/options.js';
+import type { AppliedMark } from '../../src/node/ports.js';
+
+type Traits = Partial<Member> & { declinesLeadership?: boolean };
+
+/** The view of voter 1. Nodes 2 and 3 vote too, and node 4 is a learner. */
+function mayAnyLead(traits: Record<number, Traits>, preferredZone = ''): boolean {
+  const nodes = [1, 2, 3, 4].map((id) => ({ id, ...traits[id] }));
+  return new QuorumWatch({
+    options: { id: 1, transport: { links: () => nodes.slice(1) } } as unknown as NodeOptions,
+    applied: { confState: ConfState.create({ voters: [1, 2, 3], learners: [4] }) } as AppliedMark,
+    members: nodes.map((node) => Member.create(node)),
+    preference: { zone: preferredZone },
+  }).mayAnyLead;
+}
+
+it('the next leader matters if a voter declines to lead', () => {
+  expect(mayAnyLead({})).toBe(true);
+  expect(mayAnyLead({ 2: { declinesLeadership: true } })).toBe(false);
+});
+
+it('the next leader matters if priorities differ', () => {
+  expect(mayAnyLead({ 2: { priority: 0 } })).toBe(true);
+  expect(mayAnyLead({ 2: { priority: 5 } })).toBe(false);
+});
+
+it('the next leader matters if only some followers are in the preferred zone', () => {
+  const zones = { 1: { zone: 'paris' }, 2: { zone: 'paris' }, 3: { zone: 'ohio' } };
+  expect(mayAnyLead(zones)).toBe(true);
+  expect(mayAnyLead(zones, 'paris')).toBe(false);
+});
+
+it('the leader itself and learners do not count', () => {
+  expect(mayAnyLead({ 1: { priority: 5 } })).toBe(true);
+  expect(mayAnyLead({ 4: { priority: 5, declinesLeadership: true } })).toBe(true);
+});
