@@ -2,8 +2,7 @@ import { expect, it } from 'vitest';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
 import { QuorumWatch } from '../../src/node/health/quorum.js';
-import type { NodeOptions } from '../../src/node/options.js';
-import type { AppliedMark } from '../../src/node/ports.js';
+import type { LinkStatus } from '../../src/node/ports.js';
 
 type Traits = Partial<Member> & { declinesLeadership?: boolean };
 
@@ -11,8 +10,8 @@ type Traits = Partial<Member> & { declinesLeadership?: boolean };
 function mayAnyLead(traits: Record<number, Traits>, preferredZone = ''): boolean {
   const nodes = [1, 2, 3, 4].map((id) => ({ id, ...traits[id] }));
   return new QuorumWatch({
-    options: { id: 1, transport: { links: () => nodes.slice(1) } } as unknown as NodeOptions,
-    applied: { confState: ConfState.create({ voters: [1, 2, 3], learners: [4] }) } as AppliedMark,
+    options: { id: 1, transport: { links: () => nodes.slice(1) as LinkStatus[] } },
+    applied: { confState: ConfState.create({ voters: [1, 2, 3], learners: [4] }) },
     members: nodes.map((node) => Member.create(node)),
     preference: { zone: preferredZone },
   }).mayAnyLead;

@@ -4,12 +4,11 @@ import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { ascending } from '../../membership/target.js';
 import { quorumSets, voterSets } from '../../membership/tolerance.js';
-import type { NodeOptions } from '../options.js';
-import type { AppliedMark, LinkStatus } from '../ports.js';
+import type { AppliedMark, LinkStatus, Transport } from '../ports.js';
 
 interface QuorumContext {
-  readonly options: NodeOptions;
-  readonly applied: AppliedMark;
+  readonly options: { readonly id: number; readonly transport: Pick<Transport, 'links'> };
+  readonly applied: Pick<AppliedMark, 'confState'>;
   readonly members: readonly Member[];
   readonly preference: { readonly zone: string };
 }
