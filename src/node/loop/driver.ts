@@ -92,7 +92,6 @@ export class Driver {
   private broadcastIndex = 0;
   /** Ticks left of `announceCommits`. */
   private announceTicks = 0;
-  private readonly batcher: AppendBatcher;
   /** Whether the timer of `beginBatch` is running. */
   private isBatching = false;
 
@@ -101,7 +100,6 @@ export class Driver {
     private readonly options: DriverOptions,
   ) {
     this.inbox = new Inbox(options.config);
-    this.batcher = options.batcher;
   }
 
   /** Stops the turns until `resume`, so that storage can be replaced. Input waits in the inbox. */
@@ -187,7 +185,7 @@ export class Driver {
     this.isBatching = true;
     this.options.later(() => {
       this.isBatching = false;
-      const appends = this.batcher.release(this.core.raft);
+      const appends = this.options.batcher.release(this.core.raft);
       if (!this.stopped && !this.paused) this.send(appends);
       this.scheduleIfNeeded();
     }, delayMs);
@@ -212,7 +210,7 @@ export class Driver {
     for (const message of batch.messages) this.step(message);
     for (let i = 0; i < batch.ticks; i++) {
       this.core.tick();
-      this.batcher.onTick();
+      this.options.batcher.onTick();
       if (this.writesInFlight > 0) this.stalledTicks++;
       this.options.hooks.onTick();
     }
@@ -246,7 +244,7 @@ export class Driver {
     if (message === undefined) return;
     try {
       this.core.step(message);
-      this.batcher.onProgress(this.core.raft);
+      this.options.batcher.onProgress(this.core.raft);
     } catch (thrown) {
       if (!(thrown instanceof RaftError) || thrown instanceof FatalRaftError) throw thrown;
       if (thrown instanceof LostEntriesError || thrown instanceof CommitConflictError) {
@@ -273,9 +271,9 @@ export class Driver {
   }
 
   private handleReady(ready: Ready): void {
-    const { hooks } = this.options;
-    this.send(this.batcher.filter(ready.messages, this.core.raft));
-    if (!this.batcher.isEmpty) this.beginBatch(Math.min(appendBatchMs, this.options.config.tickMs));
+    const { hooks, batcher } = this.options;
+    this.send(batcher.filter(ready.messages, this.core.raft));
+    if (!batcher.isEmpty) this.beginBatch(Math.min(appendBatchMs, this.options.config.tickMs));
     const snapshot = ready.snapshot?.metadata;
     if (snapshot !== undefined) {
       this.apply();
@@ -360,7 +358,7 @@ export class Driver {
     if (count === 0 || this.stopped) return;
     const settled = this.unflushed.splice(0, count);
     this.core.onPersistReady((settled[count - 1] as Unflushed).number);
-    this.batcher.onProgress(this.core.raft);
+    this.options.batcher.onProgress(this.core.raft);
     for (const { messages } of settled) this.send(messages);
   }
 
