@@ -1,10 +1,9 @@
 import { status } from '@grpc/grpc-js';
-import { messageOf } from '../base/errors.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import { type PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import type { TransportContext } from './context.js';
-import { checkHello, makeHello } from './hello.js';
-import { PeerStream } from './peer-stream.js';
+import { isSameProcess, makeHello } from './hello.js';
+import { dialLane, type PeerStream } from './peer-stream.js';
 import type { CallStatus } from './status-error.js';
 
 /** Ping intervals without a byte after which the stream is dead. A full line loses packets, which stalls TCP. */
@@ -64,9 +63,9 @@ export class BulkStream {
 
   /** Uses an inbound stream whose hello has passed the checks. Returns false if it is not of this control stream. */
   accept(stream: PeerStream, hello: PeerHello): boolean {
-    if (this.address !== undefined || !this.isSameProcess(hello)) return false;
+    if (this.address !== undefined || !isSameProcess(hello, this.peer)) return false;
     this.stream?.fail(status.ABORTED, 'replaced by a newer stream');
-    this.sendHello(stream);
+    stream.writeHello(makeHello(this.context.identity, hello.from), PeerLane.BULK);
     this.open(stream);
     return true;
   }
@@ -81,34 +80,12 @@ export class BulkStream {
   }
 
   private dial(address: string): void {
-    const { context, peer } = this;
-    let stream: PeerStream;
-    try {
-      stream = PeerStream.dial(address, context.tlsFor(peer.from), context);
-    } catch (thrown) {
-      this.dialError = messageOf(thrown);
-      return;
-    }
-    this.state = { kind: 'dialling', stream };
-    const onHello = (hello: PeerHello) => {
-      const verdict = checkHello(hello, context.identity, { dialled: peer.from });
-      if (verdict.kind === 'refused') stream.fail(verdict.code, `refused: ${verdict.reason}`);
-      else if (this.isSameProcess(hello)) this.open(stream);
-      else stream.fail(status.ABORTED, 'two processes answer at this address');
+    const onFailed = (reason: string) => {
+      this.dialError = reason;
     };
-    stream.awaitHello(onHello, ({ details }) => {
-      this.dialError = details;
-    });
-    this.sendHello(stream);
-  }
-
-  private isSameProcess({ instance, address }: PeerHello): boolean {
-    return instance === this.peer.instance && address === this.peer.address;
-  }
-
-  private sendHello(stream: PeerStream): void {
-    const hello = makeHello(this.context.identity, this.peer.from);
-    stream.write({ $case: 'hello', value: { ...hello, lane: PeerLane.BULK } });
+    const target = { peer: this.peer, address, lane: PeerLane.BULK };
+    const stream = dialLane(target, this.context, (opened) => this.open(opened), onFailed);
+    this.state = stream && { kind: 'dialling', stream };
   }
 
   private open(stream: PeerStream): void {

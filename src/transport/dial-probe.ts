@@ -1,8 +1,7 @@
-import { messageOf } from '../base/errors.js';
+import { status } from '@grpc/grpc-js';
+import { type PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import type { TransportContext } from './context.js';
-import { DialledCall } from './dialled-call.js';
-import { transportService } from './frame-codec.js';
-import { describeStatus } from './status-error.js';
+import { dialLane, type PeerStream } from './peer-stream.js';
 
 /** Ping intervals between two probes, after a success and after a failure. */
 const passedIntervals = 60;
@@ -20,11 +19,11 @@ export class DialProbe {
   private hasFailed = false;
   private intervalsLeft: number;
   /** Set while a probe runs. */
-  private hangUp: (() => void) | undefined;
+  private stream: PeerStream | undefined;
 
   /** @param hasDialled whether this node has just dialled the address in the member list, which needs no proof */
   constructor(
-    private readonly peer: number,
+    private readonly peer: PeerHello,
     hasDialled: boolean,
     private readonly context: TransportContext,
   ) {
@@ -35,11 +34,11 @@ export class DialProbe {
   /** Call it once per ping interval. */
   onInterval(address: string): void {
     if (--this.intervalsLeft !== 0) return;
-    try {
-      this.dial(address);
-    } catch (thrown) {
-      this.record(messageOf(thrown));
-    }
+    const target = { peer: this.peer, address, lane: PeerLane.PROBE };
+    const onFailed = (reason: string) => this.record(reason);
+    // A peer of an older version cannot be tested, and counts as reachable.
+    if (this.peer.answersProbes) this.stream = dialLane(target, this.context, () => this.record(), onFailed);
+    else this.record();
   }
 
   /** Forgets the results, because the peer has a new address. */
@@ -52,31 +51,12 @@ export class DialProbe {
   }
 
   close(): void {
-    const { hangUp } = this;
-    this.hangUp = undefined;
-    hangUp?.();
+    this.stream?.abort(status.ABORTED, 'the probe has ended');
+    this.stream = undefined;
   }
 
-  private dial(address: string): void {
-    const { tlsFor, config } = this.context;
-    const end = (failure?: string) => {
-      if (this.hangUp !== hangUp) return;
-      this.close();
-      this.record(failure);
-    };
-    const call = new DialledCall(address, tlsFor(this.peer), transportService.connect.path, (status) =>
-      end(describeStatus(status).text),
-    );
-    const timer = setTimeout(() => end('no answer'), 2 * config.helloTimeoutMs);
-    const hangUp = () => {
-      clearTimeout(timer);
-      call.hangUp();
-    };
-    this.hangUp = hangUp;
-    call.onAnswered(() => end());
-  }
-
-  private record(failure: string | undefined): void {
+  private record(failure?: string): void {
+    this.close();
     this.error = this.hasFailed ? failure : undefined;
     if (failure === undefined || this.hasFailed) this.isUntested = false;
     this.hasFailed = failure !== undefined;

@@ -68,11 +68,6 @@ export class DialledCall {
     this.socket.once('connect', listener);
   }
 
-  /** Calls the listener when the server has sent its first HTTP/2 frame. */
-  onAnswered(listener: () => void): void {
-    this.session.once('remoteSettings', listener);
-  }
-
   /** Sends an HTTP/2 ping. */
   ping(onAnswer: () => void): void {
     if (!this.session.destroyed) this.session.ping((error) => error === null && onAnswer());

@@ -4,11 +4,11 @@ import { RaftctlError } from '../base/errors.js';
 import { QuietLog } from '../base/quiet-log.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
-import type { SendSnapshotResponse } from '../gen/raftctl/v1/transport.js';
+import { PeerLane, type SendSnapshotResponse } from '../gen/raftctl/v1/transport.js';
 import type { LinkStatus, PeerIdentity, SnapshotSource, Transport, TransportEvents } from '../node/ports.js';
 import type { GrpcTransportOptions, TransportContext } from './context.js';
 import { transportService } from './frame-codec.js';
-import { admit, shownCertificate } from './hello.js';
+import { admit, checkHello, makeHello, shownCertificate } from './hello.js';
 import { peerTypes } from './live-stream.js';
 import { type InboundStream, PeerLink } from './peer-link.js';
 import { type ConnectCall, PeerStream } from './peer-stream.js';
@@ -145,11 +145,13 @@ export class GrpcTransport implements Transport {
     else stream.awaitHello((hello) => this.onHello({ stream, hello, certificate }, from));
   }
 
-  /** Checks the hello of an inbound stream, and passes the stream to its link. */
+  /** Checks the hello of an inbound stream, and answers a probe or passes the stream to its link. */
   private onHello(inbound: InboundStream, from: string): void {
     const { stream, hello, certificate } = inbound;
     const { identity, events, quietLog } = this.started();
-    const verdict = admit(hello, identity, events, { certificate });
+    const isProbe = hello.lane === PeerLane.PROBE;
+    const facts = { certificate };
+    const verdict = isProbe ? checkHello(hello, identity, facts) : admit(hello, identity, events, facts);
     if (verdict.kind === 'refused') {
       // The caller chooses its id, so unknown ids share one rate limit.
       const sender = identity.isVoter(hello.from) ? hello.from : 'another';
@@ -157,6 +159,10 @@ export class GrpcTransport implements Transport {
       stream.abort(verdict.code, verdict.reason, verdict.incarnations?.hearer);
     } else if (this.closed) {
       stream.abort(status.UNAVAILABLE, 'the node is stopping');
+    } else if (isProbe) {
+      stream.writeHello(makeHello(identity, hello.from), PeerLane.PROBE);
+      stream.resume();
+      void stream.end();
     } else {
       this.options.onPeerConnection?.(from);
       (this.peers.get(hello.from) ?? this.addGuest(hello.from)).accept(inbound);

@@ -53,7 +53,13 @@ export function makeHello(identity: PeerIdentity, to: number, told?: ToldCommit)
     committed: identity.committed,
     // The id may have been given to another node since.
     hearerCommitted: told !== undefined && told.instance === hearerInstance ? told : undefined,
+    answersProbes: true,
   };
+}
+
+/** Whether two hellos come from one process. A copy of its data directory would advertise another address. */
+export function isSameProcess(one: PeerHello, other: PeerHello): boolean {
+  return one.instance === other.instance && one.address === other.address;
 }
 
 /** Checks a hello, and reports to the node what it reveals: a later incarnation, lost entries, or a commit. */

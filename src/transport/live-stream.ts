@@ -51,7 +51,7 @@ export class LiveStream {
   ) {
     this.lastSeenAt = context.clock();
     this.timer = setInterval(() => this.onInterval(), context.config.pingIntervalMs);
-    this.probe = new DialProbe(hello.from, stream.dialled && owner.address === owner.memberAddress(), context);
+    this.probe = new DialProbe(hello, stream.dialled && owner.address === owner.memberAddress(), context);
     if (hello.lane === PeerLane.CONTROL) {
       this.bulk = new BulkStream(hello, owner.address, context, {
         deliver: (messages) => this.deliver(messages),

@@ -261,8 +261,7 @@ export class PeerLink {
   }
 
   private sendHello(stream: PeerStream): void {
-    const hello = makeHello(this.context.identity, this.id, this.peerCommit);
-    stream.write({ $case: 'hello', value: { ...hello, lane: PeerLane.CONTROL } });
+    stream.writeHello(makeHello(this.context.identity, this.id, this.peerCommit), PeerLane.CONTROL);
   }
 
   private goLive(stream: PeerStream, hello: PeerHello, address: string | undefined): void {

@@ -2,11 +2,12 @@ import type { Readable, Writable } from 'node:stream';
 import { Metadata, type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { deferred } from '../base/deferred.js';
 import { messageOf } from '../base/errors.js';
-import type { PeerHello } from '../gen/raftctl/v1/transport.js';
+import type { PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import { MessageReader } from '../wire/index.js';
 import type { PeerTls, TransportContext } from './context.js';
 import { DialledCall } from './dialled-call.js';
 import { decodeFrame, encodeFrame, type Frame, transportService } from './frame-codec.js';
+import { checkHello, isSameProcess, makeHello } from './hello.js';
 import { type CallStatus, describeStatus, incarnationKey, StatusError } from './status-error.js';
 import { FRAME_BYTES_MAX, type TransportConfig } from './transport-config.js';
 
@@ -112,6 +113,10 @@ export class PeerStream {
     return hasSpace;
   }
 
+  writeHello(hello: PeerHello, lane: PeerLane): void {
+    this.write({ $case: 'hello', value: { ...hello, lane } });
+  }
+
   write(frame: Frame): void {
     if (!this.open) return;
     const bytes = encodeFrame(frame);
@@ -169,6 +174,35 @@ export class PeerStream {
     clearTimeout(this.helloTimer);
     return wasOpen;
   }
+}
+
+/**
+ * Opens another stream to a connected peer, and checks that the same process answers. Calls one of the two listeners.
+ * @param peer its hello on the control stream
+ * @returns undefined if the dial has failed at once
+ */
+export function dialLane(
+  { peer, address, lane }: { peer: PeerHello; address: string; lane: PeerLane },
+  context: TransportContext,
+  onOpen: (stream: PeerStream) => void,
+  onFailed: (reason: string) => void,
+): PeerStream | undefined {
+  let stream: PeerStream;
+  try {
+    stream = PeerStream.dial(address, context.tlsFor(peer.from), context);
+  } catch (thrown) {
+    onFailed(messageOf(thrown));
+    return undefined;
+  }
+  const onHello = (hello: PeerHello) => {
+    const verdict = checkHello(hello, context.identity, { dialled: peer.from });
+    if (verdict.kind === 'refused') stream.fail(verdict.code, `refused: ${verdict.reason}`);
+    else if (isSameProcess(hello, peer)) onOpen(stream);
+    else stream.fail(status.ABORTED, `two processes answer as node ${peer.from}`);
+  };
+  stream.awaitHello(onHello, ({ details }) => onFailed(details));
+  stream.writeHello(makeHello(context.identity, peer.from), lane);
+  return stream;
 }
 
 function checkPrefix(length: number, isCompressed: boolean): void {

@@ -42,3 +42,30 @@ test('a wrong address in the member list is found out, although the peer adverti
   await list(one.member.address);
   expect(two.link(1).dialError).toBeUndefined();
 });
+
+test.each([
+  ['another node', 9, {}, 'refused: this is node 9, not node 1'],
+  ['another cluster', 1, { clusterId: 'c2' }, 'refused: node 1 belongs to cluster "c2", node 2 to "c1"'],
+  ['a copy of the peer', 1, { address: 'copy:7000' }, 'two processes answer as node 1'],
+])('an address that leads to %s fails the probe', async (_, id, identity, dialError) => {
+  const [one, two] = [await nodes.make(1).start(), await nodes.make(2).start()];
+  const other = await nodes.make(id, { identity }).start();
+  one.transport.setPeers([one.member, two.member]);
+  await one.until(() => one.link(2).connected);
+
+  two.transport.setPeers([{ ...one.member, address: other.member.address }, two.member]);
+  await two.until(() => !two.link(1).dialUntested);
+  expect(two.link(1)).toMatchObject({ connected: true, dialError });
+  expect(other.transport.links()).toEqual([]);
+});
+
+test('a probe leaves the streams between the nodes alone', async () => {
+  const [one, two] = [await nodes.make(1).start(), await nodes.make(2).start()];
+  two.transport.setPeers([one.member, two.member]);
+  await two.until(() => two.link(1).connected);
+
+  one.transport.setPeers([one.member, two.member]);
+  await one.until(() => !one.link(2).dialUntested);
+  expect(one.link(2)).toMatchObject({ connected: true, dialError: undefined });
+  expect([...one.unreachable, ...two.unreachable]).toEqual([]);
+});

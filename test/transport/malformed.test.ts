@@ -311,6 +311,24 @@ describe('the lane in a hello', () => {
     expect(batch()?.value).toMatchObject({ messages: [{ index: 7 }] });
   });
 
+  it('is never a probe towards an older version, which would replace its stream', async () => {
+    const node = await nodes.make(1).start();
+    const hello = { ...makeHello(node.identity, 1), from: 9, answersProbes: undefined };
+    const peer = new RawPeer(node).frame({ $case: 'hello', value: hello });
+    await node.until(() => peer.frames.length > 0);
+    node.transport.setPeers([node.member, { ...node.member, id: 9, address: '127.0.0.1:1' }]);
+    await node.until(() => !node.link(9).dialUntested);
+    expect(node.link(9)).toMatchObject({ connected: true, dialError: undefined });
+  });
+
+  it('carries no messages if it is a probe', async () => {
+    const node = await nodes.make(1).start();
+    const peer = new RawPeer(node).hello(PeerLane.PROBE).batch(append(9, 1, 7, 10));
+    expect(await peer.ended).toMatchObject({ code: status.OK });
+    expect(node.received).toEqual([]);
+    expect(node.transport.links()).toEqual([]);
+  });
+
   it('cannot be bulk without a control stream', async () => {
     const node = await nodes.make(1).start();
     const peer = new RawPeer(node).hello(PeerLane.BULK).batch(append(9, 1, 7, 10));
