@@ -77,13 +77,31 @@ describe('a transfer of the leadership is refused', () => {
     expect(await leader.node.transferLeader(others[0], 100)).toMatchObject({ to: others[0] });
   });
 
+  it('to a voter that lags, but not for entries that the leader holds back', async () => {
+    const { leader } = await three();
+    for (const key of ['a', 'b', 'c']) await put(leader, key);
+    const { progress } = leader.node.status();
+    const [spare, , first] = progress.toSorted((a, b) => a.match - b.match);
+    expect(spare!.match).toBeLessThan(first!.match);
+    expect(await leader.node.transferLeader(spare!.id, 0)).toMatchObject({ to: spare!.id });
+  });
+
+  it('if all other voters have paused their elections, with the command that resumes one', async () => {
+    const { leader, others } = await three();
+    for (const id of others) await cluster.at(id).node.setElections(true);
+    await expect(leader.node.transferLeader(0, undefined)).rejects.toMatchObject({
+      facts: others.map((id) => `node ${id} does not want to lead: its elections are paused`),
+      hint: `raftctl node election resume ${others[0]}`,
+    });
+  });
+
   it('to a voter while it declines, and that voter is not chosen automatically', async () => {
     const { leader, others } = await three();
     await cluster.at(others[0]).node.setElections(true);
     await expect(leader.node.transferLeader(others[0], undefined)).rejects.toMatchObject({
       code: 'E_TARGET_DECLINES',
       exitCode: 9,
-      hint: `raftctl node undrain ${others[0]}, or raftctl node election resume ${others[0]}`,
+      hint: `raftctl node election resume ${others[0]}`,
     });
     const link = leader.node.status().links.find(({ id }) => id === others[0]);
     expect(link?.declinesLeadership).toBe(true);

@@ -201,12 +201,13 @@ function missingLinks(context: NodeContext, leader: number): number[] {
 
 /** Why a peer declines the leadership, as far as its link tells, and what would change that. */
 export function whyDeclines(context: NodeContext, id: number): { reason: string; hint: string } {
-  const space = context.linkTo(id)?.space;
+  const { space, electionsPaused } = context.linkTo(id) ?? {};
   if (space === SpaceLevel.LOW || space === SpaceLevel.FULL) {
     return { reason: 'its disk is low on space', hint: `free some space there; raftctl node show ${id}` };
   }
+  if (electionsPaused) return { reason: 'its elections are paused', hint: `raftctl node election resume ${id}` };
   return {
-    reason: 'it is drained, its elections are paused, its disk is slow or hung, or it has stepped down',
+    reason: 'it is drained, its disk is slow or hung, or it has stepped down',
     hint: `raftctl node undrain ${id}, or raftctl node election resume ${id}`,
   };
 }
@@ -224,14 +225,17 @@ function resultOf({ core, options }: NodeContext, startedMs: number): TransferRe
   return { from: options.id, to, term, elapsedMs: Math.round(options.clock() - startedMs), unchanged: false };
 }
 
-function noSuccessorError({ options, applied }: NodeContext, failures: readonly string[]): RaftctlError {
-  const others = options.transport.links().flatMap((link) => {
-    if (!applied.confState.voters.includes(link.id)) return [];
-    if (!link.connected) return `node ${link.id} is not connected: ${link.error || 'no connection'}`;
-    return link.declinesLeadership ? `node ${link.id} does not want to lead` : [];
+function noSuccessorError(context: NodeContext, failures: readonly string[]): RaftctlError {
+  const { options, applied } = context;
+  const voters = options.transport.links().filter(({ id }) => applied.confState.voters.includes(id));
+  const others = voters.flatMap(({ id, connected, error, declinesLeadership }) => {
+    if (!connected) return `node ${id} is not connected: ${error || 'no connection'}`;
+    return declinesLeadership ? `node ${id} does not want to lead: ${whyDeclines(context, id).reason}` : [];
   });
+  const declining = voters.find(({ connected, declinesLeadership }) => connected && declinesLeadership);
+  const hint = declining ? whyDeclines(context, declining.id).hint : 'raftctl status';
   const message = `there is no other voter that node ${options.id} could hand over to: it remains the leader`;
-  return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others], hint: 'raftctl status' });
+  return new RaftctlError('E_REFUSED', message, { facts: [...failures, ...others], hint });
 }
 
 function timeoutError(context: NodeContext, target: number, startedMs: number, oldTerm: number): RaftctlError {
