@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
-import { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
+import { BootstrapSpec, ProgressState } from '../../src/gen/raftctl/v1/cluster.js';
 import { ChangeMembersRequest } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { get, put } from './calls.js';
@@ -78,12 +78,21 @@ describe('a transfer of the leadership is refused', () => {
   });
 
   it('to a voter that lags, but not for entries that the leader holds back', async () => {
-    const { leader } = await three();
-    for (const key of ['a', 'b', 'c']) await put(leader, key);
-    const { progress } = leader.node.status();
-    const [spare, , first] = progress.toSorted((a, b) => a.match - b.match);
-    expect(spare!.match).toBeLessThan(first!.match);
-    expect(await leader.node.transferLeader(spare!.id, 0)).toMatchObject({ to: spare!.id });
+    const { leader, others } = await three();
+    await cluster.until(
+      () => leader.node.status().progress.every(({ state }) => state === ProgressState.REPLICATE) || undefined,
+    );
+    for (;;) {
+      const startedMs = cluster.clock.nowMs;
+      const { index } = await put(leader, 'a');
+      const spare = leader.node
+        .status()
+        .progress.find(({ id, match = index }) => others.includes(id) && match < index - 1);
+      // A follower that missed the previous commit does not get this entry until the clock moves.
+      if (spare === undefined || cluster.clock.nowMs > startedMs) continue;
+      const maxLag = index - spare.match! - 1;
+      return expect(await leader.node.transferLeader(spare.id, maxLag)).toMatchObject({ to: spare.id });
+    }
   });
 
   it('if all other voters have paused their elections, with the command that resumes one', async () => {
