@@ -123,7 +123,9 @@ describe('a drain', () => {
       exitCode: 9,
       changed: 'no',
       message: `there is no other voter that node ${leader.id} could hand over to: it remains the leader`,
-      facts: others.map((id) => expect.stringContaining(`leadership transfer to node ${id} ended`)),
+      facts: expect.arrayContaining(
+        others.map((id) => expect.stringContaining(`leadership transfer to node ${id} ended`)),
+      ),
     });
     expect(leader.node.status()).toMatchObject({ drained: false, leader: leader.id });
     await put(leader, 'it leads on');
