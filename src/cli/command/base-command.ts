@@ -114,7 +114,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     await this.#printAs(flags);
     // Node replaces invalid bytes by this character, so two different keys would become the same.
     if (this.argv.some((word) => word.includes('\ufffd'))) {
-      const hint = 'give such values in a file or on standard input, and such keys to raftctl kv txn';
+      const hint = String.raw`give such values in a file or on standard input, and such keys as "a\xff" to raftctl kv txn`;
       throw usageError('an argument has invalid UTF-8, or the character U+FFFD that replaces it', hint);
     }
     if (this.format === 'table' && flags['output'] === undefined) refuseUnknownFormat(process.env);
