@@ -36,9 +36,9 @@ export class Availability {
   admit(call: Call, effect: Effect, need: Need): Promise<never> | undefined {
     const refusal = refusalOf(need, this.context.node.absence());
     if (refusal && call.hasOneResponse) return Promise.reject(refusal);
-    // For a stream, "no leader" comes first, because its client then stops retrying.
-    if (this.#isCutOff && needsLeader(call)) return Promise.reject(noLeader());
     if (refusal) return pause(streamRefusalMs).then(() => Promise.reject(refusal));
+    // Only a member says "no leader", because etcd's Go client then ends its watches and tries no other node.
+    if (this.#isCutOff && needsLeader(call)) return Promise.reject(noLeader());
     // A client may repeat a write after these errors, so a write that has begun must not get them.
     if (call.hasOneResponse && effect === 'changes') return undefined;
     this.#calls.set(call, need);
@@ -86,5 +86,5 @@ function needsLeader(call: Call): boolean {
 }
 
 function noLeader(): RaftctlError {
-  return etcdError('E_NO_LEADER', 'no leader');
+  return etcdError('E_NO_LEADER', 'no leader').with({ hint: 'raftctl status' });
 }

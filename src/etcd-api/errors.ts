@@ -77,9 +77,11 @@ export function toEtcdStatus(error: RaftctlError, caller: Caller): Status {
 }
 
 function etcdText(error: RaftctlError, caller: Caller): EtcdText | undefined {
-  const { code, message } = error;
+  const { code, message, cause } = error;
   if (Object.hasOwn(statusOfText, message)) return message as EtcdText;
   if (error instanceof KvError) return undefined;
+  // A write was in flight when this node was removed. Clients do not repeat it after this text.
+  if (cause instanceof RaftctlError && isAbsentError(cause)) return 'server stopped';
   if (code !== 'E_PERMISSION') return textOfCode[code];
   if (caller.role !== undefined) return 'permission denied';
   // etcd's text would send the holder of a refused certificate looking for a token.

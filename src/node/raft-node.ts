@@ -72,7 +72,7 @@ export class RaftNode implements NodeApi {
     return member && { id, address: member.address, term };
   }
 
-  /** Why this node applies no more entries. Undefined if it does, or only waits for an election. */
+  /** Why this node serves no data. Undefined if it does, or only waits for an election. */
   absence(): Absence | undefined {
     return absenceOf(this.context);
   }

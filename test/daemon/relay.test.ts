@@ -1,12 +1,17 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
+import type { Caller } from '../../src/control/callers/callers.js';
 import { Relay } from '../../src/daemon/relay/relay.js';
+import { toEtcdStatus } from '../../src/etcd-api/errors.js';
+import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import type { Proposal, ProposalResult } from '../../src/node/api.js';
 import type { Absence } from '../../src/node/health/absence.js';
 import { defaultNodeConfig } from '../../src/node/options.js';
 
 const applied = { index: 5, term: 1, result: Uint8Array.of(1), duplicate: false };
 const unknown = new RaftctlError('E_OUTCOME_UNKNOWN', 'lost', { changed: 'unknown' });
+const noQuorum = new RaftctlError('E_NO_QUORUM', '1 of 3 voters');
 const expired = new RaftctlError('E_SESSION_EXPIRED', 'evicted', { changed: 'unknown' });
 
 /** Makes one proposal on a node that gives these outcomes in turn, and then none. */
@@ -18,7 +23,7 @@ function proposeWith(outcomes: (ProposalResult | RaftctlError)[], timeoutMs = In
       absence: () => absence,
       leader: () => undefined,
       onStatusChange: () => () => {},
-      query: () => expect.unreachable(),
+      query: () => Promise.reject(noQuorum),
       proposeMany(proposals, onOutcome) {
         sent.push(...proposals);
         const outcome = outcomes.shift();
@@ -29,7 +34,8 @@ function proposeWith(outcomes: (ProposalResult | RaftctlError)[], timeoutMs = In
     () => expect.unreachable(),
     () => {},
   );
-  return { sent, outcome: relay.propose(Uint8Array.of(7), { timeoutMs }).catch(({ code }) => code) };
+  const proposed = relay.propose(Uint8Array.of(7), { timeoutMs });
+  return { relay, sent, proposed, outcome: proposed.catch(({ code }) => code) };
 }
 
 test('a retry has the session and sequence of the first attempt', async () => {
@@ -43,6 +49,19 @@ test('a removed node does not retry, and refuses a command only if it cannot hav
   const refused = new RaftctlError('E_PERMISSION', 'only members may forward requests');
   expect(await proposeWith([refused], Infinity, 'removed').outcome).toBe('E_NO_LEADER');
   expect(await proposeWith([unknown, applied], Infinity, 'removed').outcome).toBe('E_OUTCOME_UNKNOWN');
+});
+
+test("etcd's clients are not invited to repeat a write that was in flight on a removed node", async () => {
+  const error = await proposeWith([unknown], Infinity, 'removed').proposed.catch((thrown) => thrown);
+  expect(toEtcdStatus(error, { role: 'admin' } as Caller).details).toBe('etcdserver: server stopped');
+});
+
+test('a read that reaches the deadline of its call says why it had to wait', async () => {
+  const call = new AbortController();
+  const read = proposeWith([applied]).relay.query(Uint8Array.of(), Consistency.LINEARIZABLE, call);
+  await setImmediate();
+  call.abort(new RaftctlError('E_CONN_TIMEOUT', 'no answer'));
+  await expect(read).rejects.toBe(noQuorum);
 });
 
 test('a write outlasts a short lack of space, and reports a long one before its timeout', async () => {

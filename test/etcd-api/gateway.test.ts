@@ -2,6 +2,7 @@ import { connect } from 'node:net';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KVClient, KVService, RangeRequest } from '../../src/gen/etcdserverpb/etcd.js';
+import { afterThisTest } from '../clean-up.js';
 import { unary } from '../control/control-server.js';
 import { RunningDaemons } from '../daemon/running-daemons.js';
 import { base64, JsonClient, untilClosed } from './json-client.js';
@@ -135,18 +136,20 @@ test('the pages tell the version, and whether the node has a leader', async () =
   expect((await lonely.call('/livez')).status).toBe(200);
 });
 
-test.each(['range', 'put'])(
-  'a %s without a leader ends at its deadline, with an error that clients know',
-  async (verb) => {
-    const daemon = await running.start(4);
-    const hurried = new JsonClient(daemon.address, { headers: { 'grpc-timeout': '50m' } });
+test('a call without a leader ends at its deadline, with an error that clients know', async () => {
+  const pair = new RunningDaemons();
+  afterThisTest(() => pair.close());
+  const [daemon, other] = await Promise.all([pair.start(1), pair.start(2)]);
+  await pair.bootstrap([daemon, other]);
+  await other.stop();
+  const hurried = new JsonClient(daemon.address, { headers: { 'grpc-timeout': '50m' } });
+  for (const verb of ['range', 'put']) {
     expect(await hurried.call(`/v3/kv/${verb}`, { key: 'YQ' })).toMatchObject({
       status: 503,
       body: { code: 14, message: 'etcdserver: request timed out' },
     });
-    await daemon.stop();
-  },
-);
+  }
+});
 
 test('a node that stops ends its watches with an error that clients retry', async () => {
   const daemon = await running.start(3, { bootstrap: true });

@@ -66,6 +66,19 @@ test('each node takes writes, and a node without a leader says so to callers tha
   expect((await dial(nodes[0])(KVService.range, { ...all, serializable: true })).count).toBe(1);
 });
 
+test('a node that has not joined sends clients elsewhere', async () => {
+  const { daemons, dial } = prepare();
+  const node = await daemons.start(1);
+  const elsewhere = 'UNAVAILABLE there is no connection available';
+  expect(await refusal(dial(node)(KVService.put, put('colour')))).toBe(elsewhere);
+  expect(await refusal(dial(node)(KVService.range, all))).toContain(
+    'UNAVAILABLE raftctl: node 1 belongs to no cluster',
+  );
+
+  await daemons.bootstrap([node]);
+  expect(await dial(node)(KVService.put, put('colour'))).toMatchObject({ header: { revision: 2 } });
+});
+
 test('a restarted node serves no local read and no watch before it has caught up', async () => {
   const { daemons, dial } = prepare();
   const nodes = await Promise.all([daemons.start(1), daemons.start(2)]);

@@ -1,5 +1,5 @@
 import { on } from 'node:events';
-import type { ClientDuplexStream } from '@grpc/grpc-js';
+import { type ClientDuplexStream, Metadata } from '@grpc/grpc-js';
 import { expect, test, vi } from 'vitest';
 import { createClient } from '../../src/client/library/index.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
@@ -8,6 +8,7 @@ import {
   KVService,
   LeaseClient,
   LeaseService,
+  MaintenanceClient,
   PutRequest,
   RangeRequest,
   type RangeResponse,
@@ -111,6 +112,13 @@ test('a removed node ends its watches, and refuses calls in a way that sends the
   await ended;
   const written = unary(daemons.clientOf(KVClient, follower), KVService.put, PutRequest.create({ key: bytes('a') }));
   await expect(written).rejects.toThrow('UNAVAILABLE: there is no connection available');
+
+  const strict = Metadata.fromHttp2Headers({ hasleader: 'true' });
+  const maintenance = daemons.clientOf(MaintenanceClient, follower);
+  const statusError = () => new Promise((resolve) => maintenance.status({}, strict, resolve));
+  await expect.poll(statusError).toMatchObject({ details: 'etcdserver: no leader' });
+  const late = daemons.clientOf(WatchClient, follower).watch(strict);
+  await expect(late.toArray()).rejects.toThrow('UNAVAILABLE: there is no connection available');
 });
 
 test('a follower with a full disk sends watches, reads and writes elsewhere, until it has caught up', async () => {

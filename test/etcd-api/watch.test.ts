@@ -78,7 +78,6 @@ class Client {
     const context = {
       header: (revision = 0) => ResponseHeader.create({ revision }),
       logger: silentLogger,
-      node: { requireBootstrapped() {} },
       store: { async catchUp() {} },
     };
     call.stallMs = 600_000;

@@ -30,7 +30,11 @@ export function limitCall(
   if (signal?.aborted) throw aborted();
   const late = () => new RaftctlError('E_CONN_TIMEOUT', `no answer within ${timeoutMs} ms`, { retryable: true });
   const timer = timeoutMs > TIMEOUT_MS_MAX ? undefined : setTimeout(() => onEnd(lastError() ?? late()), timeoutMs);
-  const onAbort = () => onEnd(aborted());
+  const onAbort = () => {
+    // The deadline of a gRPC read arrives through its signal.
+    const isLate = signal?.reason instanceof RaftctlError && signal.reason.code === 'E_CONN_TIMEOUT';
+    onEnd((isLate ? lastError() : undefined) ?? aborted());
+  };
   const calls = signal && callsOf(signal).add(onAbort);
   return () => {
     clearTimeout(timer);

@@ -7,10 +7,11 @@ import type { SpaceWatch } from './disk-space.js';
 import type { StallWatch } from './stalls.js';
 
 /**
- * Why a node applies no more entries, so that its clients should use another one. It is out of service if it is fenced
- * off or has lost entries. It is stalled if it hears a leader but makes no progress, as with a full disk.
+ * Why a node serves no data, so that its clients should use another one. It is joining until it has a member list.
+ * A node is out of service if it is fenced off or has lost entries. It is stalled if it hears a leader but makes no
+ * progress, as with a full disk.
  */
-export type Absence = 'removed' | 'out-of-service' | 'stalled';
+export type Absence = 'joining' | 'removed' | 'out-of-service' | 'stalled';
 
 /** The part of `NodeContext` that decides it. */
 interface Facts {
@@ -29,6 +30,7 @@ interface Facts {
 }
 
 const messages: Record<Absence, string> = {
+  joining: 'this node has not joined a cluster yet',
   removed: 'this node is not a member of its cluster',
   'out-of-service': 'this node is out of service',
   stalled: 'this node does not keep up with its leader',
@@ -37,7 +39,8 @@ const messages: Record<Absence, string> = {
 /** Undefined if the node applies entries, or only waits for an election. */
 export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
-  if (context.members.length > 0 && context.memberById(context.options.id) === undefined) return 'removed';
+  if (context.members.length === 0) return 'joining';
+  if (context.memberById(context.options.id) === undefined) return 'removed';
   return isStalled(context) ? 'stalled' : undefined;
 }
 
