@@ -23,6 +23,7 @@ export function clusterService(context: EtcdContext): Handlers<ClusterService> {
     unary<unknown, never>('reads', () => refuse("etcd's API cannot change members", `raftctl member ${verb} --help`));
   return {
     memberList: unary('reads', async ({ linearizable }, call) => {
+      context.node.requireBootstrapped();
       if (linearizable) await context.store.sync(call);
       const { members, confState } = context.node.listMembers();
       return {

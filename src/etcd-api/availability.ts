@@ -37,7 +37,7 @@ export class Availability {
     const refusal = refusalOf(need, this.context.node.absence());
     if (refusal && call.hasOneResponse) return Promise.reject(refusal);
     if (refusal) return pause(streamRefusalMs).then(() => Promise.reject(refusal));
-    // Only a member says "no leader", because etcd's Go client then ends its watches and tries no other node.
+    // "No leader" comes last, because etcd's Go client then ends its watches and tries no other node.
     if (this.#isCutOff && needsLeader(call)) return Promise.reject(noLeader());
     // A client may repeat a write after these errors, so a write that has begun must not get them.
     if (call.hasOneResponse && effect === 'changes') return undefined;

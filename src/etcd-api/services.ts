@@ -45,10 +45,8 @@ export function addEtcdServices(dispatcher: Dispatcher, context: EtcdContext): E
         throw new RaftctlError('E_WRONG_STATE_MACHINE', message);
       }
       const effect = method === 'txn' && isReadOnly(request as TxnRequest) ? 'reads' : handler.effect;
-      const need = needOf(service, method, request);
-      // Clients repeat a read elsewhere whatever the text of the error, so it can tell a new user what to do.
-      if (need !== 'nothing' && handler.effect === 'reads') context.node.requireBootstrapped();
-      return availability.admit(call, effect, need) ?? handler.run(request, call);
+      const refusal = availability.admit(call, effect, needOf(service, method, request));
+      return refusal ?? handler.run(request, call);
     },
   });
   const add = <Service extends ServiceDefinition>(service: Service, handlers: Handlers<Service>) => {

@@ -30,6 +30,8 @@ export class NodeContext {
   applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
+  /** Whether a seed node (`--join`) has reported the members of a running cluster. */
+  hasFoundCluster = false;
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
   preference: LeaderPreference = { zone: '', pins: [] };

@@ -62,6 +62,7 @@ export class RaftNode implements NodeApi {
 
   /** Passes on the member list that a seed node (`--join`) has reported. */
   hearMembers(members: PeerMembers): void {
+    this.context.hasFoundCluster = true;
     this.parts.peers.hearAtSeed(members);
   }
 
@@ -72,7 +73,7 @@ export class RaftNode implements NodeApi {
     return member && { id, address: member.address, term };
   }
 
-  /** Why this node serves no data. Undefined if it does, or only waits for an election. */
+  /** Why this node serves no data. Undefined if it does, or only waits for an election or a bootstrap. */
   absence(): Absence | undefined {
     return absenceOf(this.context);
   }

@@ -10,6 +10,7 @@ import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import {
   KVClient,
   KVService,
+  MaintenanceService,
   PutRequest,
   type PutResponse,
   RangeRequest,
@@ -66,17 +67,21 @@ test('each node takes writes, and a node without a leader says so to callers tha
   expect((await dial(nodes[0])(KVService.range, { ...all, serializable: true })).count).toBe(1);
 });
 
-test('a node that has not joined sends clients elsewhere', async () => {
+test('a fresh node holds a write for its bootstrap, but sends clients elsewhere once it has found a cluster', async () => {
   const { daemons, dial } = prepare();
-  const node = await daemons.start(1);
-  const elsewhere = 'UNAVAILABLE there is no connection available';
-  expect(await refusal(dial(node)(KVService.put, put('colour')))).toBe(elsewhere);
-  expect(await refusal(dial(node)(KVService.range, all))).toContain(
-    'UNAVAILABLE raftctl: node 1 belongs to no cluster',
-  );
+  const first = await daemons.start(1);
+  const call = dial(first);
+  const early = call(KVService.put, put('colour'));
+  // The answer to a later call on the connection shows that the write has arrived.
+  await call(MaintenanceService.status, {});
+  await daemons.bootstrap([first]);
+  expect(await early).toMatchObject({ header: { revision: 2 } });
 
-  await daemons.bootstrap([node]);
-  expect(await dial(node)(KVService.put, put('colour'))).toMatchObject({ header: { revision: 2 } });
+  const joining = dial(await daemons.start(2, { join: [first.address] }));
+  // A read that waits already is sent away too.
+  const elsewhere = 'UNAVAILABLE there is no connection available';
+  expect(await refusal(joining(KVService.range, all))).toBe(elsewhere);
+  expect(await refusal(joining(KVService.put, put('colour')))).toBe(elsewhere);
 });
 
 test('a restarted node serves no local read and no watch before it has caught up', async () => {

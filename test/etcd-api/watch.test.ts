@@ -78,6 +78,7 @@ class Client {
     const context = {
       header: (revision = 0) => ResponseHeader.create({ revision }),
       logger: silentLogger,
+      node: { requireBootstrapped() {} },
       store: { async catchUp() {} },
     };
     call.stallMs = 600_000;

@@ -32,6 +32,7 @@ const noWatch = '-1';
 const emptyResponse = WatchResponse.create();
 
 type Context = Pick<EtcdContext, 'header' | 'logger'> & {
+  readonly node: Pick<EtcdContext['node'], 'requireBootstrapped'>;
   readonly store: Pick<EtcdContext['store'], 'catchUp'>;
 };
 
@@ -69,6 +70,8 @@ class WatchStream implements Subscriber {
 
   async run(): Promise<void> {
     const { call, hub } = this;
+    // The watch would otherwise continue in whichever cluster this node joins.
+    this.context.node.requireBootstrapped();
     hub.open(this);
     const timer = setInterval(() => this.#onTick(), tickMs).unref();
     try {

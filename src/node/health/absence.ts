@@ -7,9 +7,9 @@ import type { SpaceWatch } from './disk-space.js';
 import type { StallWatch } from './stalls.js';
 
 /**
- * Why a node serves no data, so that its clients should use another one. It is joining until it has a member list.
- * A node is out of service if it is fenced off or has lost entries. It is stalled if it hears a leader but makes no
- * progress, as with a full disk.
+ * Why a node serves no data, so that its clients should use another one. It is joining if it knows its cluster but has
+ * no member list yet. It is out of service if it is fenced off or has lost entries. It is stalled if it hears a leader
+ * but makes no progress, as with a full disk.
  */
 export type Absence = 'joining' | 'removed' | 'out-of-service' | 'stalled';
 
@@ -22,6 +22,7 @@ interface Facts {
   readonly supersededBy: number | undefined;
   readonly space: SpaceWatch;
   readonly stalls: StallWatch;
+  readonly hasFoundCluster: boolean;
   readonly isLeader: boolean;
   readonly clusterCommit: number;
   readonly ticks: number;
@@ -30,16 +31,16 @@ interface Facts {
 }
 
 const messages: Record<Absence, string> = {
-  joining: 'this node has not joined a cluster yet',
+  joining: 'this node has not joined its cluster yet',
   removed: 'this node is not a member of its cluster',
   'out-of-service': 'this node is out of service',
   stalled: 'this node does not keep up with its leader',
 };
 
-/** Undefined if the node applies entries, or only waits for an election. */
+/** Undefined if the node applies entries, or only waits for an election or a bootstrap. */
 export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
-  if (context.members.length === 0) return 'joining';
+  if (context.members.length === 0) return context.hasFoundCluster ? 'joining' : undefined;
   if (context.memberById(context.options.id) === undefined) return 'removed';
   return isStalled(context) ? 'stalled' : undefined;
 }

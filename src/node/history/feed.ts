@@ -91,7 +91,9 @@ export class HistoryFeed {
     await context.conditions.untilOrAborted(() => {
       if (this.newestSeq() > position) return true;
       const hasLeader = context.core.raft.leaderId !== 0 && context.quorum.isReachable;
-      if (hasLeader && absenceOf(context) === undefined) isExpired = context.electionTimer(CUT_OFF_ELECTIONS);
+      if (hasLeader && context.members.length > 0 && absenceOf(context) === undefined) {
+        isExpired = context.electionTimer(CUT_OFF_ELECTIONS);
+      }
       if (!isExpired()) return false;
       throw new RaftctlError('E_NO_LEADER', `node ${context.options.id} gets no events from a leader`, {
         retryable: true,
