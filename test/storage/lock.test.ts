@@ -2,8 +2,9 @@ import { type ChildProcess, fork, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { Server } from 'node:net';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { addressOfHolder, DirectoryLock } from '../../src/storage/directory/lock.js';
 import { afterThisTest } from '../clean-up.js';
 import { transpiledSources } from './child-process.js';
@@ -54,6 +55,26 @@ test('of several processes that find a dead socket at the same moment one gets t
     await tell(children[answers.indexOf('taken')] as ChildProcess, '');
   }
   expect(readdirSync(dataDir)).toEqual(['LOCK.21']);
+});
+
+test('a process tries again if its socket was removed as a leftover before it listened', async () => {
+  const dataDir = temporaryFolder();
+  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementationOnce(() => {
+    throw Object.assign(new Error('uv_pipe_chmod ENOENT'), { code: 'ENOENT' });
+  });
+  afterThisTest(() => listen.mockRestore());
+  await leaveDeadSocket(dataDir);
+  expect(readdirSync(dataDir)).toEqual(['LOCK.1']);
+});
+
+test('a directory that is deleted during the attempt ends it with an error', async () => {
+  const dataDir = temporaryFolder();
+  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementationOnce(function (this: Server, options) {
+    rmSync(dataDir, { recursive: true });
+    return this.listen(options);
+  });
+  afterThisTest(() => listen.mockRestore());
+  await expect(DirectoryLock.acquire(dataDir)).rejects.toMatchObject({ code: 'E_USAGE' });
 });
 
 test.runIf(process.platform === 'linux')('removing the lock files does not free the directory', async () => {

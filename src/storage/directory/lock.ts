@@ -108,14 +108,18 @@ export class DirectoryLock {
     const own = lockPath(this.folder, `new-${randomBytes(6).toString('hex')}`);
     const numbered = lockPath(this.folder, this.#number);
     const self = `${process.pid} ${await processNamespace()}`;
-    // Writable for all users who can enter the directory: a lock that root has left must not keep the node out.
-    this.#server = await listen({ path: own, writableAll: true }, () => `${self} ${this.#address}`);
     try {
-      if (!(await tryLink(own, numbered))) return false;
+      // Writable for all users who can enter the directory: a lock that root has left must not keep the node out.
+      this.#server = await listen({ path: own, writableAll: true }, () => `${self} ${this.#address}`);
+      await link(own, numbered);
       if ((await newestNumber(this.folder)) === this.#number) return true;
       // The number was free only because other processes had passed it.
       await rm(numbered, { force: true });
       return false;
+    } catch (thrown) {
+      // ENOENT: the new holder took `own` for a leftover, just before it listened. Its chmod or the link then fails.
+      if (codeOf(thrown) === 'EEXIST' || codeOf(thrown) === 'ENOENT') return false;
+      throw thrown;
     } finally {
       await rm(own, { force: true });
     }
@@ -175,17 +179,6 @@ async function shortPath(dataDir: string, descriptor: number): Promise<string> {
   throw new RaftctlError('E_USAGE', `the path of the data directory is too long for this system: ${absolute}`, {
     hint: `use a path of at most ${bytesMax} bytes, or start the program in the folder above it`,
   });
-}
-
-async function tryLink(from: string, to: string): Promise<boolean> {
-  try {
-    await link(from, to);
-    return true;
-  } catch (thrown) {
-    // ENOENT: the new holder removed `from` as a leftover, just before it began to listen.
-    if (codeOf(thrown) === 'EEXIST' || codeOf(thrown) === 'ENOENT') return false;
-    throw thrown;
-  }
 }
 
 /** Listens on a Unix socket and sends `answer()` to each connection. Does not keep the process alive. */
