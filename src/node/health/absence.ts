@@ -37,6 +37,11 @@ const messages: Record<Absence, string> = {
   stalled: 'this node does not keep up with its leader',
 };
 
+const hints: Partial<Record<Absence, string>> = {
+  joining: 'raftctl member add --help',
+  removed: 'raftctl member list',
+};
+
 /** Undefined if the node applies entries, or only waits for an election or a bootstrap. */
 export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
@@ -56,7 +61,7 @@ function isStalled(context: Facts): boolean {
 
 /** Refuses a call. Clients repeat it on another node, so it must not be a write that may have been applied. */
 export function absentError(absence: Absence): RaftctlError {
-  const hint = absence === 'removed' ? 'raftctl member list' : 'raftctl doctor';
+  const hint = hints[absence] ?? 'raftctl doctor';
   return new RaftctlError('E_NO_LEADER', messages[absence], { retryable: true, hint });
 }
 
