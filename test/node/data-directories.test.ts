@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { DATA_FORMAT, features } from '../../src/base/peer-facts.js';
 import { ChangeMembersRequest, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
 import { CommandKind } from '../../src/gen/raftctl/v1/proposal.js';
+import { lead } from './changes/changes.js';
 import { MemoryCluster, type TestNode } from './memory-cluster.js';
 
 const abilities = { dataFormat: DATA_FORMAT, features: [...features], certificateNames: [] };
@@ -194,6 +195,17 @@ describe('a voter that was removed', () => {
     });
     await cluster.until(() => cluster.at(1).node.status().members[2]?.instance === instanceOf(3) || undefined);
     expect(cluster.at(1).node.status().members[2]?.hasVoted).toBe(true);
+  });
+
+  it('can return under a leader that it has never known, because a follower reports the members', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await leadsNot(3);
+    await withoutThree();
+    await cluster.start(4);
+    await change({ voters: { ids: [1, 2, 4] }, peers: [MemoryCluster.member(4)] });
+    await lead(cluster, 4);
+    await change({ voters: { ids: [1, 2, 3, 4] }, peers: [MemoryCluster.member(3)] });
+    await cluster.until(() => cluster.at(3).node.status().leader === 4 || undefined);
   });
 
   it('is told that it was removed when it starts again', async () => {

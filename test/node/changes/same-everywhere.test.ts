@@ -83,6 +83,7 @@ describe('changes under random crashes', () => {
       });
       const isTakenBack = random() < 0.3;
       const before = shape(await cluster.leader());
+      joinStrangers(await cluster.leader(), voters);
       const record = await seeThrough(wanted, random, isTakenBack);
       const leader = await cluster.leader();
       const now = shape(leader);
@@ -101,6 +102,16 @@ describe('changes under random crashes', () => {
     await level(members);
     expect(new Set(members.map((id) => keyspace(cluster.at(id)))).size).toBe(1);
   });
+
+  /** A former member that knows none of the present members refuses them. Its operator starts it with `--join`. */
+  function joinStrangers(leader: TestNode, ids: readonly number[]): void {
+    const present = leader.node.listMembers();
+    for (const id of ids) {
+      const { node } = cluster.at(id);
+      const known = node.listMembers().members.map((member) => member.id);
+      if (known.length > 0 && !present.members.some((member) => known.includes(member.id))) node.hearMembers(present);
+    }
+  }
 
   /** Retries until the change ends, while nodes crash and restart. Undefined if there was nothing to change. */
   async function seeThrough(
@@ -122,7 +133,7 @@ describe('changes under random crashes', () => {
         await cluster.crash(leader.id);
         await cluster.start(leader.id);
       } catch (thrown) {
-        expect(thrown, `seed ${seed}`).toMatchObject({ code: expect.stringMatching(expected) });
+        expect(thrown, `seed ${seed}: ${thrown}`).toMatchObject({ code: expect.stringMatching(expected) });
       }
     }
   }

@@ -1,0 +1,198 @@
+import type { Message, MessageType } from '../../src/gen/raft/v1/raft.js';
+import type { Member, NodeAbilities } from '../../src/gen/raftctl/v1/member.js';
+import type { LinkStatus, PeerIdentity, SnapshotSource, Transport, TransportEvents } from '../../src/node/ports.js';
+import { checkHello, makeHello } from '../../src/transport/hello.js';
+import { type ClusterClock, tickMs } from './cluster-clock.js';
+
+/** A network in one process: messages arrive in a later turn of the event loop, unless their link is cut. */
+export class MemoryNetwork {
+  readonly ends = new Map<number, MemoryTransport>();
+  /** The round trip that links report. Messages are not delayed. */
+  rttMs: ((from: number, to: number) => number | undefined) | undefined;
+  private readonly cuts = new Set<string>();
+  private readonly undialable = new Set<string>();
+  private readonly silenced = new Set<string>();
+  private readonly lost = new Set<string>();
+
+  /** Silently drops the messages from one node to another. */
+  silence(from: number, to: number): void {
+    this.silenced.add(`${from}-${to}`);
+  }
+
+  silences(from: number, to: number): boolean {
+    return this.silenced.has(`${from}-${to}`);
+  }
+
+  /** Drops the messages of one type to these nodes. */
+  lose(msgType: MessageType, ...to: number[]): void {
+    for (const id of to) this.lost.add(`${msgType}-${id}`);
+  }
+
+  loses({ msgType, to }: Message): boolean {
+    return this.lost.has(`${msgType}-${to}`);
+  }
+
+  cut(left: number, right: number): void {
+    this.cuts.add(`${left}-${right}`).add(`${right}-${left}`);
+  }
+
+  heal(): void {
+    this.cuts.clear();
+    this.silenced.clear();
+    this.lost.clear();
+    this.undialable.clear();
+  }
+
+  /** The nodes that their peers have not yet tried to dial. */
+  readonly untested = new Set<number>();
+
+  /** New connections in this direction fail. The open link stays. */
+  blockDialling(from: number, to: number): void {
+    this.undialable.add(`${from}-${to}`);
+  }
+
+  dialError(from: number, to: number): string | undefined {
+    return this.undialable.has(`${from}-${to}`) ? 'no answer' : undefined;
+  }
+
+  distancesOf(from: number): LinkStatus['distances'] {
+    const peers = [...this.ends.keys()].filter((id) => id !== from && this.linked(from, id));
+    return peers.map((id) => ({
+      id,
+      baseRttMs: this.rttMs?.(from, id),
+      dialError: this.dialError(from, id),
+      dialUntested: this.untested.has(id),
+    }));
+  }
+
+  linked(from: number, to: number): boolean {
+    return this.ends.has(to) && !this.cuts.has(`${from}-${to}`);
+  }
+}
+
+export class MemoryTransport implements Transport {
+  identity: PeerIdentity | undefined;
+  events: TransportEvents | undefined;
+  private peers: readonly Member[] = [];
+  private readonly heard = new Map<number, NodeAbilities>();
+  /** The configuration index of the last member list that each peer got. */
+  private readonly told = new WeakMap<MemoryTransport, number>();
+
+  constructor(
+    private readonly id: number,
+    private readonly network: MemoryNetwork,
+    private readonly clock: ClusterClock,
+  ) {
+    clock.duringCalls(this, 'sendSnapshot');
+  }
+
+  start(identity: PeerIdentity, events: TransportEvents): void {
+    this.identity = identity;
+    this.events = events;
+    this.network.ends.set(this.id, this);
+    this.pingEachTick();
+  }
+
+  setPeers(members: readonly Member[]): void {
+    this.peers = members;
+    this.clock.defer(() => this.ping());
+  }
+
+  send(messages: readonly Message[]): void {
+    for (const message of messages) {
+      const end = this.reach(message.to);
+      if (end === undefined) this.events?.onUnreachable(message.to);
+      else if (!this.network.silences(this.id, message.to) && !this.network.loses(message))
+        this.clock.defer(() => end.events?.onMessages([message]));
+    }
+  }
+
+  async sendSnapshot(message: Message, source: SnapshotSource, onSent: (bytes: number) => void): Promise<void> {
+    const end = this.reach(message.to);
+    if (end?.events === undefined) throw new Error('not connected');
+    const sink = await end.events.onSnapshotOffered(message, source.info.bytes);
+    let sent = 0;
+    for await (const chunk of source.chunks()) {
+      await sink.write(chunk);
+      sent += chunk.length;
+      onSent(sent);
+    }
+    await sink.finish();
+    await end.adopt(this.identity?.clusterId ?? '');
+    end.events.onSnapshotReceived(message);
+  }
+
+  links(): readonly LinkStatus[] {
+    return this.peers
+      .filter((peer) => peer.id !== this.id)
+      .map(({ id, address }) => {
+        const obstacle = this.obstacle(id);
+        const other = obstacle === undefined ? this.network.ends.get(id)?.identity : undefined;
+        if (other?.abilities !== undefined) this.heard.set(id, other.abilities);
+        return {
+          id,
+          address,
+          connected: obstacle === undefined,
+          commit: other?.committed?.index,
+          lastSeenMs: undefined,
+          rttMs: undefined,
+          baseRttMs: this.network.rttMs?.(this.id, id),
+          dialError: this.network.dialError(this.id, id),
+          distances: other && this.network.distancesOf(id),
+          error: obstacle ?? '',
+          instance: other?.instance,
+          abilities: this.heard.get(id),
+          declinesLeadership: other?.declinesLeadership,
+          electionsPaused: other?.electionsPaused,
+          space: other?.space,
+          saysAddress: other?.address,
+          hasMoved: other?.hasMoved,
+        };
+      });
+  }
+
+  /** Links read the peer's current state directly. */
+  announceIntent(): void {}
+
+  async close(): Promise<void> {
+    this.network.ends.delete(this.id);
+  }
+
+  private reach(to: number): MemoryTransport | undefined {
+    return this.obstacle(to) === undefined ? this.network.ends.get(to) : undefined;
+  }
+
+  /** Why there is no connection: the link is down, or one side refuses the other's hello. */
+  private obstacle(to: number): string | undefined {
+    const [self, other] = [this.identity, this.network.ends.get(to)?.identity];
+    if (self === undefined || other === undefined || !this.network.linked(this.id, to)) return 'cut';
+    const verdicts = [checkHello(makeHello(self, to), other), checkHello(makeHello(other, this.id), self)];
+    return verdicts.flatMap((verdict) => (verdict.kind === 'refused' ? verdict.reason : []))[0];
+  }
+
+  private get isRunning(): boolean {
+    return this.network.ends.get(this.id) === this;
+  }
+
+  private pingEachTick(): void {
+    this.ping();
+    if (this.isRunning) this.clock.later(() => this.pingEachTick(), tickMs);
+  }
+
+  /** Like a real ping, it carries a new member list to all peers. Followers exchange no Raft messages. */
+  private ping(): void {
+    if (!this.isRunning || this.identity === undefined) return;
+    const { configIndex } = this.identity;
+    for (const { id } of this.peers) {
+      const end = this.network.ends.get(id);
+      if (end === undefined || end === this || this.told.get(end) === configIndex) continue;
+      if (this.reach(id) === undefined || this.network.silences(this.id, id)) continue;
+      this.told.set(end, configIndex);
+      end.events?.onMembers?.(this.id, this.identity.members);
+    }
+  }
+
+  private async adopt(clusterId: string): Promise<void> {
+    if (this.identity?.clusterId === '') await this.events?.onAdopt(clusterId, 'kv', 1);
+  }
+}
