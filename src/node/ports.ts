@@ -239,6 +239,8 @@ export interface LinkStatus extends Readonly<PeerLink> {
   readonly dialUntested?: boolean | undefined;
   /** True until the first connection attempt since this node's start has ended. */
   readonly isUntried?: boolean | undefined;
+  /** The peer has refused this node, because its configuration at this index lacks it. Kept until they connect. */
+  readonly removedAsOf?: number | undefined;
   /** Kept after the peer disconnects, unlike `instance` and `version`. */
   readonly abilities?: NodeAbilities | undefined;
   /** The commit index in the last ping of a connected peer. */

@@ -8,7 +8,7 @@ import { RaftctlError } from '../base/errors.js';
 import type { PeerTls } from './context.js';
 import { FlowWindow } from './flow-window.js';
 import { hostLookup } from './host-lookup.js';
-import { type CallStatus, incarnationKey } from './status-error.js';
+import { type CallStatus, trailerKeys } from './status-error.js';
 import { windowLimits } from './transport-config.js';
 
 /** How long `hangUp` waits for a TLS handshake to finish. */
@@ -102,10 +102,15 @@ function openSocket(address: string, tls: PeerTls | undefined): Socket {
 }
 
 function statusIn(headers: IncomingHttpHeaders): CallStatus | undefined {
-  const { ':status': http = 200, 'grpc-status': code, 'grpc-message': details = '', [incarnationKey]: at } = headers;
+  const { ':status': http = 200, 'grpc-status': code, 'grpc-message': details = '' } = headers;
   if (code === undefined) return http === 200 ? undefined : { code: status.UNIMPLEMENTED, details: `HTTP ${http}` };
-  const incarnation = Number.isSafeInteger(Number(at)) ? Number(at) : undefined;
-  return { code: Number(code), details: percentDecode(String(details)), incarnation };
+  const integerAt = (key: string) => (Number.isSafeInteger(Number(headers[key])) ? Number(headers[key]) : undefined);
+  return {
+    code: Number(code),
+    details: percentDecode(String(details)),
+    incarnation: integerAt(trailerKeys.incarnation),
+    removedAsOf: integerAt(trailerKeys.removedAsOf),
+  };
 }
 
 /** The root cause. If all addresses of a host fail, the error has a code but no message. */

@@ -156,7 +156,8 @@ export class GrpcTransport implements Transport {
       // The caller chooses its id, so unknown ids share one rate limit.
       const sender = identity.isVoter(hello.from) ? hello.from : 'another';
       quietLog.warn(`refused ${sender} ${verdict.code}`, 'peer refused', { peer: hello.from, reason: verdict.reason });
-      stream.abort(verdict.code, verdict.reason, verdict.incarnations?.hearer);
+      const { code, reason, incarnations, removedAsOf } = verdict;
+      stream.abort(code, reason, { incarnation: incarnations?.hearer, removedAsOf });
     } else if (this.closed) {
       stream.abort(status.UNAVAILABLE, 'the node is stopping');
     } else if (isProbe) {

@@ -13,6 +13,8 @@ interface Refusal {
   readonly reason: string;
   /** The incarnations of sender and receiver, if they differ. */
   readonly incarnations?: { readonly speaker: number; readonly hearer: number };
+  /** The receiver's configuration index, if it shows that the sender was removed. */
+  readonly removedAsOf?: number;
   /** Entries that the receiver has lost. */
   readonly lost?: LostEntries;
 }
@@ -188,7 +190,8 @@ function fingerprintOf(instance: string): string {
 function checkMember({ from, configIndex }: PeerHello, identity: PeerIdentity): Refusal | undefined {
   if (identity.isKnown(from)) return undefined;
   if (configIndex <= identity.configIndex) {
-    return denied(`node ${from} is not a member of the cluster since index ${identity.configIndex} or before`);
+    const reason = `node ${from} is not a member of the cluster since index ${identity.configIndex} or before`;
+    return { ...denied(reason), removedAsOf: identity.configIndex };
   }
   return denied(
     `node ${from} is not a member as far as node ${identity.nodeId} knows, and no member has told it otherwise: ` +

@@ -54,6 +54,7 @@ export class PeerLink {
   private peerCommit: ToldCommit | undefined;
   /** Why the last stream or dial ended. */
   private error: string | undefined;
+  private removedAsOf: number | undefined;
 
   /** @param address undefined if the peer is not a member; it is then never dialled */
   constructor(
@@ -164,6 +165,7 @@ export class PeerLink {
       address: this.addresses.listed ?? '',
       connected: this.isLive,
       error: live ? '' : (this.error ?? (this.inUse ? 'dialled, no answer yet' : 'not dialled yet')),
+      removedAsOf: this.removedAsOf,
       dialError: live?.probe.error,
       dialUntested: (live?.probe.isUntested && this.isMember) || undefined,
       isUntried: !live && this.error === undefined,
@@ -233,12 +235,14 @@ export class PeerLink {
     }
   }
 
-  private onDialEnded(stream: PeerStream, address: string, { code, details, incarnation }: CallStatus): void {
+  private onDialEnded(stream: PeerStream, address: string, ended: CallStatus): void {
+    const { code, details, incarnation, removedAsOf } = ended;
     const { identity, events } = this.context;
     if (incarnation !== undefined && incarnation > identity.incarnation) {
       events.onSuperseded?.(this.id, incarnation, { address, isDialled: true });
     }
     if (this.state.kind !== 'dialling' || this.state.stream !== stream) return;
+    this.removedAsOf = removedAsOf ?? this.removedAsOf;
     const { held } = this.state;
     this.state = { kind: 'idle' };
     if (code !== status.ABORTED) this.addresses.failed();
@@ -282,6 +286,7 @@ export class PeerLink {
     });
     this.state = { kind: 'live', live, address };
     this.latest = live;
+    this.removedAsOf = undefined;
     this.addresses.answered(address, hello.address);
     this.backOff.reset();
     this.context.logger.info('peer connected', { peer: this.id, dialled: stream.dialled });

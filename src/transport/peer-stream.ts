@@ -8,7 +8,7 @@ import type { PeerTls, TransportContext } from './context.js';
 import { DialledCall } from './dialled-call.js';
 import { decodeFrame, encodeFrame, type Frame, transportService } from './frame-codec.js';
 import { checkHello, isSameProcess, makeHello } from './hello.js';
-import { type CallStatus, describeStatus, incarnationKey, StatusError } from './status-error.js';
+import { type CallStatus, describeStatus, type RefusalFacts, StatusError, trailerKeys } from './status-error.js';
 import { FRAME_BYTES_MAX, type TransportConfig } from './transport-config.js';
 
 /** The server side of a `Connect` call. Its messages are encoded frames. */
@@ -67,9 +67,10 @@ export class PeerStream {
 
   /** The server side. */
   static accept(call: ConnectCall, config: TransportConfig): PeerStream {
-    const peer = new PeerStream(false, call, config, ({ code, details, incarnation }) => {
+    const peer = new PeerStream(false, call, config, ({ code, details, incarnation, removedAsOf }) => {
       const metadata = new Metadata();
-      if (incarnation !== undefined) metadata.set(incarnationKey, String(incarnation));
+      if (incarnation !== undefined) metadata.set(trailerKeys.incarnation, String(incarnation));
+      if (removedAsOf !== undefined) metadata.set(trailerKeys.removedAsOf, String(removedAsOf));
       call.emit('error', { code, details: details.toWellFormed(), metadata });
     });
     call.on('data', (message: Buffer) => peer.onMessage(message));
@@ -142,9 +143,9 @@ export class PeerStream {
   }
 
   /** Ends the stream at once. The peer receives the status only if it dialled. */
-  abort(code: status, details: string, incarnation?: number): void {
+  abort(code: status, details: string, facts?: RefusalFacts): void {
     if (!this.markClosed()) return;
-    this.cancel({ code, details, incarnation });
+    this.cancel({ code, details, ...facts });
     // Discard the remaining input, so that the stream can finish.
     this.stream.resume();
   }

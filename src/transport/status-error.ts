@@ -2,16 +2,22 @@ import { status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../base/error-codes.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 
-/** The final status of a call. */
-export interface CallStatus {
-  readonly code: status;
-  readonly details: string;
+/** Facts that a node adds when it refuses a peer's hello. */
+export interface RefusalFacts {
   /** The incarnation of the refusing node, if it differs from the caller's. */
   readonly incarnation?: number | undefined;
+  /** The index of a configuration that lacks the caller, and is not older than the caller's own. */
+  readonly removedAsOf?: number | undefined;
 }
 
-/** The trailer that carries `CallStatus.incarnation`. */
-export const incarnationKey = 'raftctl-incarnation';
+/** The trailers that carry `RefusalFacts`. */
+export const trailerKeys = { incarnation: 'raftctl-incarnation', removedAsOf: 'raftctl-removed-as-of' };
+
+/** The final status of a call. */
+export interface CallStatus extends RefusalFacts {
+  readonly code: status;
+  readonly details: string;
+}
 
 /** An error that ends a call with this gRPC status and text. */
 export class StatusError extends Error {

@@ -121,6 +121,24 @@ test('a removed node ends its watches, and refuses calls in a way that sends the
   await expect(late.toArray()).rejects.toThrow('UNAVAILABLE: there is no connection available');
 });
 
+test('a node that was removed while it was down sends watches elsewhere, until it is added again', async () => {
+  const { daemons, leader, follower } = await start([1, 2, 3]);
+  const { id, address } = await daemons.until(follower, () => true);
+  const admin = createClient({ endpoints: [leader.address] });
+  afterThisTest(() => admin.close());
+  await follower.stop();
+  await admin.changeMembers({ voters: [1, 2, 3].filter((other) => other !== id) });
+
+  const restarted = await daemons.start(id, { listen: address });
+  const strict = Metadata.fromHttp2Headers({ hasleader: 'true' });
+  const watchError = () => daemons.clientOf(WatchClient, restarted).watch(strict).toArray().catch(String);
+  await expect.poll(watchError).toContain('UNAVAILABLE: there is no connection available');
+
+  await admin.changeMembers({ voters: [1, 2, 3], peers: [{ id, address }] });
+  const kv = daemons.clientOf(KVClient, restarted);
+  await expect.poll(() => unary(kv, KVService.range, everything)).toMatchObject({ count: 1 });
+});
+
 test('a follower with a full disk sends watches, reads and writes elsewhere, until it has caught up', async () => {
   const { daemons, leader, follower } = await start([1, 2, 3]);
   const [kv, leases] = [daemons.clientOf(KVClient, follower), daemons.clientOf(LeaseClient, follower)];

@@ -3,6 +3,7 @@ import type { LostEntries } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { RawNode } from '../../raft/raw-node.js';
 import type { NodeOptions } from '../options.js';
+import type { AppliedMark } from '../ports.js';
 import type { SpaceWatch } from './disk-space.js';
 import type { StallWatch } from './stalls.js';
 
@@ -17,6 +18,7 @@ export type Absence = 'joining' | 'removed' | 'out-of-service' | 'stalled';
 interface Facts {
   readonly options: NodeOptions;
   readonly core: RawNode;
+  readonly applied: AppliedMark;
   readonly members: readonly Member[];
   readonly lost: LostEntries | undefined;
   readonly supersededBy: number | undefined;
@@ -46,8 +48,15 @@ const hints: Partial<Record<Absence, string>> = {
 export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
   if (context.members.length === 0) return context.hasFoundCluster ? 'joining' : undefined;
-  if (context.memberById(context.options.id) === undefined) return 'removed';
+  if (context.memberById(context.options.id) === undefined || hasMissedRemoval(context)) return 'removed';
   return isStalled(context) ? 'stalled' : undefined;
+}
+
+/** A node that was down or cut off never gets the entry that removes it. Only the refusals of its peers tell it. */
+function hasMissedRemoval({ core, options, applied }: Facts): boolean {
+  if (core.raft.leaderId !== 0) return false;
+  // The index matters, because a lagging peer may not know that this node was added again.
+  return options.transport.links().some(({ removedAsOf = 0 }) => removedAsOf > applied.configIndex);
 }
 
 function isStalled(context: Facts): boolean {
