@@ -99,3 +99,6 @@ export const cutHint = 'the network may be cut: check first whether the other si
 export function mayBeCutOff(code: string | undefined): boolean {
   return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
 }
+
+/** The hint for a fresh node that has found its cluster. */
+export const additionHint = 'add it through a member of the cluster: raftctl member add --help';

@@ -1,9 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
-import { describeLoss, replaceCommand } from '../base/peer-facts.js';
+import { additionHint, describeLoss, replaceCommand } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
-import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
+import type { Member, PeerMembers, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
@@ -30,8 +30,8 @@ export class NodeContext {
   applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
-  /** Whether a seed node (`--join`) has reported the members of a running cluster. */
-  hasFoundCluster = false;
+  /** The members of a running cluster, as a seed node (`--join`) last reported them. */
+  reportedBySeed: PeerMembers | undefined;
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
   preference: LeaderPreference = { zone: '', pins: [] };
@@ -114,6 +114,11 @@ export class NodeContext {
     return this.options.store.identity.clusterId !== '';
   }
 
+  /** Whether this fresh node has found a running cluster that has not added it yet. */
+  get awaitsAddition(): boolean {
+    return !this.isBootstrapped && this.reportedBySeed?.members.every(({ id }) => id !== this.options.id) === true;
+  }
+
   get isJoint(): boolean {
     return this.applied.confState.votersOutgoing.length > 0;
   }
@@ -192,9 +197,10 @@ export class NodeContext {
   notLeaderError(): RaftctlError {
     const { id } = this.options;
     if (!this.isBootstrapped) {
-      return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, {
-        hint: 'raftctl cluster bootstrap --peer ID=HOST:PORT …, or add it to a cluster: raftctl member add --help',
-      });
+      const hint = this.awaitsAddition
+        ? additionHint
+        : 'raftctl cluster bootstrap --peer ID=HOST:PORT …, or add it to a cluster: raftctl member add --help';
+      return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, { hint });
     }
     const { leaderId, term } = this.core.raft;
     if (leaderId === 0 || leaderId === id) return this.quorum.error();

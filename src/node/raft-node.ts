@@ -62,8 +62,7 @@ export class RaftNode implements NodeApi {
 
   /** Passes on the member list that a seed node (`--join`) has reported. */
   hearMembers(members: PeerMembers): void {
-    this.context.hasFoundCluster = true;
-    this.parts.peers.hearAtSeed(members);
+    this.context.reportedBySeed = members;
   }
 
   /** The leader that this node follows, or itself. Undefined if it knows none, or has stopped. */
@@ -99,7 +98,7 @@ export class RaftNode implements NodeApi {
   };
 
   bootstrapSpec: NodeApi['bootstrapSpec'] = () => this.options.store.bootstrapSpec;
-  prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => prepareBootstrap(spec, id, this.options);
+  prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => prepareBootstrap(spec, id, this.context);
   bootstrap: NodeApi['bootstrap'] = (spec, id) => this.parts.joining.bootstrap(spec, id);
 
   propose: NodeApi['propose'] = (proposal, call) => this.parts.proposing.proposeOne(proposal, call);

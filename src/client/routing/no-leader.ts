@@ -1,7 +1,7 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
-import { cutHint, describeLoss, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
+import { additionHint, cutHint, describeLoss, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
@@ -16,7 +16,8 @@ export function explainAbsence(probes: readonly Probe[], everyVoterAsked: boolea
   const { confState } = known;
   if (confState === undefined || confState.voters.length === 0) {
     const nodes = answersOf(probes).map(({ status, address }) => `node ${status.id} at ${address}`);
-    const hint = 'raftctl cluster bootstrap --help';
+    const hasCluster = answersOf(probes).some(({ status }) => status.awaitsAddition);
+    const hint = hasCluster ? additionHint : 'raftctl cluster bootstrap --help';
     return new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`, { hint });
   }
   const leader = leaderIn(probes);

@@ -1,6 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
+import { additionHint } from '../../base/peer-facts.js';
 import type { LostEntries } from '../../gen/raftctl/v1/cluster.js';
-import type { Member } from '../../gen/raftctl/v1/member.js';
+import type { Member, PeerMembers } from '../../gen/raftctl/v1/member.js';
 import type { RawNode } from '../../raft/raw-node.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark } from '../ports.js';
@@ -24,7 +25,7 @@ interface Facts {
   readonly supersededBy: number | undefined;
   readonly space: SpaceWatch;
   readonly stalls: StallWatch;
-  readonly hasFoundCluster: boolean;
+  readonly reportedBySeed: PeerMembers | undefined;
   readonly isLeader: boolean;
   readonly clusterCommit: number;
   readonly ticks: number;
@@ -40,14 +41,14 @@ const messages: Record<Absence, string> = {
 };
 
 const hints: Partial<Record<Absence, string>> = {
-  joining: 'raftctl member add --help',
+  joining: additionHint,
   removed: 'raftctl member list',
 };
 
 /** Undefined if the node applies entries, or only waits for an election or a bootstrap. */
 export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
-  if (context.members.length === 0) return context.hasFoundCluster ? 'joining' : undefined;
+  if (context.members.length === 0) return context.reportedBySeed ? 'joining' : undefined;
   if (context.memberById(context.options.id) === undefined || hasMissedRemoval(context)) return 'removed';
   return isStalled(context) ? 'stalled' : undefined;
 }
