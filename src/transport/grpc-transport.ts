@@ -74,6 +74,7 @@ export class GrpcTransport implements Transport {
     const { identity } = this.started();
     const others = new Map(members.filter(({ id }) => id !== identity.nodeId).map(({ id, address }) => [id, address]));
     for (const [id, link] of this.peers) {
+      link.recheck();
       // A fresh node has no member list yet, but must stay connected to the leader that adds it.
       const isGuest = !link.isMember && link.inUse && identity.isKnown(id);
       if (!others.has(id) && !isGuest) this.drop(link);

@@ -84,13 +84,20 @@ export function checkHello(hello: PeerHello, identity: PeerIdentity, facts: Send
   const refusal =
     checkCertificate(hello, identity, facts) ??
     checkIds(hello, identity, facts) ??
-    (isEitherFresh ? undefined : checkCluster(hello, identity)) ??
+    checkCluster(hello, identity) ??
+    (isEitherFresh ? undefined : checkVoterData(hello, identity)) ??
     checkFormat(hello, identity) ??
     checkStateMachine(hello, identity) ??
-    checkInstances(hello, identity) ??
+    checkSenderInstance(hello, identity) ??
+    checkOwnInstance(hello, identity) ??
     checkMember(hello, identity) ??
     (isEitherFresh ? checkFresh(hello, identity) : checkLoss(hello, identity));
   return refusal ?? { kind: 'accepted' };
+}
+
+/** Checks an accepted hello against what this node may have learned since: its cluster, and the sender's directory. */
+export function recheckHello(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {
+  return checkCluster(hello, identity) ?? checkSenderInstance(hello, identity);
 }
 
 /** Returns undefined without TLS. */
@@ -128,7 +135,9 @@ function checkIds({ from, to }: PeerHello, { nodeId }: PeerIdentity, { dialled }
   return to === nodeId ? undefined : refused(`this is node ${nodeId}, not node ${to}`);
 }
 
+/** Both nodes must share one history, unless one is fresh. */
 function checkCluster(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {
+  if (hello.clusterId === '' || identity.clusterId === '') return undefined;
   if (hello.clusterId !== identity.clusterId) {
     const own = `node ${identity.nodeId} belongs to cluster ${quoted(identity.clusterId)}`;
     return refused(`${own}, node ${hello.from} to ${quoted(hello.clusterId)}`);
@@ -141,7 +150,11 @@ function checkCluster(hello: PeerHello, identity: PeerIdentity): Refusal | undef
       `node ${identity.nodeId} was bootstrapped with ${quoted(own)}, node ${hello.from} with ${quoted(other)}`,
     );
   }
-  // Every voter has applied a configuration. A voter without one has lost its data and was adopted again.
+  return undefined;
+}
+
+/** Every voter has applied a configuration. A voter without one has lost its data and was adopted again. */
+function checkVoterData(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {
   const lostData = (id: number) => refused(`voter ${id} has lost its data: remove it and add it again as a new member`);
   if (hello.configIndex === 0 && identity.isVoter(hello.from)) return lostData(hello.from);
   if (identity.configIndex === 0 && hello.hearerIsVoter) return lostData(identity.nodeId);
@@ -171,10 +184,13 @@ function checkStateMachine({ from, stateMachine }: PeerHello, identity: PeerIden
 }
 
 /** Each node must have the data directory that the other expects. With a new disk it has forgotten its votes. */
-function checkInstances(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {
-  const { from, to, instance, hearerInstance } = hello;
+function checkSenderInstance({ from, instance }: PeerHello, identity: PeerIdentity): Refusal | undefined {
   const known = identity.instanceOf(from);
-  if (known !== undefined && known !== instance) return refused(otherInstance(from, instance, known));
+  return known === undefined || known === instance ? undefined : refused(otherInstance(from, instance, known));
+}
+
+function checkOwnInstance(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {
+  const { to, hearerInstance } = hello;
   if (hearerInstance === undefined || hearerInstance === fingerprintOf(identity.instance)) return undefined;
   // A sender with an older configuration may not know that the id now belongs to another node.
   if (hello.configIndex < identity.configIndex) return undefined;

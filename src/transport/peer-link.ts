@@ -1,12 +1,11 @@
 import { status } from '@grpc/grpc-js';
 import { assert } from '../base/assert.js';
 import { messageOf } from '../base/errors.js';
-import { otherInstance } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import { type PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import type { LinkStatus } from '../node/ports.js';
 import type { TransportContext } from './context.js';
-import { admit, checkHello, makeHello, type ShownCertificate, type ToldCommit } from './hello.js';
+import { admit, checkHello, makeHello, recheckHello, type ShownCertificate, type ToldCommit } from './hello.js';
 import { LiveStream } from './live-stream.js';
 import { PeerQueue } from './peer-queue.js';
 import { PeerStream } from './peer-stream.js';
@@ -108,15 +107,18 @@ export class PeerLink {
     if (this.queue.length === 0) this.overflowing = false;
   }
 
-  /** Applies the member list. Disconnects a peer that turns out to have the wrong data directory. */
-  setMember(address: string): void {
-    const instance = this.context.identity.instanceOf(this.id);
-    if (this.state.kind === 'live' && instance !== undefined && instance !== this.state.live.hello.instance) {
-      const reason = otherInstance(this.id, this.state.live.hello.instance, instance);
-      this.state.live.abort(reason);
-      this.onFailure(`refused: ${reason}`);
-    }
+  /** Disconnects a peer that turns out to have the wrong cluster or data directory. */
+  recheck(): void {
+    if (this.state.kind !== 'live') return;
+    const { live } = this.state;
+    const refusal = recheckHello(live.hello, this.context.identity);
+    if (refusal === undefined) return;
+    live.abort(refusal.reason);
+    this.onFailure(`refused: ${refusal.reason}`);
+  }
 
+  /** Applies the address in the member list. */
+  setMember(address: string): void {
     const { state } = this;
     if (address === this.addresses.listed || state.kind === 'closed') return;
     this.addresses.list(address);

@@ -241,3 +241,18 @@ describe('a fresh node', () => {
     expect(joined).toEqual([]);
   });
 });
+
+it.each([
+  [{ clusterId: 'c2' }, 'node 2 belongs to cluster "c2"'],
+  [{ clusterId: 'c1', firstConfiguration: 'voters 2' }, 'node 2 was bootstrapped with "voters 2"'],
+])('a fresh node that is bootstrapped as %o disconnects the peers of another cluster', async (own, reason) => {
+  const one = nodes.make(1, { identity: { ...learners, firstConfiguration: 'voters 1' } });
+  const two = nodes.make(2, { identity: { ...fresh, ...learners } });
+  await cluster(one, two);
+  await two.until(() => two.link(1).connected);
+
+  Object.assign(two.identity, { ...own, incarnation: 1 });
+  two.transport.setPeers([one.member, two.member]);
+  expect(two.link(1)).toMatchObject({ connected: false, error: expect.stringContaining(reason) });
+  await one.until(() => one.link(2).error.includes(reason));
+});
