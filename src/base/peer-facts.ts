@@ -100,5 +100,7 @@ export function mayBeCutOff(code: string | undefined): boolean {
   return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
 }
 
-/** The hint for a fresh node that has found its cluster. */
-export const additionHint = 'add it through a member of the cluster: raftctl member add --help';
+/** The hint for a fresh node that has found a cluster at this address. */
+export function foundClusterHint(address: string): string {
+  return `raftctl member list --endpoints ${address}`;
+}

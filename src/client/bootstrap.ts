@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
-import { describeFormat, sameReleaseHint } from '../base/peer-facts.js';
+import { describeFormat, foundClusterHint, sameReleaseHint } from '../base/peer-facts.js';
 import { nameOrDefault } from '../base/words.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
@@ -52,7 +52,7 @@ const sameMachineHint = 'start them with the same --state-machine';
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
  * @throws RaftctlError E_ALREADY_BOOTSTRAPPED if a node belongs to a different cluster; E_REFUSED if a voter may have
- * lost its data, or if the data formats or state machines differ
+ * lost its data, if a node asks to join another cluster, or if the data formats or state machines differ
  */
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
@@ -84,8 +84,10 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
     context.connect(address).unary(Cluster.prepareBootstrap, { spec, nodeId: id }, dialDeadline()),
   );
 
+  const begun = prepared.find(({ existing }) => existing !== undefined)?.existing;
+  if (begun === undefined) refuseSecondCluster(probed);
   // A late node must start from exactly the same bytes as the others did.
-  const agreed = prepared.find(({ existing }) => existing !== undefined)?.existing ?? spec;
+  const agreed = begun ?? spec;
   refuseLateVoters(probed, agreed);
   context.signal?.throwIfAborted();
   const results = await onEach(nodes, 'yes', ({ id, address }) =>
@@ -104,6 +106,17 @@ function requireAlike(nodes: readonly ProbedNode[], of: (status: NodeStatus) => 
   if (new Set(nodes.map(({ status }) => of(status))).size <= 1) return;
   const facts = nodes.map(({ name, address, status }) => `${name}  ${address}  ${of(status)}`);
   throw new RaftctlError('E_REFUSED', `the nodes ${problem}`, { facts, hint });
+}
+
+/** Clients of the cluster that a node asks to join may already use that node's address. */
+function refuseSecondCluster(nodes: readonly ProbedNode[]): void {
+  for (const { id, status } of nodes) {
+    if (status.foundClusterAt === undefined) continue;
+    throw new RaftctlError('E_REFUSED', `node ${id} has asked to join the cluster at ${status.foundClusterAt}`, {
+      facts: ['a bootstrap would form a second cluster', 'if you want that, restart the node without --join'],
+      hint: foundClusterHint(status.foundClusterAt),
+    });
+  }
 }
 
 /** After the first election, an empty voter is safe only if it has the data directory that the bootstrap recorded. */

@@ -292,7 +292,7 @@ class RunningDaemon implements Daemon {
         }),
       }),
       seeds: join,
-      onMembers: (told) => this.#node?.hearMembers(told),
+      onFound: (seed, members) => this.#node?.hearSeed(seed, members),
       tls: () => peerTls(this.credentials.tls),
       logger: this.logger,
     });

@@ -21,8 +21,8 @@ interface AnnouncerOptions {
   /** HOST:PORT of some nodes of the cluster. */
   readonly seeds: readonly string[];
   readonly tls: () => PeerTls | undefined;
-  /** Called with the member list of each response. */
-  readonly onMembers: (told: PeerMembers) => void;
+  /** Called for each response from a node of a cluster. A refusal has no member list. */
+  readonly onFound: (address: string, members: PeerMembers | undefined) => void;
   readonly logger: Logger;
   /** Interval until this node is a member. The leader forgets nodes that stop announcing. */
   readonly joinIntervalMs?: number;
@@ -31,6 +31,8 @@ interface AnnouncerOptions {
 
 /** Each announcement connects anew, which takes four round trips with TLS. */
 const announceTimeoutMs = 4000;
+/** Only a node that belongs to a cluster answers an announcement with these errors. */
+const codesOfMembers = ['E_NOT_LEADER', 'E_NO_LEADER', 'E_NO_QUORUM', 'E_REFUSED'];
 
 /** Announces this node and its address to a cluster, so that an operator can add it by its id alone. */
 export class Announcer {
@@ -55,7 +57,6 @@ export class Announcer {
   async #round(): Promise<void> {
     const answer = await this.#announce();
     if (this.#stopped) return;
-    if (answer?.members !== undefined) this.options.onMembers(answer.members);
     const { joinIntervalMs = 2000, memberIntervalMs = 60_000 } = this.options;
     this.#timer = setTimeout(() => void this.#round(), answer?.isMember ? memberIntervalMs : joinIntervalMs);
   }
@@ -63,20 +64,29 @@ export class Announcer {
   /** Tries each seed until a node accepts the announcement. */
   async #announce(): Promise<AnnounceResponse | undefined> {
     let failure = '';
+    // The cluster's own reason is more useful than the failure of a later seed.
+    let refusal: string | undefined;
     for (const seed of this.options.seeds) {
       let address = seed;
       // Follow leader hints. A leader that was just deposed redirects once more.
-      for (let hop = 0; hop < 3 && address !== '' && !this.#stopped; hop++) {
+      for (let hop = 0; hop < 3 && address !== ''; hop++) {
         const answer = await this.#ask(address);
+        if (this.#stopped) return undefined;
         if ('isMember' in answer) {
+          this.options.onFound(address, answer.members);
           this.#logOnce(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
           return answer;
         }
         failure = `${address}: ${answer.details}`;
-        address = leaderAddress(answer);
+        const detail = detailOf(answer);
+        if (detail !== undefined && codesOfMembers.includes(detail.code)) {
+          refusal = failure;
+          this.options.onFound(address, undefined);
+        }
+        address = detail?.leaderHint?.address ?? '';
       }
     }
-    if (!this.#stopped) this.#logOnce('no node of the cluster takes the announcement', { error: failure });
+    this.#logOnce('no node of the cluster takes the announcement', { error: refusal ?? failure });
     return undefined;
   }
 
@@ -99,14 +109,13 @@ export class Announcer {
   }
 }
 
-/** The leader hint of an error; empty if there is none. */
-function leaderAddress(error: ServiceError): string {
+/** Undefined if the error does not come from a node. */
+function detailOf(error: ServiceError): ErrorDetail | undefined {
   const [bytes] = error.metadata?.get(errorDetailKey) ?? [];
-  if (!(bytes instanceof Buffer)) return '';
   try {
-    return ErrorDetail.decode(bytes).leaderHint?.address ?? '';
+    return bytes instanceof Buffer ? ErrorDetail.decode(bytes) : undefined;
   } catch {
-    return '';
+    return undefined;
   }
 }
 

@@ -1,9 +1,9 @@
 import { RaftctlError } from '../base/errors.js';
-import { additionHint, describeLoss, replaceCommand } from '../base/peer-facts.js';
+import { describeLoss, foundClusterHint, replaceCommand } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
-import type { Member, PeerMembers, Tombstone } from '../gen/raftctl/v1/member.js';
+import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { PeerDistance } from '../gen/raftctl/v1/transport.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
@@ -30,8 +30,8 @@ export class NodeContext {
   applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
-  /** The members of a running cluster, as a seed node (`--join`) last reported them. */
-  reportedBySeed: PeerMembers | undefined;
+  /** The address at which `--join` last reached a node of a cluster, even one that refused this node. */
+  foundClusterAt: string | undefined;
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
   preference: LeaderPreference = { zone: '', pins: [] };
@@ -114,11 +114,6 @@ export class NodeContext {
     return this.options.store.identity.clusterId !== '';
   }
 
-  /** Whether this fresh node has found a running cluster that has not added it yet. */
-  get awaitsAddition(): boolean {
-    return !this.isBootstrapped && this.reportedBySeed?.members.every(({ id }) => id !== this.options.id) === true;
-  }
-
   get isJoint(): boolean {
     return this.applied.confState.votersOutgoing.length > 0;
   }
@@ -197,8 +192,8 @@ export class NodeContext {
   notLeaderError(): RaftctlError {
     const { id } = this.options;
     if (!this.isBootstrapped) {
-      const hint = this.awaitsAddition
-        ? additionHint
+      const hint = this.foundClusterAt
+        ? foundClusterHint(this.foundClusterAt)
         : 'raftctl cluster bootstrap --peer ID=HOST:PORT …, or add it to a cluster: raftctl member add --help';
       return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, { hint });
     }

@@ -60,9 +60,10 @@ export class RaftNode implements NodeApi {
     return this.parts.outOfService.promise;
   }
 
-  /** Passes on the member list that a seed node (`--join`) has reported. */
-  hearMembers(members: PeerMembers): void {
-    this.context.reportedBySeed = members;
+  /** Reports that `--join` has reached a cluster. `members` is absent if it did not accept the announcement. */
+  hearSeed(address: string, members: PeerMembers | undefined): void {
+    this.context.foundClusterAt = address;
+    if (members !== undefined) this.parts.peers.hearAtSeed(members);
   }
 
   /** The leader that this node follows, or itself. Undefined if it knows none, or has stopped. */
@@ -98,7 +99,7 @@ export class RaftNode implements NodeApi {
   };
 
   bootstrapSpec: NodeApi['bootstrapSpec'] = () => this.options.store.bootstrapSpec;
-  prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => prepareBootstrap(spec, id, this.context);
+  prepareBootstrap: NodeApi['prepareBootstrap'] = (spec, id) => prepareBootstrap(spec, id, this.options);
   bootstrap: NodeApi['bootstrap'] = (spec, id) => this.parts.joining.bootstrap(spec, id);
 
   propose: NodeApi['propose'] = (proposal, call) => this.parts.proposing.proposeOne(proposal, call);

@@ -62,7 +62,7 @@ export function nodeStatus(context: NodeContext) {
     diskSlow: context.stalls.isDiskSlow || undefined,
     applyStalled: context.stalls.isApplyStalled || absenceOf(context) === 'stalled' || undefined,
     catchingUp: context.stalls.isCatchingUp(context.applied.index, context.clusterCommit) || undefined,
-    awaitsAddition: context.awaitsAddition || undefined,
+    foundClusterAt: context.isBootstrapped ? undefined : context.foundClusterAt,
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,
     certificateEndsMs: context.options.certificate?.endsMs,

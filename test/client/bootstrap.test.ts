@@ -100,6 +100,14 @@ describe('bootstrap', () => {
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId: 'a'.repeat(32), changed: true });
   });
 
+  test('completes an interrupted bootstrap, although the late node has found the others through --join', async () => {
+    const [early, late] = [nodes[0]!, nodes[1]!];
+    const { clusterId } = await client.bootstrap(plan());
+    late.bootstrapped = undefined;
+    late.status = NodeStatus.fromPartial({ ...late.status, clusterId: '', foundClusterAt: early.address });
+    expect(await client.bootstrap(plan())).toMatchObject({ clusterId, changed: true });
+  });
+
   test('refuses an empty voter after the first election, because it may have forgotten its votes', async () => {
     const [first] = nodes;
     if (first === undefined) throw new Error('two nodes were started');

@@ -50,7 +50,7 @@ function announceTo(...seeds: string[]): void {
     announcement: () => announcement,
     seeds,
     tls: () => undefined,
-    onMembers: (members) => void told.push(members),
+    onFound: (_, members) => members && told.push(members),
     logger: log,
     joinIntervalMs: 5,
     memberIntervalMs: 3_600_000,
@@ -90,7 +90,7 @@ test('does not run in circles after followers that name each other, and says so 
     });
   hints.push(await follower(1));
   hints.push(await follower(0));
-  announceTo(hints[0] ?? '');
+  announceTo(hints[0] ?? '', '127.0.0.1:1');
   await until(() => asked >= 9);
   announcer?.stop();
   expect(log.lines.map(({ message }) => message)).toEqual(['no node of the cluster takes the announcement']);

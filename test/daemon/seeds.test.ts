@@ -1,41 +1,65 @@
-import { expect, test } from 'vitest';
-import { createClient } from '../../src/client/library/index.js';
-import { ClusterServiceClient, ClusterServiceService } from '../../src/gen/raftctl/v1/cluster.js';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { createClient } from '../../src/client/index.js';
+import type { Daemon } from '../../src/daemon/index.js';
+import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
 import { unary } from '../control/control-server.js';
-import { MemoryCluster } from '../node/memory-cluster.js';
+import { everything } from '../state-machine/kv-requests.js';
 import { RunningDaemons } from './running-daemons.js';
 
-const clusterId = 'c'.repeat(32);
+let daemons: RunningDaemons;
+beforeEach(() => {
+  daemons = new RunningDaemons();
+});
+afterEach(() => daemons.close());
 
-test('a node that asks to join a running cluster neither suggests nor accepts a bootstrap', async () => {
-  const daemons = new RunningDaemons();
-  afterThisTest(() => daemons.close());
-  const seed = await daemons.start(1, { bootstrap: true });
-  await daemons.writeOnLeader([seed], 'first');
-  const joining = await daemons.start(2, { join: [seed.address] });
-  await daemons.until(joining, ({ awaitsAddition }) => awaitsAddition === true);
-
-  const client = createClient({ endpoints: [joining.address] });
+function clientOf({ address }: Daemon) {
+  const client = createClient({ endpoints: [address] });
   afterThisTest(() => client.close());
-  await expect(client.kv.get('first')).rejects.toMatchObject({ hint: expect.stringContaining('raftctl member add') });
+  return client;
+}
 
-  const members = [{ ...MemoryCluster.member(2), address: joining.address }];
-  const request = { spec: { clusterId, name: '', members, voters: [2], learners: [] }, nodeId: 2 };
-  const service = daemons.clientOf(ClusterServiceClient, joining);
-  const refusal = 'node 2 has asked to join a running cluster';
-  await expect(unary(service, ClusterServiceService.prepareBootstrap, request)).rejects.toThrow(refusal);
-  await expect(unary(service, ClusterServiceService.bootstrap, request)).rejects.toThrow(refusal);
+function bootstrap(first: Daemon, ...others: Daemon[]) {
+  const voters = [first, ...others].map(({ address }, at) => ({ id: at + 1, address }));
+  return clientOf(first).bootstrap({ name: '', voters });
+}
+
+describe('a fresh node that has found a cluster is not bootstrapped, and sends clients elsewhere', () => {
+  async function expectJoining(id: number, seed: Daemon): Promise<void> {
+    const fresh = await daemons.start(id, { dataDir: join(daemons.folder, 'fresh'), join: [seed.address] });
+    await daemons.until(fresh, ({ foundClusterAt }) => foundClusterAt === seed.address);
+    const hint = `raftctl member list --endpoints ${seed.address}`;
+    await expect(clientOf(fresh).kv.get('a')).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
+    const plan = { name: '', voters: [{ id, address: fresh.address }] };
+    await expect(clientOf(fresh).bootstrap(plan)).rejects.toMatchObject({ code: 'E_REFUSED', hint });
+    const read = unary(daemons.clientOf(KVClient, fresh), KVService.range, everything);
+    await expect(read).rejects.toThrow('there is no connection available');
+  }
+
+  test.each([
+    ['while it waits to be added', 2],
+    ['if it has the id of a member, as after a wipe', 1],
+  ])('%s', async (_, id) => {
+    const seed = await daemons.start(1);
+    await bootstrap(seed);
+    await daemons.writeOnLeader([seed], 'a');
+    await expectJoining(id, seed);
+  });
+
+  test('if that cluster has no leader', async () => {
+    const [seed, other] = await Promise.all([daemons.start(1), daemons.start(2)]);
+    await bootstrap(seed, other);
+    await other.stop();
+    await daemons.until(seed, ({ leader }) => leader === 0);
+    await expectJoining(3, seed);
+  });
 });
 
-test('an interrupted bootstrap can be completed after the late voter has found the others', async () => {
-  const cluster = new MemoryCluster();
-  afterThisTest(() => cluster.close());
-  const [early, late] = [await cluster.start(1), await cluster.start(2)];
-  const spec = { clusterId, name: '', members: [1, 2].map(MemoryCluster.member), voters: [1, 2], learners: [] };
-  await early.node.bootstrap(spec, 1);
-  late.node.hearMembers(early.node.listMembers());
-
-  await late.node.bootstrap(spec, 2);
-  expect((await cluster.leader()).node.status().confState?.voters).toEqual([1, 2]);
+test('a node whose seed is fresh too can be bootstrapped', async () => {
+  const info = vi.spyOn(daemons.logger, 'info');
+  const seed = await daemons.start(1);
+  const other = await daemons.start(2, { join: [seed.address] });
+  await expect.poll(() => JSON.stringify(info.mock.calls)).toContain('belongs to no cluster yet');
+  expect(await bootstrap(seed, other)).toMatchObject({ changed: true });
 });

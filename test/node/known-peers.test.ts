@@ -11,17 +11,8 @@ import { MemStorage } from '../../src/raft/mem-storage.js';
 import { EMPTY } from '../../src/raft/messages.js';
 import { RawNode } from '../../src/raft/raw-node.js';
 
-interface Circumstances {
-  readonly hasSeeds?: boolean;
-  readonly addedInLog?: readonly number[];
-  readonly reportedBySeed?: PeerMembers;
-}
-
 /** The peers known to a node that has applied a configuration with these members at index 5. */
-function knowing(
-  ids: readonly number[],
-  { hasSeeds = false, addedInLog = [], reportedBySeed }: Circumstances = {},
-): KnownPeers {
+function knowing(ids: readonly number[], { hasSeeds = false, addedInLog = [] as readonly number[] } = {}): KnownPeers {
   const storage = MemStorage.withConfState({ voters: ids.length > 0 ? [...ids] : [1] });
   storage.append(
     addedInLog.map((nodeId, at) => ({
@@ -32,7 +23,6 @@ function knowing(
   const members = ids.map((id) => Member.fromPartial({ id, instance: `own ${id}` }));
   return new KnownPeers({
     members,
-    reportedBySeed,
     memberById: (id) => members.find((member) => member.id === id),
     ...{ applied: { configIndex: 5 }, options: { hasSeeds } },
     core: new RawNode(defaultConfig(1, seededRandom(1), silentLogger), storage),
@@ -68,16 +58,18 @@ describe('a node accepts as members', () => {
 
   test('every node while it is fresh, or only those that its seeds report', () => {
     expect(knowing([]).isKnown(9)).toBe(true);
-    expect(knowing([], { hasSeeds: true }).isKnown(1)).toBe(false);
-    const peers = knowing([], { hasSeeds: true, reportedBySeed: told(6, 1) });
+    const peers = knowing([], { hasSeeds: true });
+    expect(peers.isKnown(1)).toBe(false);
+    peers.hearAtSeed(told(6, 1));
     expect([1, 9].map((id) => peers.isKnown(id))).toEqual([true, false]);
   });
 
   test('and takes their data directories from the newest configuration', () => {
-    const peers = knowing([1, 2, 3], { reportedBySeed: { configIndex: 7, members: [{ id: 2 }] } });
+    const peers = knowing([1, 2, 3]);
     peers.hear(2, told(6, 1, 3));
+    peers.hearAtSeed({ configIndex: 7, members: [{ id: 2 }] });
     expect([2, 3].map((id) => peers.find(id)?.instance)).toEqual(['own 2', 'own 3']);
-    peers.hear(2, told(8, 1, 3));
+    peers.hearAtSeed({ configIndex: 0, members: [] });
     expect(peers.find(3)?.instance).toBe('told 3');
   });
 });

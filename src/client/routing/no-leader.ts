@@ -1,7 +1,7 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
-import { additionHint, cutHint, describeLoss, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
+import { cutHint, describeLoss, foundClusterHint, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
@@ -14,12 +14,7 @@ export function explainAbsence(probes: readonly Probe[], everyVoterAsked: boolea
   const known = newestFirst(probes)[0]?.status;
   if (known === undefined) return noMemberAnswers(probes);
   const { confState } = known;
-  if (confState === undefined || confState.voters.length === 0) {
-    const nodes = answersOf(probes).map(({ status, address }) => `node ${status.id} at ${address}`);
-    const hasCluster = answersOf(probes).some(({ status }) => status.awaitsAddition);
-    const hint = hasCluster ? additionHint : 'raftctl cluster bootstrap --help';
-    return new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`, { hint });
-  }
+  if (confState === undefined || confState.voters.length === 0) return onlyFreshNodes(probes);
   const leader = leaderIn(probes);
   if (leader === undefined) return noLeader(probes, known, confState, everyVoterAsked);
 
@@ -55,6 +50,15 @@ export function ofRunningNode(name: string, error: RaftctlError): RaftctlError {
 export function unreachableLeader(name: string, cause: RaftctlError): RaftctlError {
   const details = { ...ofRunningNode(name, cause), leaderHint: undefined, cause };
   return new RaftctlError(cause.code, `${name} leads, but does not serve this client: ${cause.message}`, details);
+}
+
+function onlyFreshNodes(probes: readonly Probe[]): RaftctlError {
+  const nodes = answersOf(probes).map(({ status, address }) => `node ${status.id} at ${address}`);
+  const [found] = answersOf(probes).flatMap(({ status }) => status.foundClusterAt ?? []);
+  return new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`, {
+    facts: found ? [`--join has found a cluster at ${found}`] : [],
+    hint: found ? foundClusterHint(found) : 'raftctl cluster bootstrap --help',
+  });
 }
 
 function noMemberAnswers(probes: readonly Probe[]): RaftctlError {

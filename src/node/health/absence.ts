@@ -1,7 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
-import { additionHint } from '../../base/peer-facts.js';
 import type { LostEntries } from '../../gen/raftctl/v1/cluster.js';
-import type { Member, PeerMembers } from '../../gen/raftctl/v1/member.js';
+import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { RawNode } from '../../raft/raw-node.js';
 import type { NodeOptions } from '../options.js';
 import type { AppliedMark } from '../ports.js';
@@ -25,7 +24,7 @@ interface Facts {
   readonly supersededBy: number | undefined;
   readonly space: SpaceWatch;
   readonly stalls: StallWatch;
-  readonly reportedBySeed: PeerMembers | undefined;
+  readonly foundClusterAt: string | undefined;
   readonly isLeader: boolean;
   readonly clusterCommit: number;
   readonly ticks: number;
@@ -40,15 +39,10 @@ const messages: Record<Absence, string> = {
   stalled: 'this node does not keep up with its leader',
 };
 
-const hints: Partial<Record<Absence, string>> = {
-  joining: additionHint,
-  removed: 'raftctl member list',
-};
-
 /** Undefined if the node applies entries, or only waits for an election or a bootstrap. */
 export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
-  if (context.members.length === 0) return context.reportedBySeed ? 'joining' : undefined;
+  if (context.members.length === 0) return context.foundClusterAt ? 'joining' : undefined;
   if (context.memberById(context.options.id) === undefined || hasMissedRemoval(context)) return 'removed';
   return isStalled(context) ? 'stalled' : undefined;
 }
@@ -71,7 +65,7 @@ function isStalled(context: Facts): boolean {
 
 /** Refuses a call. Clients repeat it on another node, so it must not be a write that may have been applied. */
 export function absentError(absence: Absence): RaftctlError {
-  const hint = hints[absence] ?? 'raftctl doctor';
+  const hint = absence === 'removed' ? 'raftctl member list' : 'raftctl doctor';
   return new RaftctlError('E_NO_LEADER', messages[absence], { retryable: true, hint });
 }
 

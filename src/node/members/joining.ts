@@ -1,6 +1,6 @@
 import { isClusterId } from '../../base/certificate-identity.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { additionHint, otherInstance } from '../../base/peer-facts.js';
+import { otherInstance } from '../../base/peer-facts.js';
 import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
@@ -9,6 +9,7 @@ import { newMessage } from '../../raft/messages.js';
 import type { NodeContext } from '../context.js';
 import { newCore } from '../loop/core.js';
 import type { Driver } from '../loop/driver.js';
+import type { NodeOptions } from '../options.js';
 import { memberRecords } from '../state/member-records.js';
 
 /** Makes a fresh node part of a cluster, by a bootstrap or by a member's snapshot. */
@@ -25,7 +26,7 @@ export class Joining {
   bootstrap(spec: BootstrapSpec, nodeId: number): Promise<boolean> {
     const { store, logger } = this.context.options;
     return this.serially(async () => {
-      if (checkBootstrap(spec, nodeId, this.context) === 'done') return false;
+      if (checkBootstrap(spec, nodeId, this.context.options) === 'done') return false;
       await this.withNewCore(() => store.bootstrap(spec, memberRecords(spec.members, spec.voters)));
       this.onJoined();
       logger.info('bootstrapped', { cluster: spec.clusterId, voters: spec.voters, learners: spec.learners });
@@ -68,19 +69,18 @@ export class Joining {
  * The first phase of a bootstrap. It ignores names, because a repeated bootstrap sees those of renamed nodes. The second
  * phase gets the original specification, and compares it in full. Throws as `checkBootstrap`.
  */
-export function prepareBootstrap(spec: BootstrapSpec, nodeId: number, context: NodeContext): void {
-  const names = new Map(context.options.store.bootstrapSpec?.members.map(({ id, name }) => [id, name]));
+export function prepareBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): void {
+  const names = new Map(options.store.bootstrapSpec?.members.map(({ id, name }) => [id, name]));
   const members = spec.members.map((member) => ({ ...member, name: names.get(member.id) ?? member.name }));
-  checkBootstrap({ ...spec, members }, nodeId, context);
+  checkBootstrap({ ...spec, members }, nodeId, options);
 }
 
 /**
  * Returns `todo` on a fresh node, and `done` if it was already bootstrapped with this specification.
- * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_ALREADY_BOOTSTRAPPED; E_REFUSED if a member has lost its disk, or
- * if this node asks to join a running cluster
+ * @throws RaftctlError E_USAGE, E_WRONG_NODE, E_ALREADY_BOOTSTRAPPED; E_REFUSED if a member has lost its disk
  */
-function checkBootstrap(spec: BootstrapSpec, nodeId: number, context: NodeContext): 'todo' | 'done' {
-  const { id: selfId, store } = context.options;
+function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOptions): 'todo' | 'done' {
+  const { id: selfId, store } = options;
   checkSpec(spec);
   if (nodeId !== selfId) {
     throw new RaftctlError('E_WRONG_NODE', `node ${selfId} answers here, not node ${nodeId}`, {
@@ -91,12 +91,6 @@ function checkBootstrap(spec: BootstrapSpec, nodeId: number, context: NodeContex
   if (self === undefined) throw usageError(`node ${selfId} is not among the members of the bootstrap`);
   const { clusterId, instance } = store.identity;
   requireInstances([{ ...self, instance }], [self]);
-  if (context.awaitsAddition) {
-    throw new RaftctlError('E_REFUSED', `node ${selfId} has asked to join a running cluster`, {
-      facts: ['a bootstrap would form a second cluster', 'if you want that, restart the node without --join'],
-      hint: additionHint,
-    });
-  }
   if (clusterId === '') return 'todo';
   const existing = store.bootstrapSpec;
   if (existing !== undefined && sameSpec(existing, spec)) {

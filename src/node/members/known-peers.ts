@@ -12,7 +12,7 @@ import type { AppliedMark } from '../ports.js';
 /** Bytes of log entries that are read at a time. */
 const pageBytes = 1024 * 1024;
 
-interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById' | 'reportedBySeed'> {
+interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById'> {
   readonly applied: Pick<AppliedMark, 'configIndex'>;
   readonly core: Pick<RawNode, 'raft'>;
   readonly options: Pick<NodeOptions, 'hasSeeds'>;
@@ -31,6 +31,7 @@ interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById' | 'repor
 export class KnownPeers {
   /** The last report of each member. */
   readonly #reported = new Map<number, PeerMembers>();
+  #reportedBySeed: PeerMembers | undefined;
   /** Cache of the members that unapplied entries add. */
   #addedInLog: { readonly part: string; readonly ids: ReadonlySet<number> } = { part: '', ids: new Set() };
 
@@ -41,6 +42,11 @@ export class KnownPeers {
     const { context } = this;
     for (const id of this.#reported.keys()) if (context.memberById(id) === undefined) this.#reported.delete(id);
     if (context.memberById(from) !== undefined) this.#reported.set(from, reported);
+  }
+
+  /** Stores a seed node's member list. */
+  hearAtSeed(reported: PeerMembers): void {
+    this.#reportedBySeed = reported;
   }
 
   /** Whether `id` is a member, as far as this node can tell. */
@@ -61,7 +67,7 @@ export class KnownPeers {
   #newest(): PeerMembers | undefined {
     const { context } = this;
     const reported = [...this.#reported].flatMap(([id, one]) => (context.memberById(id) === undefined ? [] : one));
-    if (context.reportedBySeed !== undefined) reported.push(context.reportedBySeed);
+    if (this.#reportedBySeed !== undefined) reported.push(this.#reportedBySeed);
     return reported
       .filter(({ configIndex }) => configIndex > context.applied.configIndex)
       .sort((left, right) => right.configIndex - left.configIndex)[0];

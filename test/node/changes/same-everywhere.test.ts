@@ -109,7 +109,8 @@ describe('changes under random crashes', () => {
     for (const id of ids) {
       const { node } = cluster.at(id);
       const known = node.listMembers().members.map((member) => member.id);
-      if (known.length > 0 && !present.members.some((member) => known.includes(member.id))) node.hearMembers(present);
+      const isStranger = known.length > 0 && !present.members.some((member) => known.includes(member.id));
+      if (isStranger) node.hearSeed(leader.node.status().address, present);
     }
   }
 
