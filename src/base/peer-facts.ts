@@ -100,7 +100,12 @@ export function mayBeCutOff(code: string | undefined): boolean {
   return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
 }
 
-/** The hint for a fresh node that has found a cluster at this address. */
+/** Describes a fresh node that has found its cluster at this address. */
+export function foundClusterText(id: number, address: string): string {
+  return `node ${id} is a new or wiped node of the cluster at ${address}`;
+}
+
+/** The hint for such a node. */
 export function foundClusterHint(address: string): string {
-  return `raftctl member list --endpoints ${address}`;
+  return `raftctl doctor --endpoints ${address}`;
 }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
-import { describeFormat, foundClusterHint, sameReleaseHint } from '../base/peer-facts.js';
+import { describeFormat, foundClusterHint, foundClusterText, sameReleaseHint } from '../base/peer-facts.js';
 import { nameOrDefault } from '../base/words.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
@@ -52,7 +52,7 @@ const sameMachineHint = 'start them with the same --state-machine';
 /**
  * Creates a cluster in two phases: no node writes until all have agreed. A second call completes an interrupted one.
  * @throws RaftctlError E_ALREADY_BOOTSTRAPPED if a node belongs to a different cluster; E_REFUSED if a voter may have
- * lost its data, if a node asks to join another cluster, or if the data formats or state machines differ
+ * lost its data, if a node has found another cluster, or if the data formats or state machines differ
  */
 export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Promise<BootstrapResult> {
   const deadlineMs = context.deadline();
@@ -108,13 +108,19 @@ function requireAlike(nodes: readonly ProbedNode[], of: (status: NodeStatus) => 
   throw new RaftctlError('E_REFUSED', `the nodes ${problem}`, { facts, hint });
 }
 
-/** Clients of the cluster that a node asks to join may already use that node's address. */
-function refuseSecondCluster(nodes: readonly ProbedNode[]): void {
-  for (const { id, status } of nodes) {
-    if (status.foundClusterAt === undefined) continue;
-    throw new RaftctlError('E_REFUSED', `node ${id} has asked to join the cluster at ${status.foundClusterAt}`, {
-      facts: ['a bootstrap would form a second cluster', 'if you want that, restart the node without --join'],
-      hint: foundClusterHint(status.foundClusterAt),
+/** Clients of the cluster that a fresh node has found may already use that node's address. */
+function refuseSecondCluster(freshNodes: readonly ProbedNode[]): void {
+  for (const { id, status } of freshNodes) {
+    const { foundClusterAt } = status;
+    // If all nodes are wiped in turn, the first remembers a cluster that is gone.
+    if (foundClusterAt === undefined || freshNodes.some(({ address }) => address === foundClusterAt)) continue;
+    throw new RaftctlError('E_REFUSED', foundClusterText(id, foundClusterAt), {
+      facts: [
+        'a bootstrap would form a second cluster',
+        'if you want that, start a new node with an unused id and without --join',
+        'if that cluster is gone, only restart the node',
+      ],
+      hint: foundClusterHint(foundClusterAt),
     });
   }
 }

@@ -30,7 +30,7 @@ export class NodeContext {
   applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
-  /** The address at which `--join` last reached a node of a cluster, even one that refused this node. */
+  /** The address of a member of this node's cluster: `--join` has reached it, or it has found this node wiped. */
   foundClusterAt: string | undefined;
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];

@@ -266,6 +266,8 @@ export interface TransportEvents {
   onSuperseded?(by: number, incarnation: number, seen: PeerSighting): void;
   /** A member's hello shows that this node has lost entries. */
   onLost?(lost: LostEntries): void;
+  /** The peer at this address knows this node as a member with another data directory. */
+  onWiped?(address: string): void;
   /** An accepted member reports this entry as committed. */
   onCommitted?(entry: EntryId): void;
   /** An accepted peer reports its member list. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type ServerInterceptingCallInterface, status } from '@grpc/grpc-js';
+import { parseAddress } from '../base/address.js';
 import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
 import { describeLoss, formatMismatch, type LostEntries, otherInstance, sameReleaseHint } from '../base/peer-facts.js';
 import type { EntryId, PeerHello } from '../gen/raftctl/v1/transport.js';
@@ -15,6 +16,8 @@ interface Refusal {
   readonly incarnations?: { readonly speaker: number; readonly hearer: number };
   /** The receiver's configuration index, if it shows that the sender was removed. */
   readonly removedAsOf?: number;
+  /** The sender knows the receiver with another data directory. */
+  readonly isWiped?: boolean;
   /** Entries that the receiver has lost. */
   readonly lost?: LostEntries;
 }
@@ -64,7 +67,7 @@ export function isSameProcess(one: PeerHello, other: PeerHello): boolean {
   return one.instance === other.instance && one.address === other.address;
 }
 
-/** Checks a hello, and reports to the node what it reveals: a later incarnation, lost entries, or a commit. */
+/** Checks a hello, and reports to the node what it reveals: a later incarnation, lost data, or a commit. */
 export function admit(hello: PeerHello, identity: PeerIdentity, events: TransportEvents, facts: SenderFacts = {}) {
   const verdict = checkHello(hello, identity, facts);
   const { from, incarnation, address, committed } = hello;
@@ -72,6 +75,9 @@ export function admit(hello: PeerHello, identity: PeerIdentity, events: Transpor
     if (committed !== undefined) events.onCommitted?.(committed);
   } else if (verdict.lost !== undefined) {
     events.onLost?.(verdict.lost);
+  } else if (verdict.isWiped) {
+    // The address ends up in a command that an operator may type.
+    if (parseAddress(address) !== undefined) events.onWiped?.(address);
   } else if (verdict.incarnations !== undefined && incarnation > identity.incarnation && identity.isKnown(from)) {
     events.onSuperseded?.(from, incarnation, { address, isDialled: facts.dialled !== undefined });
   }
@@ -194,7 +200,7 @@ function checkOwnInstance(hello: PeerHello, identity: PeerIdentity): Refusal | u
   if (hearerInstance === undefined || hearerInstance === fingerprintOf(identity.instance)) return undefined;
   // A sender with an older configuration may not know that the id now belongs to another node.
   if (hello.configIndex < identity.configIndex) return undefined;
-  return refused(otherInstance(to, identity.instance, hearerInstance));
+  return { ...refused(otherInstance(to, identity.instance, hearerInstance)), isWiped: true };
 }
 
 /** Identifies an instance id without revealing it to the receiver. The first 8 digits are kept for messages. */

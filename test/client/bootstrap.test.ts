@@ -101,11 +101,16 @@ describe('bootstrap', () => {
   });
 
   test('completes an interrupted bootstrap, although the late node has found the others through --join', async () => {
-    const [early, late] = [nodes[0]!, nodes[1]!];
+    const late = nodes[1]!;
     const { clusterId } = await client.bootstrap(plan());
     late.bootstrapped = undefined;
-    late.status = NodeStatus.fromPartial({ ...late.status, clusterId: '', foundClusterAt: early.address });
+    late.status = NodeStatus.fromPartial({ ...late.status, clusterId: '', foundClusterAt: 'any-node:7400' });
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId, changed: true });
+  });
+
+  test('accepts nodes that were all wiped in turn, although the first remembers their cluster', async () => {
+    nodes[0]!.status.foundClusterAt = nodes[1]?.address;
+    expect(await client.bootstrap(plan())).toMatchObject({ changed: true });
   });
 
   test('refuses an empty voter after the first election, because it may have forgotten its votes', async () => {

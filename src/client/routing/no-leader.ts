@@ -1,7 +1,14 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
-import { cutHint, describeLoss, foundClusterHint, mayBeCutOff, startAdvice } from '../../base/peer-facts.js';
+import {
+  cutHint,
+  describeLoss,
+  foundClusterHint,
+  foundClusterText,
+  mayBeCutOff,
+  startAdvice,
+} from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
@@ -54,11 +61,11 @@ export function unreachableLeader(name: string, cause: RaftctlError): RaftctlErr
 
 function onlyFreshNodes(probes: readonly Probe[]): RaftctlError {
   const nodes = answersOf(probes).map(({ status, address }) => `node ${status.id} at ${address}`);
-  const [found] = answersOf(probes).flatMap(({ status }) => status.foundClusterAt ?? []);
-  return new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`, {
-    facts: found ? [`--join has found a cluster at ${found}`] : [],
-    hint: found ? foundClusterHint(found) : 'raftctl cluster bootstrap --help',
-  });
+  const error = new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`);
+  const found = answersOf(probes).find(({ status }) => status.foundClusterAt !== undefined)?.status;
+  if (found?.foundClusterAt === undefined) return error.with({ hint: 'raftctl cluster bootstrap --help' });
+  const facts = [foundClusterText(found.id, found.foundClusterAt), 'a new node waits for member add'];
+  return error.with({ facts, hint: foundClusterHint(found.foundClusterAt) });
 }
 
 function noMemberAnswers(probes: readonly Probe[]): RaftctlError {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createClient } from '../../src/client/index.js';
-import type { Daemon } from '../../src/daemon/index.js';
+import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { afterThisTest } from '../clean-up.js';
 import { unary } from '../control/control-server.js';
@@ -26,10 +26,10 @@ function bootstrap(first: Daemon, ...others: Daemon[]) {
 }
 
 describe('a fresh node that has found a cluster is not bootstrapped, and sends clients elsewhere', () => {
-  async function expectJoining(id: number, seed: Daemon): Promise<void> {
-    const fresh = await daemons.start(id, { dataDir: join(daemons.folder, 'fresh'), join: [seed.address] });
+  async function expectJoining(id: number, seed: Daemon, options: Partial<DaemonOptions> = { join: [seed.address] }) {
+    const fresh = await daemons.start(id, { dataDir: join(daemons.folder, 'fresh'), ...options });
     await daemons.until(fresh, ({ foundClusterAt }) => foundClusterAt === seed.address);
-    const hint = `raftctl member list --endpoints ${seed.address}`;
+    const hint = `raftctl doctor --endpoints ${seed.address}`;
     await expect(clientOf(fresh).kv.get('a')).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
     const plan = { name: '', voters: [{ id, address: fresh.address }] };
     await expect(clientOf(fresh).bootstrap(plan)).rejects.toMatchObject({ code: 'E_REFUSED', hint });
@@ -39,12 +39,19 @@ describe('a fresh node that has found a cluster is not bootstrapped, and sends c
 
   test.each([
     ['while it waits to be added', 2],
-    ['if it has the id of a member, as after a wipe', 1],
+    ['if it has the id of a member', 1],
   ])('%s', async (_, id) => {
     const seed = await daemons.start(1);
     await bootstrap(seed);
     await daemons.writeOnLeader([seed], 'a');
     await expectJoining(id, seed);
+  });
+
+  test('if it was wiped, and a member dials it', async () => {
+    const [member, wiped] = await Promise.all([daemons.start(1), daemons.start(2)]);
+    await bootstrap(member, wiped);
+    await wiped.stop();
+    await expectJoining(2, member, { listen: wiped.address });
   });
 
   test('if that cluster has no leader', async () => {
