@@ -94,11 +94,8 @@ export const nodeMutants: readonly Mutant[] = [
       },
       { file: 'transport/hello', from: 'if (identity.configIndex === 0 && hello.hearerIsVoter)', to: 'if (false)' },
       { file: 'transport/hello', from: 'if (!isVoter)', to: 'if (true)' },
-      {
-        file: 'transport/hello',
-        from: 'checkInstances(hello, identity) ??',
-        to: '',
-      },
+      { file: 'transport/hello', from: 'known === undefined || known === instance', to: 'true' },
+      { file: 'transport/hello', from: 'checkOwnInstance(hello, identity) ??', to: '' },
     ],
   },
   {
@@ -107,11 +104,8 @@ export const nodeMutants: readonly Mutant[] = [
     what: 'the id of the cluster is not compared, nor that of the data directory',
     changes: [
       { file: 'transport/hello', from: 'if (hello.clusterId !== identity.clusterId) {', to: 'if (false) {' },
-      {
-        file: 'transport/hello',
-        from: 'checkInstances(hello, identity) ??',
-        to: '',
-      },
+      { file: 'transport/hello', from: 'known === undefined || known === instance', to: 'true' },
+      { file: 'transport/hello', from: 'checkOwnInstance(hello, identity) ??', to: '' },
     ],
   },
   {
