@@ -85,7 +85,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   );
 
   const begun = prepared.find(({ existing }) => existing !== undefined)?.existing;
-  if (begun === undefined) refuseSecondCluster(probed);
+  if (begun === undefined) await refuseSecondCluster(context, probed, dialDeadline());
   // A late node must start from exactly the same bytes as the others did.
   const agreed = begun ?? spec;
   refuseLateVoters(probed, agreed);
@@ -109,20 +109,29 @@ function requireAlike(nodes: readonly ProbedNode[], of: (status: NodeStatus) => 
 }
 
 /** Clients of the cluster that a fresh node has found may already use that node's address. */
-function refuseSecondCluster(freshNodes: readonly ProbedNode[]): void {
-  for (const { id, status } of freshNodes) {
-    const { foundClusterAt } = status;
-    // If all nodes are wiped in turn, the first remembers a cluster that is gone.
-    if (foundClusterAt === undefined || freshNodes.some(({ address }) => address === foundClusterAt)) continue;
-    throw new RaftctlError('E_REFUSED', foundClusterText(id, foundClusterAt), {
-      facts: [
-        'a bootstrap would form a second cluster',
-        'if you want that, start a new node with an unused id and without --join',
-        'if that cluster is gone, only restart the node',
-      ],
-      hint: foundClusterHint(foundClusterAt),
-    });
-  }
+async function refuseSecondCluster(context: ClientContext, freshNodes: readonly ProbedNode[], deadlineMs: number) {
+  // If all nodes are wiped in turn, they remember a cluster that is gone.
+  const wiped = new Set(freshNodes.flatMap(({ address, status }) => [address, status.address]));
+  const remainingOf = ({ status }: ProbedNode) => status.foundClusterAt.filter((address) => !wiped.has(address));
+  await Promise.allSettled(
+    [...new Set(freshNodes.flatMap(remainingOf))].map(async (address) => {
+      if ((await getStatus(context.connect(address), deadlineMs)).clusterId === '') wiped.add(address);
+    }),
+  );
+
+  const found = freshNodes.flatMap((node) => {
+    const [address] = remainingOf(node);
+    return address === undefined ? [] : { id: node.id, address };
+  });
+  if (found[0] === undefined) return;
+  throw new RaftctlError('E_REFUSED', 'a bootstrap would form a second cluster', {
+    facts: [
+      ...found.map(({ id, address }) => foundClusterText(id, address)),
+      'if that cluster is gone, restart each node above, and bootstrap again',
+      'for a second cluster, start new nodes with unused ids and without --join',
+    ],
+    hint: foundClusterHint(found[0].address),
+  });
 }
 
 /** After the first election, an empty voter is safe only if it has the data directory that the bootstrap recorded. */

@@ -292,7 +292,7 @@ class RunningDaemon implements Daemon {
         }),
       }),
       seeds: join,
-      onFound: (seed, members) => this.#node?.hearSeed(seed, members),
+      onFound: (seed, answer) => this.#node?.hearSeed(seed, answer),
       tls: () => peerTls(this.credentials.tls),
       logger: this.logger,
     });

@@ -7,12 +7,7 @@ import type { LeaseLine } from '../etcd-api/index.js';
 import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import { type HistoryEvent, HistoryServiceClient } from '../gen/raftctl/v1/history.js';
 import { LeaseClockServiceClient } from '../gen/raftctl/v1/lease.js';
-import {
-  type AnnounceRequest,
-  type AnnounceResponse,
-  MemberServiceClient,
-  type PeerMembers,
-} from '../gen/raftctl/v1/member.js';
+import { type AnnounceRequest, type AnnounceResponse, MemberServiceClient } from '../gen/raftctl/v1/member.js';
 import { channelTo, type PeerTls } from '../transport/index.js';
 import type { TlsMaterial } from './tls-files.js';
 
@@ -21,8 +16,8 @@ interface AnnouncerOptions {
   /** HOST:PORT of some nodes of the cluster. */
   readonly seeds: readonly string[];
   readonly tls: () => PeerTls | undefined;
-  /** Called for each response from a node of a cluster. A refusal has no member list. */
-  readonly onFound: (address: string, members: PeerMembers | undefined) => void;
+  /** Called for each response from a node of a cluster. `answer` is undefined for a refusal. */
+  readonly onFound: (address: string, answer: AnnounceResponse | undefined) => void;
   readonly logger: Logger;
   /** Interval until this node is a member. The leader forgets nodes that stop announcing. */
   readonly joinIntervalMs?: number;
@@ -73,7 +68,7 @@ export class Announcer {
         const answer = await this.#ask(address);
         if (this.#stopped) return undefined;
         if ('isMember' in answer) {
-          this.options.onFound(address, answer.members);
+          this.options.onFound(address, answer);
           this.#logOnce(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
           return answer;
         }

@@ -19,6 +19,9 @@ import type { AppliedMark, LinkStatus } from './ports.js';
 import { ReplicatedState } from './state/replicated-state.js';
 import { SESSIONS_MAX } from './state/sessions.js';
 
+/** Peers choose these addresses, so the list needs a limit. */
+const foundAddressesMax = 16;
+
 /** The hint for a node that is fenced off. */
 export const supersededHint =
   'if a plan names this node: stop it, and apply the plan (raftctl recover apply --help, or raftctl snapshot restore apply --help); otherwise raftctl node reset --data-dir DIR, and add it under a new id; if the other incarnation is only a copy, stop the copy, and raftctl node unfence --data-dir DIR';
@@ -30,8 +33,10 @@ export class NodeContext {
   applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
-  /** The address of a member of this node's cluster: `--join` has reached it, or it has found this node wiped. */
-  foundClusterAt: string | undefined;
+  /** Addresses of members that `--join` has reached, or that have found this node wiped. Most recent first. */
+  foundClusterAt: string[] = [];
+  /** The cluster that has last accepted this node's `--join`. */
+  seedClusterId: string | undefined;
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
   preference: LeaderPreference = { zone: '', pins: [] };
@@ -192,8 +197,9 @@ export class NodeContext {
   notLeaderError(): RaftctlError {
     const { id } = this.options;
     if (!this.isBootstrapped) {
-      const hint = this.foundClusterAt
-        ? foundClusterHint(this.foundClusterAt)
+      const [found] = this.foundClusterAt;
+      const hint = found
+        ? foundClusterHint(found)
         : 'raftctl cluster bootstrap --peer ID=HOST:PORT …, or add it to a cluster: raftctl member add --help';
       return new RaftctlError('E_NOT_BOOTSTRAPPED', `node ${id} belongs to no cluster yet`, { hint });
     }
@@ -203,5 +209,10 @@ export class NodeContext {
       retryable: true,
       leaderHint: { id: leaderId, address: this.memberById(leaderId)?.address ?? '', term },
     });
+  }
+
+  /** Remembers that a member of this node's cluster has this address. */
+  rememberClusterAt(address: string): void {
+    this.foundClusterAt = [...new Set([address, ...this.foundClusterAt])].slice(0, foundAddressesMax);
   }
 }

@@ -288,6 +288,8 @@ export interface PeerIdentity {
   /** Empty on a fresh node. */
   readonly clusterId: string;
   readonly incarnation: number;
+  /** The cluster that `--join` has reached. A fresh node accepts no other. */
+  readonly seedClusterId?: string | undefined;
   /** The voters and learners of the bootstrap, as text. Undefined on a fresh node, and after a recovery. */
   readonly firstConfiguration?: string | undefined;
   readonly address: string;

@@ -1,6 +1,6 @@
 import { type LeaderHint, messageOf } from '../base/errors.js';
 import { EventType, HistoryEvent } from '../gen/raftctl/v1/history.js';
-import type { PeerMembers } from '../gen/raftctl/v1/member.js';
+import type { AnnounceResponse } from '../gen/raftctl/v1/member.js';
 import type { CallOptions, NodeApi } from './api.js';
 import { requireNoActiveChange } from './changes/refusals.js';
 import type { NodeContext } from './context.js';
@@ -60,10 +60,12 @@ export class RaftNode implements NodeApi {
     return this.parts.outOfService.promise;
   }
 
-  /** Reports that `--join` has reached a cluster. `members` is absent if it did not accept the announcement. */
-  hearSeed(address: string, members: PeerMembers | undefined): void {
-    this.context.foundClusterAt = address;
-    if (members !== undefined) this.parts.peers.hearAtSeed(members);
+  /** Reports that `--join` has reached a cluster. `answer` is absent if it did not accept the announcement. */
+  hearSeed(address: string, answer: Pick<AnnounceResponse, 'clusterId' | 'members'> | undefined): void {
+    this.context.rememberClusterAt(address);
+    if (answer?.members === undefined) return;
+    this.context.seedClusterId = answer.clusterId;
+    this.parts.peers.hearAtSeed(answer.members);
   }
 
   /** The leader that this node follows, or itself. Undefined if it knows none, or has stopped. */

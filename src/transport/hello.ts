@@ -143,7 +143,8 @@ function checkIds({ from, to }: PeerHello, { nodeId }: PeerIdentity, { dialled }
 
 /** Both nodes must share one history, unless one is fresh. */
 function checkCluster(hello: PeerHello, identity: PeerIdentity): Refusal | undefined {
-  if (hello.clusterId === '' || identity.clusterId === '') return undefined;
+  if (hello.clusterId === '') return undefined;
+  if (identity.clusterId === '') return checkSeedCluster(hello, identity);
   if (hello.clusterId !== identity.clusterId) {
     const own = `node ${identity.nodeId} belongs to cluster ${quoted(identity.clusterId)}`;
     return refused(`${own}, node ${hello.from} to ${quoted(hello.clusterId)}`);
@@ -157,6 +158,17 @@ function checkCluster(hello: PeerHello, identity: PeerIdentity): Refusal | undef
     );
   }
   return undefined;
+}
+
+/** A seed reports only the ids of its members, and another cluster may use the same ids. */
+function checkSeedCluster(
+  { from, clusterId }: PeerHello,
+  { nodeId, seedClusterId }: PeerIdentity,
+): Refusal | undefined {
+  if (seedClusterId === undefined || seedClusterId === clusterId) return undefined;
+  return refused(
+    `node ${nodeId} asks to join cluster ${quoted(seedClusterId)}, node ${from} belongs to ${quoted(clusterId)}`,
+  );
 }
 
 /** Every voter has applied a configuration. A voter without one has lost its data and was adopted again. */

@@ -104,12 +104,14 @@ describe('bootstrap', () => {
     const late = nodes[1]!;
     const { clusterId } = await client.bootstrap(plan());
     late.bootstrapped = undefined;
-    late.status = NodeStatus.fromPartial({ ...late.status, clusterId: '', foundClusterAt: 'any-node:7400' });
+    late.status = NodeStatus.fromPartial({ ...late.status, clusterId: '', foundClusterAt: ['any-node:7400'] });
     expect(await client.bootstrap(plan())).toMatchObject({ clusterId, changed: true });
   });
 
   test('accepts nodes that were all wiped in turn, although the first remembers their cluster', async () => {
-    nodes[0]!.status.foundClusterAt = nodes[1]?.address;
+    nodes[1]!.status.address = 'advertised.invalid:7400';
+    const hostName = nodes[1]!.address.replace('127.0.0.1', 'localhost');
+    nodes[0]!.status.foundClusterAt = [nodes[1]!.address, nodes[1]!.status.address, hostName];
     expect(await client.bootstrap(plan())).toMatchObject({ changed: true });
   });
 

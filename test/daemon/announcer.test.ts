@@ -50,7 +50,7 @@ function announceTo(...seeds: string[]): void {
     announcement: () => announcement,
     seeds,
     tls: () => undefined,
-    onFound: (_, members) => members && told.push(members),
+    onFound: (_, answer) => answer?.members && told.push(answer.members),
     logger: log,
     joinIntervalMs: 5,
     memberIntervalMs: 3_600_000,

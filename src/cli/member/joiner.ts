@@ -73,6 +73,12 @@ async function checkJoiner(client: Client, { id, address }: Member, cluster: Lis
       hint: 'start it with an empty data directory and a new id',
     });
   }
+  if (status.seedClusterId !== undefined && status.seedClusterId !== clusterId) {
+    throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} asks to join another cluster`, {
+      facts: [`its --join leads to ${status.seedClusterId}`, `this cluster is ${clusterId}`],
+      hint: 'check --endpoints, or restart the node with a member of this cluster as --join',
+    });
+  }
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
   if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
   if (status.clusterId !== '') await checkIncarnation(client, status);

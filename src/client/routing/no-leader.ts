@@ -62,10 +62,11 @@ export function unreachableLeader(name: string, cause: RaftctlError): RaftctlErr
 function onlyFreshNodes(probes: readonly Probe[]): RaftctlError {
   const nodes = answersOf(probes).map(({ status, address }) => `node ${status.id} at ${address}`);
   const error = new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`);
-  const found = answersOf(probes).find(({ status }) => status.foundClusterAt !== undefined)?.status;
-  if (found?.foundClusterAt === undefined) return error.with({ hint: 'raftctl cluster bootstrap --help' });
-  const facts = [foundClusterText(found.id, found.foundClusterAt), 'a new node waits for member add'];
-  return error.with({ facts, hint: foundClusterHint(found.foundClusterAt) });
+  for (const { status } of answersOf(probes)) {
+    const [found] = status.foundClusterAt;
+    if (found) return error.with({ facts: [foundClusterText(status.id, found)], hint: foundClusterHint(found) });
+  }
+  return error.with({ hint: 'raftctl cluster bootstrap --help' });
 }
 
 function noMemberAnswers(probes: readonly Probe[]): RaftctlError {

@@ -24,7 +24,7 @@ interface Facts {
   readonly supersededBy: number | undefined;
   readonly space: SpaceWatch;
   readonly stalls: StallWatch;
-  readonly foundClusterAt: string | undefined;
+  readonly foundClusterAt: readonly string[];
   readonly isLeader: boolean;
   readonly clusterCommit: number;
   readonly ticks: number;
@@ -42,7 +42,7 @@ const messages: Record<Absence, string> = {
 /** Undefined if the node applies entries, or only waits for an election or a bootstrap. */
 export function absenceOf(context: Facts): Absence | undefined {
   if (context.lost !== undefined || context.supersededBy !== undefined) return 'out-of-service';
-  if (context.members.length === 0) return context.foundClusterAt ? 'joining' : undefined;
+  if (context.members.length === 0) return context.foundClusterAt.length > 0 ? 'joining' : undefined;
   if (context.memberById(context.options.id) === undefined || hasMissedRemoval(context)) return 'removed';
   return isStalled(context) ? 'stalled' : undefined;
 }

@@ -17,6 +17,9 @@ export function selfIdentity(context: NodeContext, updates: MemberUpdates, peers
     get incarnation() {
       return store.identity.incarnation;
     },
+    get seedClusterId() {
+      return context.seedClusterId;
+    },
     get firstConfiguration() {
       // A recovery or a restore gives all nodes the same state, however they began.
       return store.bootstrapSpec && store.identity.incarnation === 1 ? describeSets(store.bootstrapSpec) : undefined;

@@ -106,11 +106,12 @@ describe('changes under random crashes', () => {
   /** A former member that knows none of the present members refuses them. Its operator starts it with `--join`. */
   function joinStrangers(leader: TestNode, ids: readonly number[]): void {
     const present = leader.node.listMembers();
+    const { address, clusterId } = leader.node.status();
     for (const id of ids) {
       const { node } = cluster.at(id);
       const known = node.listMembers().members.map((member) => member.id);
       const isStranger = known.length > 0 && !present.members.some((member) => known.includes(member.id));
-      if (isStranger) node.hearSeed(leader.node.status().address, present);
+      if (isStranger) node.hearSeed(address, { clusterId, members: present });
     }
   }
 
