@@ -95,7 +95,14 @@ test.each([
   ['raftctl node start --id 4; raftctl member add --help', 'raftctl node start --id 4; raftctl member add --help'],
   ['raftctl node ready -e h:2', 'raftctl node ready -e h:2'],
 ])('only commands that need a cluster get the typed one: %s', (hint, expected) => {
-  expect(withConnection(hint, '-e h:1')).toBe(expected);
+  expect(withConnection(hint, [{ type: 'flag', flag: 'endpoints', input: 'h:1' }])).toBe(expected);
+});
+
+test('a command for another node gets the typed credentials, but never --insecure', () => {
+  const typed = Object.entries({ endpoints: 'h:1', cacert: 'ca.pem', insecure: '--insecure' });
+  const tokens = typed.map(([flag, input]) => ({ type: 'flag' as const, flag, input }));
+  const hint = 'raftctl doctor --endpoints h:2';
+  expect(withConnection(hint, tokens)).toBe(`${hint} --cacert ca.pem`);
 });
 
 test('a wrapped hint keeps each command on one line', () => {

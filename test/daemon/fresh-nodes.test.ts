@@ -16,8 +16,8 @@ beforeEach(() => {
 });
 afterEach(() => daemons.close());
 
-function clientOf({ address }: Daemon) {
-  const client = createClient({ endpoints: [address] });
+function clientOf(...nodes: Daemon[]) {
+  const client = createClient({ endpoints: nodes.map(({ address }) => address) });
   afterThisTest(() => client.close());
   return client;
 }
@@ -81,6 +81,7 @@ test('wiped members are not bootstrapped while a member that they remember is do
   const voters = [second, third].map(({ address }, at) => ({ id: at + 2, address }));
   const hint = `raftctl doctor --endpoints ${intact.address}`;
   await expect(clientOf(wiped).bootstrap({ name: '', voters })).rejects.toMatchObject({ code: 'E_REFUSED', hint });
+  await expect(clientOf(wiped, second).view()).rejects.toMatchObject({ code: 'E_NOT_BOOTSTRAPPED', hint });
 });
 
 test('a node that asks to join one cluster refuses another, although both have a node 1', async () => {

@@ -20,7 +20,7 @@ import {
 import { errorText, toRaftctlError, withRecoveryHint } from './errors.js';
 import { type IdOf, parseId } from './flag-values.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
-import { lacksConnection, typedConnection, withConnection } from './hints.js';
+import { lacksConnection, withConnection } from './hints.js';
 import { isNodeName, type KnownNodes, resolveNode } from './node-names.js';
 
 /** The result of a command, in every output format. */
@@ -153,8 +153,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   };
 
   /** Adds the typed connection flags to the commands in a piece of advice. */
-  protected readonly suggest = (advice: string): string =>
-    withConnection(withShownIds(advice), typedConnection(this.raw));
+  protected readonly suggest = (advice: string): string => withConnection(withShownIds(advice), this.raw);
 
   /** Prints an intermediate document, if the format is `ndjson`. */
   protected readonly emit = async (document: unknown): Promise<void> => {

@@ -5,8 +5,13 @@ import { commandPattern } from '../terminal/table.js';
 import { clusterVariables } from './flags.js';
 import { verbMethods } from './verb-methods.js';
 
+type Tokens = Interfaces.ParserOutput['raw'];
+
+/** Not passed to a command with its own endpoints. The last two could send a token there without TLS. */
+const flagsOfTypedEndpoints = ['endpoints', 'context', 'insecure'];
+
 /** The typed flags that choose the cluster and identify the caller, quoted for a shell. May be empty. */
-export function typedConnection(tokens: Interfaces.ParserOutput['raw']): string {
+export function typedConnection(tokens: Tokens): string {
   const words = tokens.flatMap((token) => {
     if (token.type !== 'flag') return [];
     if (token.flag === 'insecure') return '--insecure';
@@ -17,13 +22,16 @@ export function typedConnection(tokens: Interfaces.ParserOutput['raw']): string 
 }
 
 /**
- * Adds the flags to the commands in a text, so that they reach the same cluster when they are typed.
+ * Adds the typed flags to the commands in a text, so that they reach the same cluster when they are typed.
  * @param text advice of raftctl; stored data must not be rewritten
- * @param connection the result of `typedConnection`
  */
-export function withConnection(text: string, connection: string): string {
-  if (connection === '') return text;
-  return text.replace(commandPattern, (command) => (needsConnection(command) ? `${command} ${connection}` : command));
+export function withConnection(text: string, tokens: Tokens): string {
+  const credentials = tokens.filter((token) => token.type === 'flag' && !flagsOfTypedEndpoints.includes(token.flag));
+  return text.replace(commandPattern, (command) => {
+    const endsWithEndpoints = / --endpoints \S+$/.test(command);
+    const flags = typedConnection(needsConnection(command) ? tokens : endsWithEndpoints ? credentials : []);
+    return flags === '' ? command : `${command} ${flags}`;
+  });
 }
 
 /** Whether a text has a command that talks to a cluster, and does not say which one. */

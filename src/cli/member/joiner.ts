@@ -76,7 +76,7 @@ async function checkJoiner(client: Client, { id, address }: Member, cluster: Lis
   if (status.seedClusterId !== undefined && status.seedClusterId !== clusterId) {
     throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} asks to join another cluster`, {
       facts: [`its --join leads to ${status.seedClusterId}`, `this cluster is ${clusterId}`],
-      hint: 'check --endpoints, or restart the node with a member of this cluster as --join',
+      hint: 'check --endpoints, or restart the node with another --join',
     });
   }
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);

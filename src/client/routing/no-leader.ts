@@ -62,8 +62,9 @@ export function unreachableLeader(name: string, cause: RaftctlError): RaftctlErr
 function onlyFreshNodes(probes: readonly Probe[]): RaftctlError {
   const nodes = answersOf(probes).map(({ status, address }) => `node ${status.id} at ${address}`);
   const error = new RaftctlError('E_NOT_BOOTSTRAPPED', `${nodes.join(', ')}: not a member of any cluster yet`);
+  const fresh = answersOf(probes).flatMap(({ address, status }) => [address, status.address]);
   for (const { status } of answersOf(probes)) {
-    const [found] = status.foundClusterAt;
+    const found = status.foundClusterAt.find((address) => !fresh.includes(address));
     if (found) return error.with({ facts: [foundClusterText(status.id, found)], hint: foundClusterHint(found) });
   }
   return error.with({ hint: 'raftctl cluster bootstrap --help' });
