@@ -127,7 +127,7 @@ async function refuseSecondCluster(context: ClientContext, freshNodes: readonly 
   throw new RaftctlError('E_REFUSED', 'a bootstrap would form a second cluster', {
     facts: [
       ...found.map(({ id, address }) => foundClusterText(id, address)),
-      'if that cluster is gone, restart each node above, and bootstrap again',
+      'if all members of that cluster are gone, restart each node above first',
       'for a second cluster, start new nodes with unused ids and without --join',
     ],
     hint: foundClusterHint(found[0].address),

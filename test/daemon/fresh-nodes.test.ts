@@ -100,6 +100,21 @@ test('a node that asks to join one cluster refuses another, although both have a
   await daemons.until(other, ({ links }) => links.some(({ error }) => error.includes('node 2 asks to join cluster')));
 });
 
+test('a waiting node may be added right after its seed has formed a new cluster', async () => {
+  const old = await daemons.start(1);
+  await bootstrap(old);
+  await daemons.writeOnLeader([old], 'a');
+  const fresh = await daemons.start(2, { join: [old.address] });
+  await daemons.until(fresh, ({ seedClusterId }) => seedClusterId !== undefined);
+  await old.stop();
+  const seed = await daemons.start(1, { dataDir: join(daemons.folder, 'new'), listen: old.address });
+  await bootstrap(seed);
+  await daemons.writeOnLeader([seed], 'b');
+
+  const peers = [{ id: 2, name: 'n2', address: fresh.address, addedIndex: 0 }];
+  expect(await checkJoiners(clientOf(seed), peers)).toEqual([]);
+});
+
 test('a node whose seed is fresh too can be bootstrapped', async () => {
   const info = vi.spyOn(daemons.logger, 'info');
   const seed = await daemons.start(1);

@@ -1,7 +1,12 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { formatMismatch, sameReleaseHint } from '../../base/peer-facts.js';
 import type { Client, ListMembersResponse, Member, NodeStatus } from '../../client/index.js';
 import { statusIfUp } from '../command/cluster-command.js';
+
+/** Time for two announcements of a waiting node, which are 2 s apart. */
+const announcementWaitMs = 5000;
+const pollMs = 100;
 
 /** A new node, as the command line describes it. */
 export interface Joiner {
@@ -73,16 +78,27 @@ async function checkJoiner(client: Client, { id, address }: Member, cluster: Lis
       hint: 'start it with an empty data directory and a new id',
     });
   }
-  if (status.seedClusterId !== undefined && status.seedClusterId !== clusterId) {
-    throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} asks to join another cluster`, {
-      facts: [`its --join leads to ${status.seedClusterId}`, `this cluster is ${clusterId}`],
-      hint: 'check --endpoints, or restart the node with another --join',
-    });
-  }
+  if (clusterId !== '') await checkSeedCluster(client, { ...status, address }, clusterId);
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
   if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
   if (status.clusterId !== '') await checkIncarnation(client, status);
   return true;
+}
+
+/** After a restore under a new id, a waiting node reports the old id until its next announcement. */
+async function checkSeedCluster(client: Client, status: NodeStatus, clusterId: string): Promise<void> {
+  const giveUpMs = performance.now() + announcementWaitMs;
+  let { seedClusterId } = status;
+  while (seedClusterId !== undefined && seedClusterId !== clusterId) {
+    if (performance.now() > giveUpMs) {
+      throw new RaftctlError('E_WRONG_CLUSTER', `node ${status.id} at ${status.address} asks to join another cluster`, {
+        facts: [`its --join last reached ${seedClusterId}`, `this cluster is ${clusterId}`],
+        hint: 'check --endpoints, or restart the node with another --join',
+      });
+    }
+    await pause(pollMs);
+    seedClusterId = (await client.identify(status.address)).seedClusterId;
+  }
 }
 
 /** A node that was left out of a recovery is fenced off, and would never answer. */

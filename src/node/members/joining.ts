@@ -99,7 +99,7 @@ function checkBootstrap(spec: BootstrapSpec, nodeId: number, options: NodeOption
   }
   throw new RaftctlError('E_ALREADY_BOOTSTRAPPED', `node ${selfId} belongs to cluster ${clusterId} already`, {
     facts: existing === undefined ? [] : [`its first voters were ${existing.voters.join(', ')}`],
-    hint: 'raftctl status. A node of another cluster needs a new data directory',
+    hint: `a new cluster needs new data directories. See this one: raftctl status --endpoints ${self.address}`,
   });
 }
 
