@@ -12,6 +12,9 @@ export const DATA_FORMAT_MIN = 1;
 /** Incarnation of a cluster that was never recovered or restored. */
 export const FIRST_INCARNATION = 1;
 
+/** The log index of a bootstrap, at which the first members are added. */
+export const BOOTSTRAP_INDEX = 1;
+
 /** For example `data format 4`. Nodes before format 4 do not report theirs. */
 export function describeFormat(format: number | undefined): string {
   return `data format ${format ?? '3 or older'}`;
@@ -82,8 +85,8 @@ export function describeLoss(node: string, { first, last, byOthers }: LostEntrie
 }
 
 /** The command that replaces a member that must not continue. */
-export function replaceCommand(id: number): string {
-  return `raftctl member replace ${id} --with HOST:PORT`;
+export function replaceCommand(id: number, address = 'HOST:PORT'): string {
+  return `raftctl member replace ${id} --with ${address}`;
 }
 
 /** The advice to start `count` of these nodes. */

@@ -2,7 +2,13 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { normalizeAddress } from '../base/address.js';
 import { type Changed, RaftctlError } from '../base/errors.js';
-import { describeFormat, foundClusterHint, foundClusterText, sameReleaseHint } from '../base/peer-facts.js';
+import {
+  BOOTSTRAP_INDEX,
+  describeFormat,
+  foundClusterHint,
+  foundClusterText,
+  sameReleaseHint,
+} from '../base/peer-facts.js';
 import { nameOrDefault } from '../base/words.js';
 import { AuthServiceService as Auth } from '../gen/raftctl/v1/auth.js';
 import { type BootstrapSpec, ClusterServiceService as Cluster, type NodeStatus } from '../gen/raftctl/v1/cluster.js';
@@ -43,8 +49,6 @@ export interface BootstrapResult {
 /** A node of the plan, with its status before the bootstrap. */
 type ProbedNode = BootstrapNode & { readonly status: NodeStatus };
 
-/** The last log index after a bootstrap. A longer log means that the cluster has elected a leader. */
-const bootstrapIndex = 1;
 /** The pause between two attempts to reach a node that is starting. */
 const redialMs = 100;
 const sameMachineHint = 'start them with the same --state-machine';
@@ -73,7 +77,7 @@ export async function bootstrap(context: ClientContext, plan: BootstrapPlan): Pr
   requireAlike(probed, ({ stateMachine }) => stateMachine, 'run different state machines', sameMachineHint);
   const wanted = {
     name: plan.name,
-    members: probed.map(({ status, ...node }) => ({ ...node, addedIndex: bootstrapIndex, instance: status.instance })),
+    members: probed.map(({ status, ...node }) => ({ ...node, addedIndex: BOOTSTRAP_INDEX, instance: status.instance })),
     voters: voters.map(({ id }) => id),
     learners: learners.map(({ id }) => id),
   };
@@ -142,7 +146,7 @@ function refuseLateVoters(nodes: readonly ProbedNode[], agreed: BootstrapSpec): 
     const wasMissed = recorded !== undefined && recorded === status.instance;
     return status.clusterId === '' && agreed.voters.includes(id) && !wasMissed;
   });
-  if (late === undefined || last <= bootstrapIndex) return;
+  if (late === undefined || last <= BOOTSTRAP_INDEX) return;
   const reason = `node ${late.id} has no data, and the others have gone on to index ${last}`;
   throw new RaftctlError('E_REFUSED', `${reason}: it cannot be bootstrapped any more`, {
     facts: ['a voter that has lost its data could vote twice, and acknowledged writes could be lost'],
@@ -197,7 +201,8 @@ async function onEach<Node extends BootstrapNode, Result>(
   const errors = (await Promise.allSettled(calls)).map((result) => ('reason' in result ? result.reason : undefined));
   const cause: unknown = errors.find((error) => error !== undefined);
   if (cause === undefined) return Promise.all(calls);
-  if (!(cause instanceof RaftctlError)) throw cause;
+  // Intact nodes refuse because of a wiped one, so a list of outcomes would blame the wrong nodes.
+  if (!(cause instanceof RaftctlError) || (cause.code === 'E_REFUSED' && changed === 'no')) throw cause;
   const facts = nodes.map(({ name, address }, at) => {
     const text: string = errors[at]?.message ?? 'ok';
     return `${name}  ${address}  ${text.startsWith(`${address} `) ? text.slice(address.length + 1) : text}`;

@@ -155,8 +155,8 @@ function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSig
   const { clusterId, incarnation } = newest;
   // Only a learner can join: peers refuse a voter without data.
   const learners = newest.members.filter(({ id }) => newest.confState?.learners.includes(id));
-  const belongs = ({ address, status }: Answer) =>
-    (status.clusterId === clusterId && status.incarnation === incarnation) ||
+  const belongs = ({ address, status, isForeign }: Answer) =>
+    (!isForeign && status.clusterId === clusterId && status.incarnation === incarnation) ||
     learners.some((member) => member.id === status.id && member.address === address && isJoining(status, member));
   const answers = probes.filter(isAnswer).filter(belongs);
   const strangers = probes.filter(isAnswer).filter((answer) => !belongs(answer));

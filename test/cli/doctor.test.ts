@@ -225,6 +225,10 @@ describe('single nodes', () => {
     );
     const before = { ...at, clusterId: steady().clusterId, incarnation: 7 };
     expect(ids({ ...steady(), strangers: [before] })[0]?.[0]).toBe('other-incarnation');
+    const twin = { ...before, incarnation: steady().incarnation };
+    expect(examined({ ...steady(), strangers: [twin] }).findings[0]?.what).toContain(
+      'another cluster with the same id',
+    );
   });
 });
 

@@ -101,3 +101,20 @@ test('the advertised address replaces a listed one that other nodes cannot dial,
   directory.learn('listed:2', status(2, 5, 'listed:2'));
   expect(addressAfter('no answer')).toBe('listed:2');
 });
+
+test.each([
+  ['a node that has missed the removal of founder 3', false, 1, { 1: 'a', 2: 'b', 3: 'c' }],
+  ['a node after all founders were replaced', false, 1, {}],
+  ['a node that does not know the data directories yet', false, 1, { 1: undefined, 2: undefined }],
+  ['a restored node', false, 7, { 1: 'x', 2: 'y' }],
+  ['a founder with another data directory', true, 1, { 1: 'x' }],
+  ['a node with other founders', true, 1, { 7: 'x' }],
+])('whether %s is of another cluster: %s', (_, isOther, incarnation, instances) => {
+  const founded = (byId: object) => {
+    const members = Object.entries(byId).map(([id, instance]) => ({ id: Number(id), instance, addedIndex: 1 }));
+    return NodeStatus.fromPartial({ clusterId: 'c', incarnation: 1, members: [...members, { id: 9, addedIndex: 50 }] });
+  };
+  const directory = new Directory({ endpoints: ['n1:1'] } as Partial<Settings> as Settings);
+  directory.learn('n1:1', founded({ 1: 'a', 2: 'b' }));
+  expect(directory.isOtherCluster({ ...founded(instances), incarnation })).toBe(isOther);
+});

@@ -75,6 +75,14 @@ export const identityRules: Rules = {
       } else if (clusterId !== view.clusterId) {
         const what = `${belongs} cluster ${clusterId}, not ${view.clusterId}`;
         yield { ...finding, id: 'other-cluster', code: 'W_WRONG_CLUSTER', what, next: correct };
+      } else if (incarnation === view.incarnation) {
+        const what = `${belongs} another cluster with the same id`;
+        const evidence = ['the two were bootstrapped separately, and both may have accepted writes'];
+        const next = [
+          `raftctl status --endpoints ${address}`,
+          'compare their data, and stop the nodes of the wrong one',
+        ];
+        yield { ...finding, id: 'other-cluster', code: 'W_WRONG_CLUSTER', what, evidence, next };
       } else {
         const what = `${belongs} incarnation ${incarnation}, not ${view.incarnation}`;
         const catchUp = [
@@ -93,7 +101,8 @@ export const identityRules: Rules = {
 
   *otherDataDirectory({ view }) {
     for (const { id, name, member, status } of membersIn(view)) {
-      if (view.strangers.some((stranger) => stranger.id === id && stranger.clusterId === '')) continue;
+      if (view.strangers.some((stranger) => stranger.id === id && ['', view.clusterId].includes(stranger.clusterId)))
+        continue;
       const evidence = view.nodes.flatMap((peer) =>
         (peer.status?.links ?? [])
           .filter((link) => link.id === id && link.error.includes('data directory'))

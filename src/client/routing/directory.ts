@@ -1,6 +1,8 @@
 import { isEndpoint, isLocalAddress, normalizeAddress } from '../../base/address.js';
 import { RaftctlError } from '../../base/errors.js';
+import { BOOTSTRAP_INDEX, FIRST_INCARNATION } from '../../base/peer-facts.js';
 import type { NodeStatus } from '../../gen/raftctl/v1/cluster.js';
+import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Settings } from './options.js';
 
 /** The last known leader. */
@@ -34,6 +36,8 @@ export class Directory {
   #listed = { index: -1, addressOf: new Map<number, string>() };
   /** The client's cluster: the configured one, or else that of the first endpoint that answered. */
   #clusterId: string | undefined;
+  /** The founders of the client's cluster, as the first node reported them. */
+  #founders: readonly Member[] = [];
   /** The cluster in the first node certificate that the client saw. */
   #certifiedId: string | undefined;
   /** The latest incarnation that is known to have a leader. */
@@ -123,7 +127,8 @@ export class Directory {
     if (status.clusterId !== '' && this.#endpoints.includes(address)) this.#clusterId ??= status.clusterId;
     this.#ledEndpoints.delete(address);
     this.#confirmed.delete(address);
-    if (status.clusterId !== '' && status.clusterId !== this.#clusterId) return false;
+    if (this.isOtherCluster(status)) return false;
+    if (this.#founders.length === 0) this.#founders = foundersOf(status);
     if (status.clusterId !== '' && status.incarnation < this.#incarnation) return false;
     if (this.#endpoints.includes(address)) {
       if (status.leader !== 0) this.#ledEndpoints.add(address);
@@ -146,6 +151,12 @@ export class Directory {
     }
     this.#addressOf.set(status.id, address);
     return true;
+  }
+
+  /** Whether a node has another cluster id, or comes from another bootstrap under the same id. */
+  isOtherCluster(status: NodeStatus): boolean {
+    if (status.clusterId === '') return false;
+    return status.clusterId !== this.#clusterId || !mayShareBootstrap(this.#founders, foundersOf(status));
   }
 
   /** Records that an address gave no status. */
@@ -186,4 +197,22 @@ export class Directory {
       if (!this.#listed.addressOf.has(id) && !this.#endpoints.includes(address)) this.#addressOf.delete(id);
     }
   }
+}
+
+/** The members that remain from the bootstrap. A restore changes their data directories, so it leaves none. */
+function foundersOf({ incarnation, members }: NodeStatus): Member[] {
+  return incarnation === FIRST_INCARNATION ? members.filter(({ addedIndex }) => addedIndex === BOOTSTRAP_INDEX) : [];
+}
+
+/**
+ * Under TLS the certificates give the cluster id, so a wiped node that is bootstrapped again gets the old one.
+ * A cluster only loses founders. So of any two lists from one cluster, the longer contains the shorter.
+ */
+function mayShareBootstrap(one: readonly Member[], other: readonly Member[]): boolean {
+  const [shorter, longer] = one.length < other.length ? [one, other] : [other, one];
+  const instances = new Map(longer.map(({ id, instance }) => [id, instance]));
+  return shorter.every(({ id, instance }) => {
+    const known = instances.get(id);
+    return instances.has(id) && (!instance || !known || instance === known);
+  });
 }

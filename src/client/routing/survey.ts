@@ -146,12 +146,15 @@ export async function requireOneCluster(context: ClientContext, deadlineMs: numb
   const limitMs = context.dialDeadline(deadlineMs);
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
   // A node of an old incarnation is foreign too, but it is not another cluster.
-  const isOfOtherCluster = ({ isForeign, status }: Answer) =>
-    isForeign && status.clusterId !== context.directory.clusterId;
+  const isOfOtherCluster = ({ status }: Answer) => context.directory.isOtherCluster(status);
   const foreign = (await Promise.all(probes)).filter(isAnswer).filter(isOfOtherCluster);
   if (foreign.length > 0) {
     throw new RaftctlError('E_WRONG_CLUSTER', 'the endpoints belong to two clusters', {
-      facts: foreign.map(({ address, status }) => `${address} is node ${status.id} of cluster ${status.clusterId}`),
+      facts: foreign.map(({ address, status: { id, clusterId } }) => {
+        const cluster =
+          clusterId === context.directory.clusterId ? 'another cluster with the same id' : `cluster ${clusterId}`;
+        return `${address} is node ${id} of ${cluster}`;
+      }),
       hint: 'give endpoints of only one cluster: -e HOST:PORT,…',
     });
   }

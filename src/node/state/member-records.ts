@@ -1,4 +1,4 @@
-import { isInstance } from '../../base/peer-facts.js';
+import { BOOTSTRAP_INDEX, isInstance } from '../../base/peer-facts.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import type { RecordInstance, SetMember } from '../../gen/raftctl/v1/control.js';
 import { EventType } from '../../gen/raftctl/v1/history.js';
@@ -16,8 +16,6 @@ import {
   scopedView,
   u64Bytes,
 } from './keyspace.js';
-
-const BOOTSTRAP_ADDED_INDEX = 1;
 
 /** A configuration entry that is being applied. */
 interface AppliedChange {
@@ -91,7 +89,7 @@ export function memberRecords(members: readonly Member[], voters: readonly numbe
       key: prefixed(KeyspacePrefix.members, u64Bytes(member.id)),
       value: Member.encode({
         ...member,
-        addedIndex: BOOTSTRAP_ADDED_INDEX,
+        addedIndex: BOOTSTRAP_INDEX,
         hasVoted: voters.includes(member.id) || undefined,
       }).finish(),
     }));
