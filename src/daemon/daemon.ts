@@ -250,7 +250,7 @@ class RunningDaemon implements Daemon {
       address,
       version: programVersion(),
       config,
-      hasSeeds: join.length > 0,
+      seeds: join,
       store,
       transport: this.#transport,
       stateMachine,
@@ -293,6 +293,7 @@ class RunningDaemon implements Daemon {
       }),
       seeds: join,
       onFound: (seed, answer) => this.#node?.hearSeed(seed, answer),
+      onFailed: (reason) => this.#node?.reportJoinError(reason),
       tls: () => peerTls(this.credentials.tls),
       logger: this.logger,
     });

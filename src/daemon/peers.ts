@@ -1,5 +1,6 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type ClientUnaryCall, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { isEndpoint } from '../base/address.js';
 import { identityIn } from '../base/certificate-identity.js';
 import type { Logger } from '../base/logger.js';
 import { errorDetailKey, instanceKey } from '../control/index.js';
@@ -8,7 +9,7 @@ import { ErrorDetail } from '../gen/raftctl/v1/errors.js';
 import { type HistoryEvent, HistoryServiceClient } from '../gen/raftctl/v1/history.js';
 import { LeaseClockServiceClient } from '../gen/raftctl/v1/lease.js';
 import { type AnnounceRequest, type AnnounceResponse, MemberServiceClient } from '../gen/raftctl/v1/member.js';
-import { channelTo, type PeerTls } from '../transport/index.js';
+import { channelTo, describeStatus, type PeerTls } from '../transport/index.js';
 import type { TlsMaterial } from './tls-files.js';
 
 interface AnnouncerOptions {
@@ -18,6 +19,8 @@ interface AnnouncerOptions {
   readonly tls: () => PeerTls | undefined;
   /** Called for each response from a node of a cluster. `answer` is undefined for a refusal. */
   readonly onFound: (address: string, answer: AnnounceResponse | undefined) => void;
+  /** Called after each round in which no node has accepted the announcement. */
+  readonly onFailed: (reason: string) => void;
   readonly logger: Logger;
   /** Interval until this node is a member. The leader forgets nodes that stop announcing. */
   readonly joinIntervalMs?: number;
@@ -36,6 +39,8 @@ export class Announcer {
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
   #lastLogged = '';
+  /** The cluster that has last accepted the announcement. A spare may wait longer than its seeds live. */
+  #cluster = { id: '', addresses: new Set<string>() };
 
   constructor(private readonly options: AnnouncerOptions) {}
 
@@ -56,24 +61,26 @@ export class Announcer {
     this.#timer = setTimeout(() => void this.#round(), answer?.isMember ? memberIntervalMs : joinIntervalMs);
   }
 
-  /** Tries each seed until a node accepts the announcement. */
+  /** Tries each seed and then each known member, until a node accepts the announcement. */
   async #announce(): Promise<AnnounceResponse | undefined> {
+    const { seeds } = this.options;
     let failure = '';
     // The cluster's own reason is more useful than the failure of a later seed.
     let refusal: string | undefined;
-    for (const seed of this.options.seeds) {
-      let address = seed;
+    for (const first of new Set([...seeds, ...this.#cluster.addresses])) {
+      let address = first;
       // Follow leader hints. A leader that was just deposed redirects once more.
       for (let hop = 0; hop < 3 && address !== ''; hop++) {
         const answer = await this.#ask(address);
         if (this.#stopped) return undefined;
         if ('isMember' in answer) {
-          this.options.onFound(address, answer);
-          this.#logOnce(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
-          return answer;
+          // Only a seed may lead to another cluster, because the operator has chosen it.
+          if (seeds.includes(first) || answer.clusterId === this.#cluster.id) return this.#accept(address, answer);
+          this.#cluster.addresses.delete(first);
+          break;
         }
-        failure = `${address}: ${answer.details}`;
         const detail = detailOf(answer);
+        failure = `${address}: ${detail ? answer.details : describeStatus(answer).text}`;
         if (detail !== undefined && codesOfMembers.includes(detail.code)) {
           refusal = failure;
           this.options.onFound(address, undefined);
@@ -82,7 +89,15 @@ export class Announcer {
       }
     }
     this.#logOnce('no node of the cluster takes the announcement', { error: refusal ?? failure });
+    this.options.onFailed(refusal ?? failure);
     return undefined;
+  }
+
+  #accept(address: string, answer: AnnounceResponse): AnnounceResponse {
+    this.#cluster = { id: answer.clusterId, addresses: new Set([address, ...answer.addresses.filter(isEndpoint)]) };
+    this.options.onFound(address, answer);
+    this.#logOnce(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
+    return answer;
   }
 
   #ask(address: string): Promise<AnnounceResponse | ServiceError> {

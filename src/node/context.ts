@@ -1,3 +1,4 @@
+import { parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { describeLoss, foundClusterHint, replaceCommand } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
@@ -33,10 +34,12 @@ export class NodeContext {
   applied: AppliedMark;
   /** Members of the applied configuration, ascending by id. */
   members: readonly Member[] = [];
-  /** Addresses of members that `--join` has reached, or that have found this node wiped. Most recent first. */
+  /** Addresses of members that `--join` has led to, or that have found this node wiped. Most recent first. */
   foundClusterAt: string[] = [];
   /** The cluster that has last accepted this node's `--join`. */
   seedClusterId: string | undefined;
+  /** Why the last announcement of `--join` failed. */
+  joinError: string | undefined;
   /** Removed voters, most recent first. */
   removed: readonly Tombstone[] = [];
   preference: LeaderPreference = { zone: '', pins: [] };
@@ -211,8 +214,9 @@ export class NodeContext {
     });
   }
 
-  /** Remembers that a member of this node's cluster has this address. */
-  rememberClusterAt(address: string): void {
-    this.foundClusterAt = [...new Set([address, ...this.foundClusterAt])].slice(0, foundAddressesMax);
+  /** Remembers addresses of members of this node's cluster. They end up in hints, so malformed ones are dropped. */
+  rememberClusterAt(addresses: readonly string[]): void {
+    const wellFormed = addresses.filter((address) => parseAddress(address) !== undefined);
+    this.foundClusterAt = [...new Set([...wellFormed, ...this.foundClusterAt])].slice(0, foundAddressesMax);
   }
 }

@@ -115,7 +115,7 @@ export class NodeParts {
       onAdopt: (clusterId, machine, incarnation) => this.joining.adopt(clusterId, machine, incarnation),
       onSuperseded: (by, incarnation, seen) => this.fencing.onSuperseded(by, incarnation, seen),
       onLost: (lost) => recordLoss(this.context, lost),
-      onWiped: (address) => this.context.rememberClusterAt(address),
+      onWiped: (address) => this.context.rememberClusterAt([address]),
       // A follower learns commits from its leader. A fresh node cannot tell which peers to trust.
       onCommitted: (entry) => {
         const { core, members } = this.context;

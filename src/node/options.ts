@@ -21,8 +21,8 @@ export interface NodeOptions {
   /** Version of this program. */
   readonly version: string;
   readonly config: NodeConfig;
-  /** Whether the node was started with `--join`. While fresh, it then accepts only peers that the seeds name. */
-  readonly hasSeeds?: boolean;
+  /** The addresses of `--join`. If there are any, a fresh node accepts only the peers that they name. */
+  readonly seeds?: readonly string[];
   readonly store: LogStore;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;

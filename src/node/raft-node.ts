@@ -61,11 +61,17 @@ export class RaftNode implements NodeApi {
   }
 
   /** Reports that `--join` has reached a cluster. `answer` is absent if it did not accept the announcement. */
-  hearSeed(address: string, answer: Pick<AnnounceResponse, 'clusterId' | 'members'> | undefined): void {
-    this.context.rememberClusterAt(address);
+  hearSeed(address: string, answer: Omit<AnnounceResponse, 'isMember'> | undefined): void {
+    this.context.rememberClusterAt([address, ...(answer?.addresses ?? [])]);
     if (answer?.members === undefined) return;
     this.context.seedClusterId = answer.clusterId;
+    this.context.joinError = undefined;
     this.parts.peers.hearAtSeed(answer.members);
+  }
+
+  /** Reports that no node has accepted an announcement of `--join`. */
+  reportJoinError(reason: string): void {
+    this.context.joinError = reason;
   }
 
   /** The leader that this node follows, or itself. Undefined if it knows none, or has stopped. */

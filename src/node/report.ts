@@ -62,8 +62,7 @@ export function nodeStatus(context: NodeContext) {
     diskSlow: context.stalls.isDiskSlow || undefined,
     applyStalled: context.stalls.isApplyStalled || absenceOf(context) === 'stalled' || undefined,
     catchingUp: context.stalls.isCatchingUp(context.applied.index, context.clusterCommit) || undefined,
-    foundClusterAt: context.isBootstrapped ? [] : context.foundClusterAt,
-    seedClusterId: context.isBootstrapped ? undefined : context.seedClusterId,
+    ...joinStatus(context),
     receivesSnapshot: context.incomingSnapshot && true,
     clusterCommit: context.clusterCommit,
     certificateEndsMs: context.options.certificate?.endsMs,
@@ -154,4 +153,9 @@ export function termRuns(store: LogStore): TermRun[] {
     first = low + 1;
   }
   return runs;
+}
+
+function joinStatus({ isBootstrapped, foundClusterAt, seedClusterId, joinError, options }: NodeContext) {
+  if (isBootstrapped) return { foundClusterAt: [], seeds: [] };
+  return { foundClusterAt, seedClusterId, joinError, seeds: [...(options.seeds ?? [])] };
 }

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { type ServerInterceptingCallInterface, status } from '@grpc/grpc-js';
-import { parseAddress } from '../base/address.js';
 import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
 import { describeLoss, formatMismatch, type LostEntries, otherInstance, sameReleaseHint } from '../base/peer-facts.js';
 import type { EntryId, PeerHello } from '../gen/raftctl/v1/transport.js';
@@ -76,8 +75,7 @@ export function admit(hello: PeerHello, identity: PeerIdentity, events: Transpor
   } else if (verdict.lost !== undefined) {
     events.onLost?.(verdict.lost);
   } else if (verdict.isWiped) {
-    // The address ends up in a command that an operator may type.
-    if (parseAddress(address) !== undefined) events.onWiped?.(address);
+    events.onWiped?.(address);
   } else if (verdict.incarnations !== undefined && incarnation > identity.incarnation && identity.isKnown(from)) {
     events.onSuperseded?.(from, incarnation, { address, isDialled: facts.dialled !== undefined });
   }
@@ -226,6 +224,9 @@ function checkMember({ from, configIndex }: PeerHello, identity: PeerIdentity): 
   if (configIndex <= identity.configIndex) {
     const reason = `node ${from} is not a member of the cluster since index ${identity.configIndex} or before`;
     return { ...denied(reason), removedAsOf: identity.configIndex };
+  }
+  if (identity.clusterId === '' && identity.seedClusterId === undefined) {
+    return denied(`node ${identity.nodeId} has not reached its cluster: restart it with --join HOST:PORT of a member`);
   }
   return denied(
     `node ${from} is not a member as far as node ${identity.nodeId} knows, and no member has told it otherwise: ` +

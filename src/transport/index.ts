@@ -15,6 +15,7 @@
 export { channelTo, type PeerTls } from './context.js';
 export { FlowWindow, type WindowLimits, windowSampleMs } from './flow-window.js';
 export { GrpcTransport } from './grpc-transport.js';
+export { describeStatus } from './status-error.js';
 export {
   defaultTransportConfig,
   type TransportConfig,

@@ -104,11 +104,12 @@ describe('members', () => {
     const seen: unknown[] = [];
     node.announce = (announced) => {
       seen.push(announced);
-      return { clusterId: 'c1', isMember: false };
+      return { clusterId: 'c1', isMember: false, addresses: [] };
     };
     expect(await unary(client, MemberServiceService.announce, announcement)).toEqual({
       clusterId: 'c1',
       isMember: false,
+      addresses: [],
     });
     expect(seen).toEqual([announcement]);
     const refused = async (wrong: Partial<AnnounceRequest>) =>

@@ -27,7 +27,9 @@ let servers: ControlServer[];
 let announcer: Announcer | undefined;
 let log: InfoLog;
 let told: PeerMembers[];
+let failures: string[];
 beforeEach(() => {
+  failures = [];
   told = [];
   servers = [];
   log = new InfoLog();
@@ -51,6 +53,7 @@ function announceTo(...seeds: string[]): void {
     seeds,
     tls: () => undefined,
     onFound: (_, answer) => answer?.members && told.push(answer.members),
+    onFailed: (reason) => failures.push(reason),
     logger: log,
     joinIntervalMs: 5,
     memberIntervalMs: 3_600_000,
@@ -65,7 +68,7 @@ test('goes past seeds that do not answer, follows the hint to the leader, and re
   const leader = await serve((announced) => {
     seen.push(announced);
     const members = { configIndex: seen.length, members: [{ id: 2 }] };
-    return { clusterId: 'c', isMember: seen.length === 3, members };
+    return { clusterId: 'c', isMember: seen.length === 3, members, addresses: [] };
   });
   const follower = await serve(() => {
     throw new RaftctlError('E_NOT_LEADER', 'n2 leads', { leaderHint: { id: 2, address: leader, term: 1 } });
@@ -97,12 +100,26 @@ test('does not run in circles after followers that name each other, and says so 
   expect(log.lines[0]?.fields).toMatchObject({ error: expect.stringContaining('somebody else leads') });
 });
 
+test('forgets the address of a member if another cluster answers there', async () => {
+  const answer = (clusterId: string, id: number, ...addresses: string[]) => {
+    return { clusterId, isMember: false, members: { configIndex: 1, members: [{ id }] }, addresses };
+  };
+  const announceToOther = vi.fn(() => answer('other', 9));
+  const reused = await serve(announceToOther);
+  announceTo(await serve(() => answer('own', 1, reused)));
+  await until(() => told.length > 0);
+  servers.pop()?.stop();
+  await until(() => failures.length >= 3);
+  expect(announceToOther).toHaveBeenCalledOnce();
+  expect(told.at(-1)?.members).toEqual([{ id: 1 }]);
+});
+
 test('nodes talk directly to each other, whatever HTTP proxy the environment names', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   for (const name of ['http_proxy', 'https_proxy', 'grpc_proxy']) vi.stubEnv(name, 'http://127.0.0.1:1');
   const node = new FakeNode();
   const recorded: HistoryEvent[] = [];
-  node.announce = () => ({ clusterId: 'c', isMember: true });
+  node.announce = () => ({ clusterId: 'c', isMember: true, addresses: [] });
   node.recordAudit = async (event) => void recorded.push(event);
   const server = await ControlServer.start(node);
   servers.push(server);

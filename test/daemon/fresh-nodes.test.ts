@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { checkJoiners } from '../../src/cli/member/joiner.js';
+import { checkJoiners, resolveJoiner } from '../../src/cli/member/joiner.js';
 import { createClient } from '../../src/client/index.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
@@ -8,6 +8,7 @@ import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl
 import { afterThisTest } from '../clean-up.js';
 import { unary } from '../control/control-server.js';
 import { everything } from '../state-machine/kv-requests.js';
+import { waitUntil } from '../wait-until.js';
 import { RunningDaemons } from './running-daemons.js';
 
 let daemons: RunningDaemons;
@@ -121,4 +122,76 @@ test('a node whose seed is fresh too can be bootstrapped', async () => {
   const other = await daemons.start(2, { join: [seed.address] });
   await expect.poll(() => JSON.stringify(info.mock.calls)).toContain('belongs to no cluster yet');
   expect(await bootstrap(seed, other)).toMatchObject({ changed: true });
+});
+
+describe('if the only seed is gone', () => {
+  let members: [Daemon, Daemon, Daemon];
+  beforeEach(async () => {
+    members = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+    await bootstrap(...members);
+    await daemons.writeOnLeader(members, 'a');
+  });
+
+  test('a waiting node announces itself to the next leader, and names all members', async () => {
+    const seed = await daemons.writeOnLeader(members, 'b');
+    const spare = await daemons.start(4, { join: [seed.address] });
+    const { foundClusterAt } = await daemons.until(spare, ({ seedClusterId }) => seedClusterId !== undefined);
+    expect(foundClusterAt.toSorted()).toEqual(members.map(({ address }) => address).sort());
+    await seed.stop();
+
+    const client = clientOf(...members);
+    await waitUntil(async () => (await client.listMembers()).announced.some(({ id }) => id === 4), { interval: 50 });
+    await daemons.until(spare, (status) => status.foundClusterAt[0] !== seed.address);
+  });
+
+  test('a node that never reached it is not added, and a change that has it already says why it waits', async () => {
+    const [seed, ...others] = members;
+    await seed.stop();
+    const fresh = await daemons.start(4, { join: [seed.address] });
+    const client = clientOf(...others);
+    const peers = [{ id: 4, name: 'n4', address: fresh.address, addedIndex: 0 }];
+    await expect(checkJoiners(client, peers)).rejects.toMatchObject({
+      code: 'E_REFUSED',
+      facts: [expect.any(String), `${seed.address}: connection refused`],
+      hint: `restart node 4 with --join ${others.map(({ address }) => address).join(',')}`,
+    });
+
+    const unchecked = ChangeMembersRequest.fromPartial({ requestId: 'swap', peers, voters: { ids: [2, 3, 4] } });
+    const reason = 'refused: node 4 has not reached its cluster';
+    for await (const { text } of client.changeMembers(unchecked)) if (text.includes(reason)) break;
+    expect((await client.changes.get('swap')).advice[0]).toContain(`n4 at ${fresh.address} ${reason}`);
+  });
+});
+
+test('a wiped voter is neither added nor bootstrapped, and both errors say how to replace it', async () => {
+  const [first, second, third] = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+  await bootstrap(first, second, third);
+  await third.stop();
+  const { address } = await daemons.start(3, { dataDir: join(daemons.folder, 'wiped'), listen: third.address });
+
+  const client = clientOf(first);
+  await expect(resolveJoiner(client, { address }, await client.listMembers(), () => {})).rejects.toMatchObject({
+    message: `node 3 at ${address} is a member, but its data is gone`,
+    hint: `after that: raftctl member replace 3 --with ${address}`,
+  });
+  await expect(bootstrap(first, second, third)).rejects.toMatchObject({
+    facts: [expect.stringContaining('could vote twice')],
+    hint: 'raftctl member replace 3 --with HOST:PORT',
+  });
+});
+
+test('a client tells a second bootstrap from the first, although both have one cluster id', async () => {
+  const [first, second, third] = await Promise.all([daemons.start(1), daemons.start(2), daemons.start(3)]);
+  const { clusterId } = await bootstrap(first, second, third);
+  await Promise.all([first, second, third].map((daemon) => daemon.stop()));
+  const twin = await daemons.start(1, { dataDir: join(daemons.folder, 'wiped'), listen: first.address });
+  await clientOf(twin).bootstrap({ name: '', clusterId, voters: [{ id: 1, address: twin.address }] });
+  const intact = await daemons.start(2, { listen: second.address });
+  await daemons.writeOnLeader([twin], 'a');
+
+  const view = await clientOf(intact).view();
+  expect(view).toMatchObject({ ledBy: undefined, strangers: [{ id: 1, clusterId }] });
+  await daemons.start(3, { listen: third.address });
+  await clientOf(intact).kv.put('b', '1');
+  await expect(clientOf(twin, intact).kv.put('b', '2')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
 });

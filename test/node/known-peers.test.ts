@@ -12,7 +12,10 @@ import { EMPTY } from '../../src/raft/messages.js';
 import { RawNode } from '../../src/raft/raw-node.js';
 
 /** The peers known to a node that has applied a configuration with these members at index 5. */
-function knowing(ids: readonly number[], { hasSeeds = false, addedInLog = [] as readonly number[] } = {}): KnownPeers {
+function knowing(
+  ids: readonly number[],
+  { seeds = [] as string[], addedInLog = [] as readonly number[] } = {},
+): KnownPeers {
   const storage = MemStorage.withConfState({ voters: ids.length > 0 ? [...ids] : [1] });
   storage.append(
     addedInLog.map((nodeId, at) => ({
@@ -24,7 +27,7 @@ function knowing(ids: readonly number[], { hasSeeds = false, addedInLog = [] as 
   return new KnownPeers({
     members,
     memberById: (id) => members.find((member) => member.id === id),
-    ...{ applied: { configIndex: 5 }, options: { hasSeeds } },
+    ...{ applied: { configIndex: 5 }, options: { seeds } },
     core: new RawNode(defaultConfig(1, seededRandom(1), silentLogger), storage),
   });
 }
@@ -58,7 +61,7 @@ describe('a node accepts as members', () => {
 
   test('every node while it is fresh, or only those that its seeds report', () => {
     expect(knowing([]).isKnown(9)).toBe(true);
-    const peers = knowing([], { hasSeeds: true });
+    const peers = knowing([], { seeds: ['n1:7400'] });
     expect(peers.isKnown(1)).toBe(false);
     peers.hearAtSeed(told(6, 1));
     expect([1, 9].map((id) => peers.isKnown(id))).toEqual([true, false]);

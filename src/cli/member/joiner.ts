@@ -1,11 +1,20 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
-import { formatMismatch, sameReleaseHint } from '../../base/peer-facts.js';
-import type { Client, ListMembersResponse, Member, NodeStatus } from '../../client/index.js';
+import { formatMismatch, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
+import {
+  type Client,
+  type ClusterView,
+  isJoining,
+  type ListMembersResponse,
+  type Member,
+  type NodeStatus,
+} from '../../client/index.js';
 import { statusIfUp } from '../command/cluster-command.js';
 
 /** Time for two announcements of a waiting node, which are 2 s apart. */
 const announcementWaitMs = 5000;
+/** Time for a first announcement that meets three silent seeds. */
+const silentSeedsWaitMs = 15_000;
 const pollMs = 100;
 
 /** A new node, as the command line describes it. */
@@ -21,6 +30,7 @@ export interface Joiner {
 /**
  * Completes a new member. A missing id comes from the node itself, or else from the member with this address. Otherwise
  * the node gets an unused id.
+ * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data
  */
 export async function resolveJoiner(
   client: Client,
@@ -33,6 +43,15 @@ export async function resolveJoiner(
   const others = current.members.filter((member) => member.id !== given.replaces);
   const id = given.id ?? status?.id ?? others.find((member) => member.address === address)?.id ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
+  if (status?.id === id && status.clusterId === '' && known?.address === address && !isJoining(status, known)) {
+    throw new RaftctlError('E_CONFLICT', `node ${id} at ${address} is a member, but its data is gone`, {
+      facts: [
+        'first check its --data-dir and the mount',
+        `if the data is lost, restart it with --id ${freshId(current)} and a new --data-dir`,
+      ],
+      hint: `after that: ${replaceCommand(id, address)}`,
+    });
+  }
   if (status === undefined && known?.instance === undefined) {
     const seeds = others.map((member) => member.address).filter((seed) => seed !== address);
     const join = seeds.length === 0 ? '' : ` --join ${seeds.slice(0, 3).join(',')}`;
@@ -55,7 +74,8 @@ function freshId({ members, announced, removed }: ListMembersResponse): number {
 /**
  * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
  * @returns the nodes that are not running yet; the change may start, and waits for them
- * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format
+ * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, or
+ * a `--join` that does not reach the cluster
  */
 export async function checkJoiners(client: Client, joiners: readonly Member[]): Promise<readonly Member[]> {
   if (joiners.length === 0) return [];
@@ -78,27 +98,52 @@ async function checkJoiner(client: Client, { id, address }: Member, cluster: Lis
       hint: 'start it with an empty data directory and a new id',
     });
   }
-  if (clusterId !== '') await checkSeedCluster(client, { ...status, address }, clusterId);
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
   if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
   if (status.clusterId !== '') await checkIncarnation(client, status);
+  else if (clusterId !== '' && !hasHadData(id, cluster)) await checkSeeds(client, { ...status, address }, clusterId);
   return true;
 }
 
-/** After a restore under a new id, a waiting node reports the old id until its next announcement. */
-async function checkSeedCluster(client: Client, status: NodeStatus, clusterId: string): Promise<void> {
-  const giveUpMs = performance.now() + announcementWaitMs;
-  let { seedClusterId } = status;
-  while (seedClusterId !== undefined && seedClusterId !== clusterId) {
-    if (performance.now() > giveUpMs) {
-      throw new RaftctlError('E_WRONG_CLUSTER', `node ${status.id} at ${status.address} asks to join another cluster`, {
-        facts: [`its --join last reached ${seedClusterId}`, `this cluster is ${clusterId}`],
-        hint: 'check --endpoints, or restart the node with another --join',
-      });
+/** The cluster refuses the announcements of a wiped member. That must not block a change that only repeats its address. */
+function hasHadData(id: number, { members }: ListMembersResponse): boolean {
+  return members.some((member) => member.id === id && member.instance !== undefined);
+}
+
+/**
+ * A fresh node with `--join` takes data only from the cluster that has accepted its announcement. After a start, an
+ * election or a restore, that may need one more attempt.
+ */
+async function checkSeeds(client: Client, first: NodeStatus, clusterId: string): Promise<void> {
+  const { address } = first;
+  const startMs = performance.now();
+  for (let status = first; status.seeds.length > 0 && status.seedClusterId !== clusterId; ) {
+    const hasTried = (status.seedClusterId ?? status.joinError) !== undefined;
+    if (performance.now() - startMs > (hasTried ? announcementWaitMs : silentSeedsWaitMs)) {
+      throw seedError({ ...status, address }, await client.view());
     }
     await pause(pollMs);
-    seedClusterId = (await client.identify(status.address)).seedClusterId;
+    status = await client.identify(address);
   }
+}
+
+function seedError({ id, address, seeds, seedClusterId, joinError }: NodeStatus, view: ClusterView): RaftctlError {
+  if (seedClusterId !== undefined) {
+    return new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} asks to join another cluster`, {
+      facts: [`its --join last reached ${seedClusterId}`, `this cluster is ${view.clusterId}`],
+      hint: 'check --endpoints, or restart the node with another --join',
+    });
+  }
+  const running = view.nodes
+    .filter((node) => node.member && node.isRunning && node.id !== id)
+    .map((node) => node.address);
+  const runningSeed = seeds.find((seed) => running.includes(seed));
+  return new RaftctlError('E_REFUSED', `node ${id} at ${address} has not reached the cluster`, {
+    facts: [`it takes no data until --join ${seeds.join(',')} succeeds`, joinError ?? 'no address has answered yet'],
+    hint: runningSeed
+      ? `check the certificates and the network from node ${id} to ${runningSeed}`
+      : `restart node ${id} with --join ${running.slice(0, 3).join(',')}`,
+  });
 }
 
 /** A node that was left out of a recovery is fenced off, and would never answer. */

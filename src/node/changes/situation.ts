@@ -102,7 +102,13 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
     const half = set === 'voters' ? 'voters' : `${set} voters`;
     return `start or reconnect ${which}${describe(missing)}: the ${half} need ${needed} of ${braces(voters)}`;
   });
-  if (absent.length > 0) advice.push(`start ${describe(absent)}, which the change needs as a voter`);
+  for (const id of absent) {
+    const node = describeNode(context, id);
+    const error = context.linkTo(id)?.error;
+    advice.push(
+      error?.startsWith('refused: ') ? `${node} ${error}` : `start ${node}, which the change needs as a voter`,
+    );
+  }
   if (hasSplitTarget(context, record)) advice.push('let the new voters reach each other: raftctl check net');
   if (quorums.some(isBroken)) {
     if (context.isJoint) advice.push('if they are lost for good, as a last resort: raftctl recover --help');

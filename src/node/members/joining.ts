@@ -1,6 +1,6 @@
 import { isClusterId } from '../../base/certificate-identity.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { otherInstance } from '../../base/peer-facts.js';
+import { otherInstance, replaceCommand } from '../../base/peer-facts.js';
 import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { BootstrapSpec } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
@@ -126,6 +126,7 @@ function requireInstances(members: readonly Member[], known: readonly Member[]):
     if (instance === undefined || before === undefined || instance === before) continue;
     throw new RaftctlError('E_REFUSED', otherInstance(id, instance, before), {
       facts: ['a voter that has lost its data could vote twice, and what was acknowledged could be lost'],
+      hint: replaceCommand(id),
     });
   }
 }

@@ -15,7 +15,7 @@ const pageBytes = 1024 * 1024;
 interface OwnRecords extends Pick<NodeContext, 'members' | 'memberById'> {
   readonly applied: Pick<AppliedMark, 'configIndex'>;
   readonly core: Pick<RawNode, 'raft'>;
-  readonly options: Pick<NodeOptions, 'hasSeeds'>;
+  readonly options: Pick<NodeOptions, 'seeds'>;
 }
 
 /**
@@ -52,7 +52,7 @@ export class KnownPeers {
   /** Whether `id` is a member, as far as this node can tell. */
   isKnown(id: number): boolean {
     const { members, options } = this.context;
-    if (members.length === 0 && options.hasSeeds !== true) return true;
+    if (members.length === 0 && !options.seeds?.length) return true;
     return this.find(id) !== undefined || this.#isInLog(id);
   }
 

@@ -34,7 +34,7 @@ export class Roster {
   }
 
   /**
-   * Registers a node's address and returns the member ids. Without a leader, any node answers a known member, which may
+   * Registers a node's address and returns the members. Without a leader, any node answers a known member, which may
    * be needed for an election.
    * @throws RaftctlError E_NOT_LEADER; E_REFUSED for a member's id with a different data directory
    */
@@ -56,6 +56,7 @@ export class Roster {
       isMember: known !== undefined,
       // A caller that has only a certificate must not learn the data directories.
       members: { configIndex: context.applied.configIndex, members: context.members.map((one) => ({ id: one.id })) },
+      addresses: context.members.map(({ address }) => address),
     };
   }
 }

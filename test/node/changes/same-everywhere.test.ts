@@ -111,7 +111,7 @@ describe('changes under random crashes', () => {
       const { node } = cluster.at(id);
       const known = node.listMembers().members.map((member) => member.id);
       const isStranger = known.length > 0 && !present.members.some((member) => known.includes(member.id));
-      if (isStranger) node.hearSeed(address, { clusterId, members: present });
+      if (isStranger) node.hearSeed(address, { clusterId, members: present, addresses: [] });
     }
   }
 
