@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
 import type * as member from '../gen/raftctl/v1/member.js';
 import {
@@ -13,6 +14,10 @@ import type { KnownLeader } from './routing/directory.js';
 import { streamOfLeader } from './routing/lookout.js';
 import { timeoutError } from './routing/status-error.js';
 import { answersOf, survey } from './routing/survey.js';
+
+/** A joining node announces itself every 2 s, and a new leader has heard of none. */
+const announcementWaitMs = 3000;
+const announcementPollMs = 250;
 
 /** The result of a request to abort a change. */
 export interface AbortOutcome {
@@ -122,8 +127,40 @@ export class ChangesClient {
   }
 }
 
-/** Starts a change and yields its events. A new leader recognizes the resent request by its id. */
-export function changeMembers(context: ClientContext, request: member.ChangeMembersRequest, signal?: AbortSignal) {
+/** Starts a change and yields its events. Waits for new nodes that have not told the leader their addresses yet. */
+export async function* changeMembers(
+  context: ClientContext,
+  request: member.ChangeMembersRequest,
+  signal?: AbortSignal,
+): ChangeEvents {
+  try {
+    yield* sendChange(context, request, signal);
+  } catch (thrown) {
+    if (!isMissingAddress(thrown) || !(await awaitAddresses(context, request, signal))) throw thrown;
+    yield* sendChange(context, request, signal);
+  }
+}
+
+/** Whether the leader has refused a change because it knows no address of a new node. */
+export function isMissingAddress(thrown: unknown): thrown is RaftctlError {
+  return thrown instanceof RaftctlError && thrown.message.endsWith('no known address');
+}
+
+/** Polls with dry runs, which leave no audit records. Returns whether the addresses have arrived. */
+async function awaitAddresses(context: ClientContext, request: member.ChangeMembersRequest, signal?: AbortSignal) {
+  for (const untilMs = performance.now() + announcementWaitMs; performance.now() < untilMs; ) {
+    await sleep(announcementPollMs);
+    const isMissing = await planChange(context, { ...request, dryRun: true })
+      .next()
+      .then(() => false, isMissingAddress);
+    if (signal?.aborted) break;
+    if (!isMissing) return true;
+  }
+  return false;
+}
+
+/** A new leader recognizes the resent request by its id. */
+function sendChange(context: ClientContext, request: member.ChangeMembersRequest, signal?: AbortSignal) {
   if (request.dryRun) return planChange(context, request);
   const open: OpenEvents = (node, stop) => node.serverStream(Members.changeMembers, request, Infinity, stop);
   return followLeader(context, open, signal, { idempotent: true, requestId: request.requestId });

@@ -89,7 +89,9 @@ test('a change is planned, waits for its promotion, and ends', async () => {
   expect(await client.changes.wait(id)).toMatchObject({ phase: 'done', voters });
   expect(await client.changes.list()).toMatchObject([{ id, result: 'done', endedAt: expect.any(Date) }]);
   expect(await client.changeMembers({ voters })).toMatchObject({ phase: 'done', unchanged: true, voters });
-  expect(await client.updateMember(2, { zone: 'b' })).toMatchObject({ id: 2, zone: 'b' });
+  await client.updateMember(2, { name: 'second' });
+  await client.changeMembers({ voters: [1, 2], learners: [3], peers });
+  expect(await client.updateMember(2, { zone: 'b' })).toMatchObject({ id: 2, name: 'second', zone: 'b' });
   expect(await client.preferZone('b')).toMatchObject({ previous: '' });
   await expect.poll(() => client.leader()).toMatchObject({ id: 2 });
   expect(await client.preferZone(null)).toMatchObject({ previous: 'b' });

@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
-import { nameOrDefault } from '../../base/words.js';
 import { type ChangeMembersRequest, type ChangeMembersResponse, PromoteWhen } from '../../gen/raftctl/v1/member.js';
+import { isMissingAddress } from '../changes-client.js';
 import type { Client as WireClient } from '../client.js';
 import * as check from './arguments.js';
 import type { CallOptions } from './data-types.js';
@@ -19,9 +18,6 @@ import { toConfiguration, toProgress, toRecord } from './results.js';
 import type { Open, Runner } from './runner.js';
 
 const waitTimeoutMs = 300_000;
-/** A joining node announces itself every 2 s, and a new leader has heard of none. These retries span 3 s. */
-const addressRetries = 12;
-const addressRetryMs = 250;
 
 /** Inspects and controls membership changes. Without an id, a method takes the running change. */
 export class Changes {
@@ -79,21 +75,17 @@ export async function runChange(runner: Runner, change: MemberChange, options: C
   return follow(runner, options, restsIn, (wire, signal) => openChange(wire, request, signal));
 }
 
-/** Plans or starts a change. Waits for nodes that have just started to tell the leader their addresses. */
+/** Plans or starts a change. The leader's hint about a missing address names flags, so it is replaced. */
 export async function* openChange(
   wire: WireClient,
   request: ChangeMembersRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ChangeMembersResponse> {
-  for (let retries = 0; ; retries++) {
-    try {
-      return yield* wire.changeMembers(request, signal);
-    } catch (thrown) {
-      if (!(thrown instanceof RaftctlError) || !thrown.message.endsWith('no known address')) throw thrown;
-      if (retries === addressRetries)
-        throw thrown.with({ hint: 'start new nodes with join, or give peers: [{ id, address }]' });
-      await sleep(addressRetryMs, undefined, { signal });
-    }
+  try {
+    yield* wire.changeMembers(request, signal);
+  } catch (thrown) {
+    if (!isMissingAddress(thrown)) throw thrown;
+    throw thrown.with({ hint: 'start new nodes with join, or give peers: [{ id, address }]' });
   }
 }
 
@@ -147,7 +139,7 @@ export function toRequest(change: MemberChange, dryRun: boolean): ChangeMembersR
     dryRun,
     voters: voters && { ids: [...voters] },
     learners: learners && { ids: [...learners] },
-    peers: peers.map((peer) => ({ ...peer, name: nameOrDefault(peer.id, peer.name), addedIndex: 0 })),
+    peers: peers.map((peer) => ({ ...peer, name: peer.name ?? '', addedIndex: 0 })),
     acceptRisks: [...acceptRisks],
     promotion: promoteWhen && {
       when: promoteWhen === 'ready' ? PromoteWhen.READY : PromoteWhen.MANUAL,
