@@ -52,6 +52,17 @@ export function isEndpoint(text: string): boolean {
   return text.startsWith(unixPrefix) ? text !== unixPrefix : (parseAddress(text)?.port ?? 0) > 0;
 }
 
+/** Whether other machines can dial this text, so that a member may have it as its address. */
+export function isDialable(text: string): boolean {
+  const address = parseAddress(text);
+  return address !== undefined && address.port > 0 && !isUnspecified(address.host);
+}
+
+/** The parts of a comma-separated list of addresses, unchecked. */
+export function splitAddresses(text: string): string[] {
+  return text.split(',').map((part) => part.trim());
+}
+
 /** Whether an endpoint is a Unix socket or has a loopback host. */
 export function isLocalAddress(text: string): boolean {
   return text.startsWith(unixPrefix) || isLoopback(parseAddress(text)?.host ?? '');

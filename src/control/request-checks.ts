@@ -1,5 +1,5 @@
 import { configureTextEncoding, getTextEncoding } from '@bufbuild/protobuf/wire';
-import { isUnspecified, parseAddress } from '../base/address.js';
+import { isDialable } from '../base/address.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { isInstance } from '../base/peer-facts.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
@@ -44,8 +44,7 @@ export function checkName(field: string, name: string): void {
 
 /** An address that other machines can dial. */
 export function checkDialAddress(field: string, text: string): void {
-  const address = text.length <= addressCharsMax ? parseAddress(text) : undefined;
-  if (address === undefined || address.port === 0 || isUnspecified(address.host)) {
+  if (text.length > addressCharsMax || !isDialable(text)) {
     throw badField(field, 'must be HOST:PORT or [IPV6]:PORT that others can dial');
   }
 }

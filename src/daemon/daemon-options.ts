@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { formatAddress, isLoopback, isUnspecified, parseAddress } from '../base/address.js';
+import { formatAddress, isDialable, isLoopback, isUnspecified, parseAddress } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { etcdRoles } from '../base/permissions.js';
 import { nameOrDefault } from '../base/words.js';
@@ -103,8 +103,8 @@ function readAddress(flag: string, text: string) {
 }
 
 function checkDialled(flag: string, text: string): void {
-  const { host, port } = readAddress(flag, text);
-  if (port === 0 || isUnspecified(host)) throw usage(`${flag} ${text}: others cannot dial this`);
+  readAddress(flag, text);
+  if (!isDialable(text)) throw usage(`${flag} ${text}: others cannot dial this`);
 }
 
 /** Without TLS nothing leaves the machine unless the operator has said so. */

@@ -1,6 +1,6 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type ClientUnaryCall, Metadata, type ServiceError } from '@grpc/grpc-js';
-import { isEndpoint } from '../base/address.js';
+import { isDialable } from '../base/address.js';
 import { identityIn } from '../base/certificate-identity.js';
 import type { Logger } from '../base/logger.js';
 import { errorDetailKey, instanceKey } from '../control/index.js';
@@ -94,7 +94,7 @@ export class Announcer {
   }
 
   #accept(address: string, answer: AnnounceResponse): AnnounceResponse {
-    this.#cluster = { id: answer.clusterId, addresses: new Set([address, ...answer.addresses.filter(isEndpoint)]) };
+    this.#cluster = { id: answer.clusterId, addresses: new Set([address, ...answer.addresses.filter(isDialable)]) };
     this.options.onFound(address, answer);
     this.#logOnce(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
     return answer;

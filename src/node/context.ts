@@ -1,4 +1,4 @@
-import { parseAddress } from '../base/address.js';
+import { isDialable } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { describeLoss, foundClusterHint, replaceCommand } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
@@ -216,7 +216,7 @@ export class NodeContext {
 
   /** Remembers addresses of members of this node's cluster. They end up in hints, so malformed ones are dropped. */
   rememberClusterAt(addresses: readonly string[]): void {
-    const wellFormed = addresses.filter((address) => parseAddress(address) !== undefined);
+    const wellFormed = addresses.filter(isDialable);
     this.foundClusterAt = [...new Set([...wellFormed, ...this.foundClusterAt])].slice(0, foundAddressesMax);
   }
 }

@@ -1,3 +1,4 @@
+import { isDialable } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { FIRST_INCARNATION } from '../base/peer-facts.js';
 import { nameIn } from '../base/words.js';
@@ -92,6 +93,12 @@ function checkMembers(members: readonly RestoredMember[]): void {
   if (id !== undefined) throw new RaftctlError('E_USAGE', `node ${id} is named twice`);
   const address = twice(members.map((member) => member.address));
   if (address !== undefined) throw new RaftctlError('E_USAGE', `two nodes have the address ${address}`);
+  const unusable = members.find((member) => member.address !== '' && !isDialable(member.address));
+  if (unusable !== undefined) {
+    throw new RaftctlError('E_USAGE', `other nodes cannot dial node ${unusable.id} at ${unusable.address}`, {
+      hint: 'give the HOST:PORT that the node will advertise',
+    });
+  }
   const lost = members.find((member) => member.address === '');
   if (lost === undefined) return;
   throw new RaftctlError('E_REFUSED', `the snapshot has no address for node ${lost.id}`, {

@@ -166,7 +166,7 @@ describe('a size', () => {
 
 describe('addresses', () => {
   test('are accepted in all common forms, and normalized', () => {
-    expect(parseAddressList('a:1,http://a:1/,[::1]:2,unix:/run/raft.sock')).toEqual([
+    expect(parseAddressList('a:1,http://a:1/, [::1]:2,unix:/run/raft.sock')).toEqual([
       'a:1',
       '[::1]:2',
       'unix:/run/raft.sock',

@@ -87,6 +87,8 @@ describe('a restore', () => {
     ['a node twice', { voters: [at(1), at(1)] }, 'E_USAGE', 'node 1 is named twice'],
     ['a node in both sets', { voters: [at(1)], learners: [at(1)] }, 'E_USAGE', 'node 1 is named twice'],
     ['an address twice', { voters: [at(1), { ...at(1), id: 2 }] }, 'E_USAGE', 'two nodes have the address'],
+    ['a wildcard address', { voters: [{ ...at(1), address: '0.0.0.0:1' }] }, 'E_USAGE', 'cannot dial node 1'],
+    ['a Unix socket', { voters: [{ ...at(1), address: 'unix:/a' }] }, 'E_USAGE', 'cannot dial node 1'],
   ])('is refused with %s', (_, members, code, message) => {
     expect(() => planRestore(facts, { ...wish, ...members })).toThrow(expect.objectContaining({ code }));
     expect(() => planRestore(facts, { ...wish, ...members })).toThrow(message);

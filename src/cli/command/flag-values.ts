@@ -1,4 +1,4 @@
-import { normalizeAddress, normalizeEndpoint } from '../../base/address.js';
+import { normalizeAddress, normalizeEndpoint, splitAddresses } from '../../base/address.js';
 import { usageError } from '../../base/errors.js';
 import { TIMEOUT_MS_MAX } from '../../base/limits.js';
 
@@ -137,12 +137,12 @@ export function parseShare(text: string): number {
 
 /** Parses and normalizes comma-separated addresses. */
 export function parseAddressList(text: string): readonly string[] {
-  return [...new Set(text.split(',').map((part) => normalizeAddress(part)))];
+  return [...new Set(splitAddresses(text).map(normalizeAddress))];
 }
 
 /** Like `parseAddressList`, but a URL keeps its scheme. */
 export function parseEndpointList(text: string): readonly string[] {
-  return [...new Set(text.split(',').map(normalizeEndpoint))];
+  return [...new Set(splitAddresses(text).map(normalizeEndpoint))];
 }
 
 /** Parses `ID=HOST:PORT`. */

@@ -1,4 +1,4 @@
-import { normalizeEndpoint } from '../../base/address.js';
+import { normalizeEndpoint, splitAddresses } from '../../base/address.js';
 import { messageOf, usageError } from '../../base/errors.js';
 
 const credentialVariables = ['CACERT', 'CERT', 'KEY', 'USER', 'PASSWORD', 'INSECURE_SKIP_TLS_VERIFY'];
@@ -11,7 +11,7 @@ export function exportedForEtcd(env: NodeJS.ProcessEnv): string[] {
 /** The endpoints that etcdctl would use, unchecked. Empty if none of its variables is set. */
 export function etcdctlEndpoints(env: NodeJS.ProcessEnv): string[] {
   const text = env['ETCDCTL_ENDPOINTS'] || (exportedForEtcd(env).length > 0 ? '127.0.0.1:2379' : '');
-  return text.split(',').flatMap((part) => part.trim() || []);
+  return splitAddresses(text).filter(Boolean);
 }
 
 /** Reads the variables as etcdctl does. @throws RaftctlError E_USAGE naming the variable */

@@ -1,5 +1,5 @@
 /** Turns the words of a command into a goal. The same words give the same end at every point of the change. */
-import { isUnspecified, normalizeAddress, parseAddress } from '../../base/address.js';
+import { isDialable, normalizeAddress } from '../../base/address.js';
 import { RaftctlError, usageError } from '../../base/errors.js';
 
 /** A member of a cluster that changes in single steps. */
@@ -191,8 +191,7 @@ function parseJoiner(text: string, roster: Roster) {
 /** Parses a URL, or HOST:PORT, which gets the scheme of the leader's peer URL. @throws RaftctlError E_USAGE */
 export function parsePeerUrl(text: string, { members, leader }: Roster): string {
   const address = normalizeAddress(text);
-  const host = parseAddress(address)?.host;
-  if (host === undefined || isUnspecified(host)) throw usageError(`other members cannot connect to ${text}`);
+  if (!isDialable(address)) throw usageError(`other members cannot connect to ${text}`);
   if (members.some(({ clientUrls }) => hasAddress(clientUrls, address))) {
     throw usageError(`${text} is a client URL`, 'give the peer URL, which usually has the port 2380');
   }
