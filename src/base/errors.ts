@@ -93,3 +93,30 @@ export function codeOf(thrown: unknown): string | undefined {
   if (!(thrown instanceof Error && 'code' in thrown)) return undefined;
   return 'errno' in thrown && quotaErrnos.includes(thrown.errno) ? 'EDQUOT' : String(thrown.code);
 }
+
+const diskFaults: Readonly<Record<string, string>> = {
+  ENOSPC: 'no space is left on the disk',
+  EDQUOT: 'the disk quota is exceeded',
+  EROFS: 'the file system is read-only',
+  EIO: 'the disk cannot be read or written',
+};
+
+const fileReasons: Readonly<Record<string, string>> = {
+  ...diskFaults,
+  ENOENT: 'there is no such file',
+  EACCES: 'permission denied',
+  EPERM: 'permission denied',
+  EISDIR: 'it is a directory',
+  EPIPE: 'the pipe is closed',
+  ENOTDIR: 'a part of the path is not a directory',
+};
+
+/** Whether a file system error is due to the disk, and not to the path. */
+export function isDiskFault(thrown: unknown): boolean {
+  return Object.hasOwn(diskFaults, codeOf(thrown) ?? '');
+}
+
+/** A file system error in plain words. */
+export function reasonOf(thrown: unknown): string {
+  return fileReasons[codeOf(thrown) ?? ''] ?? messageOf(thrown);
+}

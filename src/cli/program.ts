@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Hook } from '@oclif/core';
-import { messageOf, usageError } from '../base/errors.js';
+import { reasonOf, usageError } from '../base/errors.js';
 
 /** Runs the command that the arguments name, and exits. @param root folder of the package */
 export async function runProgram(root: string): Promise<never> {
@@ -57,8 +57,7 @@ async function dispatch(root: string, argv: readonly string[]): Promise<unknown>
 export function endOnFailure(stdout: NodeJS.EventEmitter, exit: (sentence: string) => void): void {
   stdout.prependListener('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') return;
-    const reason = error.code === 'ENOSPC' ? 'no space is left there' : messageOf(error);
-    exit(`error: the result cannot be written to standard output: ${reason}`);
+    exit(`error: the result cannot be written to standard output: ${reasonOf(error)}`);
   });
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { refuseToOverwrite, writeNewFile, writeWholeFile } from '../../src/cli/files/write-file.js';
+import { cannotWrite, refuseToOverwrite, writeNewFile, writeWholeFile } from '../../src/cli/files/write-file.js';
 import { saveSnapshotFile } from '../../src/cli/snapshot/save.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import { SaveSnapshotResponse } from '../../src/gen/raftctl/v1/snapshot.js';
@@ -25,6 +25,14 @@ async function* partsOf(content: string, go: Promise<void> = Promise.resolve()):
 }
 
 const verify = async () => ({ info: { index: 1, term: 1 } });
+
+test.each([
+  ['ENOSPC', 'E_DISK', 'no space is left on the disk'],
+  ['ENOTDIR', 'E_USAGE', 'a part of the path is not a directory'],
+])('a write that fails with %s is %s', (errno, code, reason) => {
+  const fail = () => cannotWrite('plan.json')(Object.assign(new Error(errno), { code: errno }));
+  expect(fail).toThrow(expect.objectContaining({ code, message: `plan.json cannot be written: ${reason}` }));
+});
 
 test('a link or a device is never replaced', async () => {
   const link = join(folder, 'link');

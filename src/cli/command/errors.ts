@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
-import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, isDiskFault, messageOf, RaftctlError, reasonOf } from '../../base/errors.js';
 import { cutHint } from '../../base/peer-facts.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
@@ -77,18 +77,10 @@ function strayArgumentHint(message: string, { id = '' }: CommandInfo, argv: read
   return ['did you mean: raftctl', ...id.split(':'), ...words.map(shellWord)].join(' ');
 }
 
-const diskReasons: Readonly<Record<string, string>> = {
-  ENOSPC: 'no space is left on the disk',
-  EDQUOT: 'the disk quota is exceeded',
-  EROFS: 'the file system is read-only',
-  EIO: 'the disk cannot be read or written',
-  EACCES: 'this user may not read or write it',
-};
-
 function diskError(thrown: unknown): RaftctlError | undefined {
   const { path } = (thrown instanceof Error ? thrown : {}) as NodeJS.ErrnoException;
-  const reason = diskReasons[codeOf(thrown) ?? ''];
-  if (reason === undefined) return undefined;
+  if (!isDiskFault(thrown) && codeOf(thrown) !== 'EACCES') return undefined;
+  const reason = reasonOf(thrown);
   const message = path === undefined ? reason : `${path}: ${reason}`;
   return withOwnerHint(new RaftctlError('E_DISK', message, { changed: 'unknown', cause: thrown }));
 }

@@ -1,6 +1,6 @@
 import { closeSync, constants, createReadStream, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { Socket } from 'node:net';
-import { codeOf, messageOf, RaftctlError, refusePemAsPath } from '../../base/errors.js';
+import { codeOf, RaftctlError, reasonOf, refusePemAsPath } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 
 /** Size limit of a plan or a similar document. */
@@ -99,20 +99,4 @@ export async function readWhole(input: AsyncIterable<Buffer>, name: string, byte
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
-}
-
-const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file',
-  EACCES: 'permission denied',
-  EPERM: 'permission denied',
-  EISDIR: 'it is a directory',
-  EDQUOT: 'the disk quota is exceeded',
-  EPIPE: 'the pipe is closed',
-  ENOTDIR: 'a part of the path is not a directory',
-};
-
-/** A file system error in plain words. */
-export function reasonOf(thrown: unknown): string {
-  const code = codeOf(thrown) ?? '';
-  return reasons[code] ?? messageOf(thrown);
 }

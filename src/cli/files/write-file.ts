@@ -2,9 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, fchmodSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { codeOf, RaftctlError, usageError } from '../../base/errors.js';
+import { codeOf, isDiskFault, RaftctlError, reasonOf, usageError } from '../../base/errors.js';
 import { endings, onFatalSignal } from '../terminal/interrupted.js';
-import { reasonOf } from './read-file.js';
 
 /** The file name that means stdout. */
 export const standardOutput = '-';
@@ -61,10 +60,7 @@ export async function writeWholeFile<Result>(
     await file
       .sync()
       .then(() => rename(partial, path))
-      .catch((cause: unknown) => {
-        const code = ['EIO', 'ENOSPC', 'EDQUOT'].includes(codeOf(cause) ?? '') ? 'E_DISK' : 'E_USAGE';
-        throw new RaftctlError(code, `${path} cannot be replaced: ${reasonOf(cause)}`, { cause });
-      });
+      .catch(cannotWrite(path));
     await syncFolderOf(path);
     return result;
   } finally {
@@ -88,7 +84,7 @@ async function syncFolderOf(path: string): Promise<void> {
 
 /**
  * Writes a new file, and never overwrites one.
- * @throws RaftctlError E_CONFLICT if it exists, E_USAGE if it cannot be written
+ * @throws RaftctlError E_CONFLICT if it exists; E_USAGE or E_DISK if it cannot be written
  */
 export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): void {
   checkFileName(path);
@@ -98,6 +94,10 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
       // Ignore the umask: the owner must be able to read the key.
       fchmodSync(file, mode);
       writeFileSync(file, text);
+    } catch (thrown) {
+      // An empty file would block the next attempt.
+      rmSync(path, { force: true });
+      throw thrown;
     } finally {
       closeSync(file);
     }
@@ -105,19 +105,20 @@ export function writeNewFile(path: string, text: string, mode: 0o600 | 0o644): v
     if (codeOf(thrown) === 'EEXIST') {
       throw new RaftctlError('E_CONFLICT', `${path} already exists, and is not overwritten`);
     }
-    throw new RaftctlError('E_USAGE', `cannot write ${path}: ${reasonOf(thrown)}`, { cause: thrown });
+    cannotWrite(path)(thrown);
   }
 }
 
-/** Replaces a JSON file atomically. @throws RaftctlError E_USAGE */
+/** Replaces a JSON file atomically. @throws RaftctlError E_USAGE, E_DISK */
 export function writeDocumentFile(path: string, document: object, mode: 0o600 | 0o644 = 0o600): Promise<void> {
   const text = `${JSON.stringify(document, null, 2)}\n`;
   return writeWholeFile(path, mode, (file) => file.writeFile(text).catch(cannotWrite(path)));
 }
 
-/** A handler that turns a file system error into E_USAGE. */
+/** A handler that turns a file system error into E_DISK, or into E_USAGE if the path is at fault. */
 export function cannotWrite(path: string): (cause: unknown) => never {
   return (cause) => {
-    throw new RaftctlError('E_USAGE', `${path} cannot be written: ${reasonOf(cause)}`, { cause });
+    const code = isDiskFault(cause) ? 'E_DISK' : 'E_USAGE';
+    throw new RaftctlError(code, `${path} cannot be written: ${reasonOf(cause)}`, { cause });
   };
 }

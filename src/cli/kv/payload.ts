@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { BatchItem, CommandKind } from '../../client/index.js';
-import { decodeText, readInputFile, readWhole, reasonOf } from '../files/read-file.js';
+import { decodeText, readInputFile, readWhole } from '../files/read-file.js';
 
 /** No node accepts a larger message. */
 const payloadBytesMax = 16 * 1024 * 1024;

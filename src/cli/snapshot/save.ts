@@ -1,10 +1,9 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
-import { RaftctlError, usageError } from '../../base/errors.js';
+import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
-import { reasonOf } from '../files/read-file.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
 import { checkFor, type SnapshotCheck } from './check.js';
 

@@ -1,10 +1,9 @@
 import { constants } from 'node:fs';
 import { access, chmod, mkdir, open, readdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { codeOf, messageOf, RaftctlError } from '../../base/errors.js';
+import { codeOf, RaftctlError, reasonOf } from '../../base/errors.js';
 import { accessOfOthers, accessText, type FileAccess, isOwner, type ProcessUser } from '../../base/file-access.js';
 import type { Logger } from '../../base/logger.js';
-import { isDiskFull } from './disk-failure.js';
 import { exists } from './small-files.js';
 
 const FOLDER_MODE = 0o700;
@@ -26,7 +25,7 @@ export async function prepareFolder(path: string, user: ProcessUser = process): 
   } catch (thrown) {
     if (thrown instanceof RaftctlError) throw thrown;
     const isDenied = codeOf(thrown) === 'EACCES' || codeOf(thrown) === 'EPERM';
-    const reason = isDenied ? 'this user cannot write to it' : reasonOf(thrown);
+    const reason = isDenied ? 'this user cannot write to it' : whyNoFolder(thrown);
     throw new RaftctlError('E_USAGE', `the data directory ${path} cannot be used: ${reason}`, {
       cause: thrown,
       ...(isDenied && { hint: `let user ${user.getuid?.()} write there; in Kubernetes, give the pod an fsGroup` }),
@@ -56,12 +55,11 @@ function writableByOthers(path: string, found: FileAccess, user: ProcessUser): R
   });
 }
 
-function reasonOf(thrown: unknown): string {
+function whyNoFolder(thrown: unknown): string {
   const code = codeOf(thrown);
   if (code === 'EEXIST' || code === 'ENOTDIR') return 'it, or a part of its path, is a file';
   if (code === 'ENOENT') return 'no folder can be made there';
-  if (code === 'EROFS') return 'the file system is read-only';
-  return isDiskFull(thrown) ? 'the file system is full' : messageOf(thrown);
+  return reasonOf(thrown);
 }
 
 /** Network file systems, by their Linux type number. LMDB's locks and memory maps do not work on them. */
