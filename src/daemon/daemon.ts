@@ -284,6 +284,7 @@ class RunningDaemon implements Daemon {
         clusterId: store.identity.clusterId,
         incarnation: store.identity.incarnation,
         diskFreeBytes: store.status().diskFreeBytes,
+        appendReserveBytes: this.options.config.appendReserveBytes,
         wallClockMs: Date.now(),
         abilities: selfAbilities({
           certificate: this.credentials.certificate,

@@ -19,8 +19,8 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   }
   const when =
     worst.phase === 'joint' ? 'during the change' : `with ${nounWithIds('voter', worst.sets[0]?.voters ?? [])}`;
-  const drop = `failure tolerance drops ${before} -> ${Math.max(worst.tolerates, 0)}`;
-  if (worst.tolerates === STOPPED) return warn(`${drop}: ${when}, too few voters are live, and writes stop`);
+  if (worst.tolerates === STOPPED) return warn(`${when}, too few voters are live, and writes stop`);
+  const drop = `failure tolerance drops ${before} -> ${worst.tolerates}`;
   const cuts = worst.minimalCuts.map(({ ids }) => ids);
   const single = cuts.filter((cut) => cut.length === 1).flat();
   const lost = single.length > 0 ? single.map((id) => nodeName(facts, id)).join(' or ') : describeCuts(cuts);

@@ -115,12 +115,15 @@ export function diskTraffic(input: CheckInput): Verdict {
 export function diskSpace(input: CheckInput): Verdict {
   const { facts } = input;
   const needed = SNAPSHOTS_FREE_MIN * facts.snapshotBytes;
-  const receivers = snapshotReceivers(input).map((id) => ({ id, free: facts.said.get(id)?.diskFreeBytes }));
-  const short = receivers.filter(({ free }) => free !== undefined && free < needed);
-  if (short.length > 0) {
-    const each = short.map(({ id, free = 0 }) => `${nodeName(facts, id)} has ${formatBytes(free)} free`).join('; ');
-    return fail(`${each}, and needs ${formatBytes(needed)} for a snapshot of ${formatBytes(facts.snapshotBytes)}`);
-  }
+  const receivers = snapshotReceivers(input).map((id) => {
+    const { diskFreeBytes: free, appendReserveBytes = 0 } = facts.said.get(id) ?? {};
+    return { id, free, needs: needed + appendReserveBytes };
+  });
+  const short = receivers.flatMap(({ id, free = Infinity, needs }) =>
+    free < needs ? `${nodeName(facts, id)} has ${formatBytes(free)} free, and needs ${formatBytes(needs)}` : [],
+  );
+  if (short.length > 0)
+    return fail(`${short.join('; ')} for its reserve and a snapshot of ${formatBytes(facts.snapshotBytes)}`);
   const unknown = receivers.filter(({ free }) => free === undefined).map(({ id }) => id);
   if (receivers.length === 0) return ok('no snapshot has to be sent');
   if (unknown.length === 0) return ok('all nodes that need a snapshot have space for it');

@@ -17,6 +17,8 @@ export interface SaidFacts {
   readonly clusterId?: string | undefined;
   readonly incarnation?: number | undefined;
   readonly diskFreeBytes?: number | undefined;
+  /** The part of the free space that a snapshot may not use. */
+  readonly appendReserveBytes?: number | undefined;
   /** Its supported features and the names in its certificate. */
   readonly abilities?: NodeAbilities | undefined;
   /** Estimate of how far its wall clock is ahead of the leader's. */
@@ -44,7 +46,7 @@ export interface PlanningFacts {
   readonly isPinned: boolean;
   readonly distances: Topology['distances'];
   readonly electionTimeoutMs: number;
-  /** The nodes that respond, including the leader. Voters that are seconds behind are left out. */
+  /** The nodes that respond, including the leader. Voters that are seconds behind, and full peers, are left out. */
   readonly live: ReadonlySet<number>;
   readonly progress: ReadonlyMap<number, PeerFacts>;
   readonly commit: number;

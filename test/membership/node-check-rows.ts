@@ -162,7 +162,14 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     says(4, { diskFreeBytes: 8191 }),
     { learners: [4, 5], peers: [4, 5] },
-    'fail: n4 has 8.0 KiB free, and needs 8.0 KiB for a snapshot of 4.0 KiB',
+    'fail: n4 has 8.0 KiB free, and needs 8.0 KiB for its reserve and a snapshot of 4.0 KiB',
+  ],
+  [
+    'disk-space',
+    three,
+    says(4, { diskFreeBytes: 8192, appendReserveBytes: 1024 }),
+    { learners: [4], peers: [4] },
+    'fail: n4 has 8.0 KiB free, and needs 9.0 KiB for its reserve and a snapshot of 4.0 KiB',
   ],
 
   ['disk-traffic', three, {}, { voters: [1, 3] }, 'ok: no snapshot has to be sent'],

@@ -3,7 +3,7 @@ import { deferred } from '../../src/base/deferred.js';
 import { whyNotReady } from '../../src/base/readiness.js';
 import { ProgressState } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType } from '../../src/gen/raftctl/v1/history.js';
-import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
+import { ChangeMembersRequest, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { SnapshotTemporarilyUnavailableError } from '../../src/raft/errors.js';
 import { get, put } from './calls.js';
@@ -262,3 +262,15 @@ describe('a cluster', () => {
 async function untilAlarms(id: number, cause: string): Promise<void> {
   while (!(await alarmsOf(id)).includes(cause)) await cluster.turns(id, 1);
 }
+
+it('a plan does not count on a full voter, even before it lags', async () => {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3], reserves);
+  const { node } = await cluster.leader();
+  const { id } = node.status();
+  const follower = (id % 3) + 1;
+  await setFree(follower, full, FULL);
+  await cluster.until(() => node.status().links.find(({ space }) => space === FULL));
+  const request = ChangeMembersRequest.fromPartial({ voters: { ids: [id, follower] }, dryRun: true });
+  const { value } = await node.changeMembers(request)[Symbol.asyncIterator]().next();
+  expect(value.plan.safety.at(-1).sets).toMatchObject([{ live: 1, needed: 2 }]);
+});

@@ -8,6 +8,7 @@ import {
   ChangeRecord,
   ChangeResult,
   Member,
+  SpaceLevel,
 } from '../../gen/raftctl/v1/member.js';
 import {
   type PlannedChange,
@@ -42,6 +43,8 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     context.isVoter(peer)
       ? leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
       : context.progresses.stalledMs(peer) !== undefined;
+  // A full node acknowledges nothing, although it does not lag yet.
+  const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
   return {
     confState,
     configIndex,
@@ -53,7 +56,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     distances: successionOf(context).distances,
     leaderForMs,
     electionTimeoutMs: context.electionTimeoutMs,
-    live: new Set([...context.quorum.reachableIds()].filter((peer) => !fallsBehind(peer))),
+    live: new Set([...context.quorum.reachableIds()].filter((peer) => !fallsBehind(peer) && !isFull(peer))),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,
