@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../src/base/errors.js';
+import { formatDuration } from '../../src/base/words.js';
 import {
   durationFlag,
   fileFlag,
@@ -11,7 +12,6 @@ import {
 import { writeDocumentFile } from '../../src/cli/files/write-file.js';
 import { benchText, checkBenchFile, toBenchData } from '../../src/cli/measure/bench.js';
 import { LoadCommand } from '../../src/cli/measure/load.js';
-import { formatDuration } from '../../src/cli/terminal/units.js';
 
 export default class BenchRun extends LoadCommand<typeof BenchRun> {
   static override summary = 'measure throughput and latency';

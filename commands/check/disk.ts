@@ -1,10 +1,9 @@
-import { formatBytes } from '../../src/base/words.js';
+import { formatBytes, formatDuration } from '../../src/base/words.js';
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { dirFlag, durationFlag, sizeFlag } from '../../src/cli/command/flags.js';
 import { checkText } from '../../src/cli/measure/checks.js';
 import { checkDiskError, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
 import { tidyWhenInterrupted } from '../../src/cli/terminal/interrupted.js';
-import { formatDuration } from '../../src/cli/terminal/units.js';
 import { LatencyHistogram } from '../../src/load/index.js';
 
 export default class CheckDisk extends BaseCommand<typeof CheckDisk> {

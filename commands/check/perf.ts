@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
+import { formatDuration } from '../../src/base/words.js';
 import { durationFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { checkError, checkText } from '../../src/cli/measure/checks.js';
 import { LoadCommand } from '../../src/cli/measure/load.js';
 import { judgeLoad, perfLoads, whileHealthy } from '../../src/cli/measure/perf-check.js';
-import { formatDuration } from '../../src/cli/terminal/units.js';
 
 const valueBytes = 1024;
 

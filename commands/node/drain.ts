@@ -1,6 +1,6 @@
+import { formatDuration } from '../../src/base/words.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { formatDuration } from '../../src/cli/terminal/units.js';
 import { roleName } from '../../src/client/wire-names.js';
 
 export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {

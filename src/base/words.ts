@@ -15,6 +15,24 @@ export function formatBytes(bytes: number): string {
   return `${digits} ${byteUnits[unit]}`;
 }
 
+/** `41ms`, `12.3s`, `12m04s`, `3h05m`, `3d4h`. */
+export function formatDuration(ms: number): string {
+  if (ms < 1) return `${ms.toFixed(1)}ms`;
+  if (ms < 1000) return `${Math.round(ms)}ms`;
+  const seconds = ms / 1000;
+  if (seconds < 59.95) return `${seconds.toFixed(1)}s`;
+  const whole = Math.round(seconds);
+  const minutes = Math.floor(whole / 60);
+  if (minutes < 60) return `${minutes}m${pad(whole % 60)}s`;
+  const hours = Math.floor(minutes / 60);
+  if (hours < 24) return `${hours}h${pad(minutes % 60)}m`;
+  return `${Math.floor(hours / 24)}d${hours % 24}h`;
+}
+
+function pad(value: number): string {
+  return String(value).padStart(2, '0');
+}
+
 /** `1 voter`, `2 voters`. */
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;

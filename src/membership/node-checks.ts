@@ -3,7 +3,7 @@
 import { CLOCK_SKEW_MS_MAX } from '../base/limits.js';
 import { majority } from '../base/majority.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
-import { counted, formatBytes } from '../base/words.js';
+import { counted, formatBytes, formatDuration } from '../base/words.js';
 import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
 import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';
@@ -106,9 +106,10 @@ export function diskTraffic(input: CheckInput): Verdict {
   const message = `${sender} must send a snapshot of ${size} to ${listIds(receivers)}, ${formatBytes(bytes)} in all`;
   if (bytes < DISK_TRAFFIC_WARN_BYTES) return ok(message);
   const perSecond = facts.snapshotBytesPerSecondMax;
-  const atLimit = `${Math.ceil(bytes / perSecond)} s at the limit of ${formatBytes(perSecond)}/s`;
+  const timeAt = (bytesPerSecond: number) => formatDuration((1000 * bytes) / bytesPerSecond);
+  const atLimit = `${timeAt(perSecond)} at the limit of ${formatBytes(perSecond)}/s`;
   if (perSecond <= SLOW_LINE_BYTES_PER_SECOND) return warn(`${message}: ${atLimit}`);
-  return warn(`${message}: ${atLimit}, but ${Math.ceil(bytes / SLOW_LINE_BYTES_PER_SECOND)} s on a line of 10 Mbit/s`);
+  return warn(`${message}: ${atLimit}, but ${timeAt(SLOW_LINE_BYTES_PER_SECOND)} on a line of 10 Mbit/s`);
 }
 
 /** Whether the nodes that need a snapshot have disk space for it. */
@@ -138,8 +139,8 @@ export function clockSkew({ facts, target }: CheckInput): Verdict {
   const off = offsets.filter(({ offsetMs }) => Math.abs(offsetMs) >= CLOCK_SKEW_WARN_MS);
   if (off.length === 0) return ok(`${counted(offsets.length, 'clock')} compared, none is off by a second`);
   const each = off.map(({ id, offsetMs }) => {
-    const seconds = (Math.abs(offsetMs) / 1000).toFixed(1);
-    return `the clock of ${nodeName(facts, id)} is ${seconds} s ${offsetMs > 0 ? 'ahead of' : 'behind'} the leader's`;
+    const offset = formatDuration(Math.abs(offsetMs));
+    return `the clock of ${nodeName(facts, id)} is ${offset} ${offsetMs > 0 ? 'ahead of' : 'behind'} the leader's`;
   });
   return warn(`${each.join('; ')}: timestamps will be inconsistent`);
 }

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../base/errors.js';
+import { formatDuration } from '../base/words.js';
 import { type ChangeMembersRequest, ChangePhase, type ChangeRecord, PromoteWhen } from '../gen/raftctl/v1/member.js';
 import { ascending, except, memberIds, settledSets, type TargetSets } from './target.js';
 import { listIds, nounWithIds } from './words.js';
@@ -32,7 +33,7 @@ export function promotionText(
   }
   if (promotion?.when !== PromoteWhen.VOTER_DOWN) return undefined;
   const voters = `${watched.length === 1 ? '' : 'one of '}${nounWithIds('voter', watched)}`;
-  return `until ${voters} has been down for ${promotion.voterDownMs / 1000}s`;
+  return `until ${voters} has been down for ${formatDuration(promotion.voterDownMs)}`;
 }
 
 /** The new learners that must have caught up before the change ends. */

@@ -106,7 +106,7 @@ describe('a result that cannot be written', () => {
 
   test('ends the command with one sentence', () => {
     expect(failing('ENOSPC')).toEqual([
-      'error: the result cannot be written to standard output: no space is left there',
+      'error: the result cannot be written to standard output: no space is left on the disk',
     ]);
     expect(failing('EIO')).toEqual(['error: the result cannot be written to standard output: EIO: write']);
   });

@@ -53,7 +53,7 @@ describe('bad input 49: standard output and signals', () => {
     ]);
     expect(runs.map(({ exitCode }) => exitCode)).toEqual([0, 0, 1, 3, 3]);
     for (const { stderr } of runs) expect(stderr).not.toMatch(noStack);
-    expect(runs[2]?.stderr).toContain('no space is left there');
+    expect(runs[2]?.stderr).toContain('no space is left on the disk');
   });
 
   test('a user without a name, home or shell, as in containers', async () => {

@@ -69,7 +69,7 @@ describe('a spare', () => {
     const change = await cluster.succeed<Change>(['member', 'change', 'status', id], via);
     expect(change).toMatchObject({ promotionRequested: true });
     const history = await cluster.runText(['history', '--type', 'change'], via);
-    expect(history.stdout).toMatch(/voter 1 has been down for \d+s: the new voters are promoted/);
+    expect(history.stdout).toMatch(/voter 1 has been down for [\d.]+m?s: the new voters are promoted/);
   });
 
   test('the leader history has the votes of that election', async () => {

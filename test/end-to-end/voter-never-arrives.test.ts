@@ -57,7 +57,7 @@ describe('a new voter that never arrives', () => {
   async function expectHeld(outcome: { exitCode: number; json: { errors: readonly ErrorDocument[] } }, id: number) {
     const [error] = outcome.json.errors;
     expect({ exitCode: outcome.exitCode, error }).toMatchObject({ exitCode: 1, error: { code: 'E_CHANGE_FAILED' } });
-    expect(error?.message).toMatch(new RegExp(`node ${id} has made no progress for \\d+s`));
+    expect(error?.message).toMatch(new RegExp(`node ${id} has made no progress for [\\d.]+m?s`));
     expect(await config()).toMatchObject({ joint: false, voters: old, learners: [id] });
     const record = await run<ChangeStatus>('member', 'change', 'status');
     expect([record.exitCode, record.json.data?.result]).toEqual([1, 'failed']);

@@ -186,7 +186,7 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     { snapshotBytes: 851443712 },
     { learners: [4, 5], peers: [4, 5] },
-    'warn: n1 must send a snapshot of 812 MiB to 4,5, 1.6 GiB in all: 26 s at the limit of 64 MiB/s, but 1363 s on a line of 10 Mbit/s',
+    'warn: n1 must send a snapshot of 812 MiB to 4,5, 1.6 GiB in all: 25.4s at the limit of 64 MiB/s, but 22m42s on a line of 10 Mbit/s',
   ],
 
   ['clock-skew', three, {}, { voters: [1, 3] }, 'ok: 0 clocks compared, none is off by a second'],
@@ -202,7 +202,7 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     says(3, { clockOffsetMs: -61_500 }),
     { voters: [1, 3] },
-    "warn: the clock of n3 is 61.5 s behind the leader's: timestamps will be inconsistent",
+    "warn: the clock of n3 is 1m02s behind the leader's: timestamps will be inconsistent",
   ],
   [
     'clock-skew',

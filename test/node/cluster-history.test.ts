@@ -73,7 +73,7 @@ describe('the history of a cluster', () => {
     expect(terms).toBeGreaterThan(0);
     expect(elections(next)[1]).toMatchObject({ node: next.id, term: hardState?.term, cause: 'elected' });
     expect(elections(next)[1]?.text).toMatch(
-      new RegExp(`^node ${next.id} was elected: node ${leader.id} was silent for \\d+\\.\\ds$`),
+      new RegExp(`^node ${next.id} was elected: node ${leader.id} was silent for [\\d.]+m?s$`),
     );
     expect(others).toContain(next.id);
     expect(elections(next)[1]!.seq - before.log!.last).toBe(2);
@@ -109,9 +109,9 @@ describe('the history of a cluster', () => {
       {
         node: lost,
         cause: 'unreachable',
-        text: expect.stringMatching(/^node \d has been unreachable for \d+\.\ds: cut$/),
+        text: expect.stringMatching(/^node \d has been unreachable for [\d.]+m?s: cut$/),
       },
-      { node: lost, cause: 'reachable', text: expect.stringMatching(/^node \d is reachable again, after \d+\.\ds$/) },
+      { node: lost, cause: 'reachable', text: expect.stringMatching(/^node \d is reachable again, after [\d.]+m?s$/) },
     ]);
   });
 

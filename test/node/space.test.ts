@@ -34,7 +34,7 @@ describe('a single node', () => {
       code: 'E_NO_SPACE',
       changed: 'no',
       retryable: true,
-      message: expect.stringContaining('more than its reserve of 8000'),
+      message: expect.stringContaining('more than its reserve of 7.8 KiB'),
       hint: expect.stringContaining('free some disk space'),
     });
     expect(await get(alone, 'a', Consistency.LINEARIZABLE)).toBe('"before"');

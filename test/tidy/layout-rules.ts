@@ -11,6 +11,7 @@ const topicFolders = /^src\/(cli|storage|node|control|daemon|client|membership)\
 /** Files that may be shorter than the limit, each with its reason. An `index.ts` needs no reason. */
 const shortFiles: Readonly<Record<string, string>> = {
   'src/cli/node/leading.ts': 'four commands share it, and must not load the other files of its folder',
+  'src/cli/terminal/units.ts': 'most topics of the command line share it',
   'src/client/routing/moved-nodes.ts': 'the command line imports it, and must not load gRPC for that',
 };
 

@@ -1,12 +1,12 @@
 import { cutHint, mayBeCutOff, sameReleaseHint, startAdvice } from '../../base/peer-facts.js';
-import { counted, quorumShortage } from '../../base/words.js';
+import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn, situationOf } from '../cluster/configuration.js';
-import { formatDuration, formatIds } from '../terminal/units.js';
+import { formatIds } from '../terminal/units.js';
 import { type Facts, type Finding, nodeLine, type Rules, shutOut, votes } from './finding.js';
 
 /** A change that takes no step for this long is reported as stuck. */

@@ -1,6 +1,6 @@
-import { formatBytes } from '../../base/words.js';
+import { formatBytes, formatDuration } from '../../base/words.js';
 import type { NodeView } from '../../client/index.js';
-import { formatDuration, formatShare, orUnknown } from '../terminal/units.js';
+import { formatShare, orUnknown } from '../terminal/units.js';
 import type { Rules } from './finding.js';
 import { certificateNoticeMs } from './node-rules.js';
 

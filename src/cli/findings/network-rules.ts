@@ -1,9 +1,9 @@
 import { CLOCK_SKEW_MS_MAX } from '../../base/limits.js';
+import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
-import { formatDuration } from '../terminal/units.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;

@@ -1,9 +1,9 @@
 import { replaceCommand } from '../../base/peer-facts.js';
-import { counted, formatBytes } from '../../base/words.js';
+import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
-import { formatDuration, formatTime, orUnknown } from '../terminal/units.js';
+import { formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules, votes } from './finding.js';
 import { linkProblem } from './network-rules.js';
 

@@ -1,7 +1,7 @@
+import { formatDuration } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
-import { formatDuration } from '../terminal/units.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
 import { dialFailures } from './network-rules.js';
 

@@ -1,9 +1,9 @@
-import { formatBytes, nameIn } from '../../base/words.js';
+import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
 import type { CatchUp, ChangeMembersResponse, QuorumAcks } from '../../client/index.js';
 import { checkNames, phaseNames } from '../../client/wire-names.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage, fitSentence } from '../terminal/table.js';
-import { formatDuration, formatIds } from '../terminal/units.js';
+import { formatIds } from '../terminal/units.js';
 import { type ChangeStatusData, hasEnded, outlineOf, type SetsData } from './change-data.js';
 
 const snapshotCounters = ['snapshotBytesWritten', 'snapshotBytesSent'] as const;

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { formatDuration } from '../../base/words.js';
 import type { ChangeRecord, Client } from '../../client/index.js';
 import { nodeName } from '../../membership/words.js';
 import { localUser } from '../command/connection.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatDuration } from '../terminal/units.js';
 import {
   type ChangeRecordData,
   type ChangeStatusData,

@@ -1,12 +1,12 @@
 import type { Command, Interfaces } from '@oclif/core';
-import { counted } from '../../base/words.js';
+import { counted, formatDuration } from '../../base/words.js';
 import type { EventType } from '../../client/index.js';
 import { auditFilterFlags, matchesFilter } from '../access/audit.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { numberFlag } from '../command/flags.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitParts, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatDuration, formatIds, formatTime, orUnknown } from '../terminal/units.js';
+import { formatIds, formatTime, orUnknown } from '../terminal/units.js';
 import type { EventData, toHistory } from './events.js';
 import { sinceFlag, untilFlag, withinPeriod } from './period.js';
 

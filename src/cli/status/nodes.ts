@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { describeLoss, replaceCommand } from '../../base/peer-facts.js';
-import { formatBytes } from '../../base/words.js';
+import { formatBytes, formatDuration } from '../../base/words.js';
 import type { Client, ClusterView, GetLogInfoResponse, NodeStatus, SnapshotInfo } from '../../client/index.js';
 import { roleName } from '../../client/wire-names.js';
 import { type NodeData, toLoadData, toLogData, toStatusData } from '../cluster/cluster-data.js';
@@ -9,7 +9,7 @@ import type { Output } from '../command/base-command.js';
 import { closest } from '../command/errors.js';
 import { factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
-import { formatDuration, formatOffset, formatShare, orUnknown } from '../terminal/units.js';
+import { formatOffset, formatShare, orUnknown } from '../terminal/units.js';
 
 /** The output of `node show`: one node's own view. */
 export async function nodeOutput(status: NodeStatus, client: Client, options: TableOptions): Promise<Output> {

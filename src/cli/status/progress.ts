@@ -1,9 +1,9 @@
-import { formatBytes, nameIn } from '../../base/words.js';
+import { formatBytes, formatDuration, nameIn } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { type NodeData, toLogData, toProgressData, toStatusData } from '../cluster/cluster-data.js';
 import { setOf, toConfigData } from '../cluster/configuration.js';
 import { type Columns, renderColumns, type TableOptions } from '../terminal/table.js';
-import { formatDuration, orUnknown } from '../terminal/units.js';
+import { orUnknown } from '../terminal/units.js';
 import { nodeListText } from './nodes.js';
 
 /** `data` of `progress`: the leader's trackers in `peers` or, without a leader, the nodes' own views in `nodes`. */

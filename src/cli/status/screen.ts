@@ -1,4 +1,4 @@
-import { counted, formatBytes } from '../../base/words.js';
+import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import { describeCuts } from '../../membership/words.js';
 import { type ClusterStatusData, type NodeData, nameOf } from '../cluster/cluster-data.js';
 import { configText } from '../cluster/configuration.js';
@@ -6,7 +6,7 @@ import type { Assessment } from '../findings/assess.js';
 import type { Finding } from '../findings/finding.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence, renderColumns, type TableOptions } from '../terminal/table.js';
-import { formatDuration, orUnknown } from '../terminal/units.js';
+import { orUnknown } from '../terminal/units.js';
 import { logText } from './nodes.js';
 
 interface ScreenOptions extends TableOptions {

@@ -1,16 +1,4 @@
-/** `41ms`, `12.3s`, `12m04s`, `3h05m`, `3d4h`. */
-export function formatDuration(ms: number): string {
-  if (ms < 1) return `${ms.toFixed(1)}ms`;
-  if (ms < 1000) return `${Math.round(ms)}ms`;
-  const seconds = ms / 1000;
-  if (seconds < 59.95) return `${seconds.toFixed(1)}s`;
-  const whole = Math.round(seconds);
-  const minutes = Math.floor(whole / 60);
-  if (minutes < 60) return `${minutes}m${pad(whole % 60)}s`;
-  const hours = Math.floor(minutes / 60);
-  if (hours < 24) return `${hours}h${pad(minutes % 60)}m`;
-  return `${Math.floor(hours / 24)}d${hours % 24}h`;
-}
+import { formatDuration } from '../../base/words.js';
 
 /** `0.4ms`, `3.1ms`, `41ms`. */
 export function formatLatency(ms: number): string {
@@ -35,10 +23,6 @@ export function formatIds(ids: readonly number[]): string {
 /** A value that may be unknown. */
 export function orUnknown<Value>(value: Value | null | undefined, format: (value: Value) => string = String): string {
   return value === null || value === undefined ? '?' : format(value);
-}
-
-function pad(value: number): string {
-  return String(value).padStart(2, '0');
 }
 
 /** `2026-03-01 09:30:00Z`, from ISO 8601. */

@@ -1,5 +1,5 @@
 import { shownId, withShownIds } from '../../base/wide-ids.js';
-import { formatBytes } from '../../base/words.js';
+import { formatBytes, formatDuration } from '../../base/words.js';
 import { describeCuts } from '../../membership/words.js';
 import { type NodeData, nameOf } from '../cluster/cluster-data.js';
 import { configText, phaseText } from '../cluster/configuration.js';
@@ -10,7 +10,7 @@ import { eventLine } from '../status/events.js';
 import { loadText, logText } from '../status/nodes.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { type Columns, fitParts, fitSentence } from '../terminal/table.js';
-import { formatDuration, formatShare, orUnknown } from '../terminal/units.js';
+import { formatShare, orUnknown } from '../terminal/units.js';
 import { commitRate, flagsOf, selectedNode, shownNodes, type TopState } from './state.js';
 
 interface Terminal {

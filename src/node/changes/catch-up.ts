@@ -1,4 +1,5 @@
 import { majority } from '../../base/majority.js';
+import { formatDuration } from '../../base/words.js';
 import type { CatchUp, ChangeRecord } from '../../gen/raftctl/v1/member.js';
 import { sparesOf, wayOf } from '../../membership/index.js';
 import type { NodeContext } from '../context.js';
@@ -81,7 +82,7 @@ export class CatchUpWatch {
     const causes = stalled.map((node) => `node ${node.id}: ${stallCause(node, this.context.linkTo(node.id))}`);
     const why =
       stalled.length > 0
-        ? `has made no progress for ${Math.round(stallMs / 1000)}s (${causes.join('; ')})`
+        ? `has made no progress for ${formatDuration(stallMs)} (${causes.join('; ')})`
         : `is not ready after ${slow[0]?.rounds} rounds of catching up, the last one of ${slow[0]?.roundMs} ms: it cannot keep up with the writes`;
     const consequence = ids.every((id) => applied.confState.learners.includes(id))
       ? `${ids.length === 1 ? 'it stays a learner and does' : 'they stay learners and do'} not vote`

@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/errors.js';
+import { formatDuration } from '../../base/words.js';
 import {
   type AbortChangeRequest,
   type ChangeRecord,
@@ -194,7 +195,7 @@ class ChangeRun {
     }
     const [id, sinceMs] = [...this.downSinceMs].find(([, since]) => now - since >= voterDownMs) ?? [];
     if (sinceMs === undefined) return undefined;
-    return `voter ${id} has been down for ${Math.floor((now - sinceMs) / 1000)}s: the new voters are promoted`;
+    return `voter ${id} has been down for ${formatDuration(now - sinceMs)}: the new voters are promoted`;
   }
 
   private reportProgress(record: ChangeRecord, step: Wait, isForNodes: boolean): void {

@@ -1,4 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
+import { formatBytes } from '../../base/words.js';
 import { EntryType, type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { SpaceStatus } from '../../gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
@@ -72,7 +73,7 @@ export class SpaceWatch {
     if (fits && fullPeers.length === 0) return undefined;
     const { id, store } = this.options;
     if (fits) return noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
-    const free = `${this.freeBytes ?? 0} bytes free, and needs an eighth more than its reserve of ${this.reserveBytes}`;
+    const free = `${formatBytes(this.freeBytes ?? 0)} free, and needs an eighth more than its reserve of ${formatBytes(this.reserveBytes)}`;
     const facts = [`data directory: ${store.status().dataDir}`];
     return noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
   }
@@ -98,8 +99,8 @@ export class SpaceWatch {
     // The figure of the last tick is too old: a transfer can use the whole reserve within a second.
     const freeBytes = store.freeBytes();
     if (freeBytes === undefined || freeBytes - bytes >= config.appendReserveBytes) return;
-    const free = `${freeBytes} bytes free, its reserve of ${config.appendReserveBytes} included`;
-    throw noSpace(`node ${id} has no space for a snapshot of about ${bytes} bytes: its disk has ${free}`);
+    const free = `${formatBytes(freeBytes)} free, its reserve of ${formatBytes(config.appendReserveBytes)} included`;
+    throw noSpace(`node ${id} has no space for a snapshot of about ${formatBytes(bytes)}: its disk has ${free}`);
   }
 
   report(): SpaceStatus {

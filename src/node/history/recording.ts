@@ -1,3 +1,4 @@
+import { formatDuration } from '../../base/words.js';
 import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
@@ -99,7 +100,7 @@ export class HistoryRecording {
     const configured = configuredIds(context.applied.confState);
     const links = context.options.transport.links().filter(({ id }) => configured.has(id));
     for (const { id, reachable, ticks } of reach.look(context.ticks, links)) {
-      const duration = ticks === undefined ? '' : seconds(ticks * context.options.config.tickMs);
+      const duration = ticks === undefined ? '' : formatDuration(ticks * context.options.config.tickMs);
       const error = context.linkTo(id)?.error;
       const text = reachable
         ? `node ${id} is reachable again${duration && `, after ${duration}`}`
@@ -128,7 +129,7 @@ export class HistoryRecording {
       return { cause: 'started', text: `node ${id} was elected (first leader since it started)` };
     }
     const why = this.lastLeader === id ? 'there was no leader' : `node ${this.lastLeader} was silent`;
-    return { cause: 'elected', text: `node ${id} was elected: ${why} for ${seconds(clock() - this.heardMs)}` };
+    return { cause: 'elected', text: `node ${id} was elected: ${why} for ${formatDuration(clock() - this.heardMs)}` };
   }
 
   /** The cause of the last event of this type, by node. */
@@ -152,8 +153,4 @@ export class HistoryRecording {
     if (reason === undefined) wake();
     else options.logger.debug('an event was not recorded', { text: event.text, reason });
   }
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)}s`;
 }

@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { nameOrDefault } from '../../base/words.js';
+import { formatDuration, nameOrDefault } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { rankSuccessors, reachesMajority, type Succession, unreached, voterSets } from '../../membership/index.js';
@@ -240,7 +240,7 @@ function noSuccessorError(context: NodeContext, failures: readonly string[]): Ra
 
 function timeoutError(context: NodeContext, target: number, startedMs: number, oldTerm: number): RaftctlError {
   const { from, to, term, elapsedMs } = resultOf(context, startedMs);
-  const ended = `leadership transfer to node ${target} ended after ${(elapsedMs / 1000).toFixed(1)}s`;
+  const ended = `leadership transfer to node ${target} ended after ${formatDuration(elapsedMs)}`;
   const outcome = to === 0 ? 'no leader is known' : `node ${to} is ${to === from ? 'still leader' : 'leader now'}`;
   const link = context.linkTo(target);
   return new RaftctlError('E_TRANSFER_TIMEOUT', `${ended} — outcome checked: ${outcome}, in term ${term}`, {

@@ -94,7 +94,7 @@ describe('a change that waits to be promoted', () => {
     await cluster.start(4);
     await lead(cluster, 1);
     const events = await follow({ ...fourth, promotion: whenDown });
-    expect(events.at(-1)?.text).toBe('4 ready: waiting until one of voters 1,2,3 has been down for 0.001s');
+    expect(events.at(-1)?.text).toBe('4 ready: waiting until one of voters 1,2,3 has been down for 1ms');
     await cluster.crash(3);
     const id = events[0]?.changeId ?? '';
     expect(await ended(cluster, id)).toMatchObject({ result: ChangeResult.DONE, promotionRequested: true });
@@ -117,7 +117,7 @@ describe('a change that waits to be promoted', () => {
     await cluster.start(4);
     await lead(cluster, 1);
     const events = await follow({ voters: sets(1, 3, 4), peers: peers(4), promotion: whenDown });
-    expect(events.at(-1)?.text).toBe('4 ready: waiting until voter 2 has been down for 0.001s');
+    expect(events.at(-1)?.text).toBe('4 ready: waiting until voter 2 has been down for 1ms');
     await cluster.crash(3);
     await cluster.turns(1, 20);
     expect(await phase()).toBe(ChangePhase.READY);

@@ -219,7 +219,7 @@ describe('a new voter that stalls', () => {
     const error = {
       code: 'E_CHANGE_FAILED',
       changed: 'yes',
-      message: 'node 4 has made no progress for 0s (node 4: cut); it stays a learner and does not vote',
+      message: 'node 4 has made no progress for 50ms (node 4: cut); it stays a learner and does not vote',
     };
     await expect(change(leader, wanted)).rejects.toMatchObject(error);
     expect(shape(leader)).toBe('123//4/');
