@@ -79,6 +79,7 @@ const privateInterfaceFiles: Readonly<Record<string, string>> = {
   'src/daemon/connections/read-pacer.ts': 'Node has no public way to pause a socket that HTTP/2 reads',
   'src/daemon/connections/http2-streams.ts':
     'grpc-js hides its HTTP/2 server, has no option for its flow control, and crashes on a stream that is reset early',
+  'src/daemon/connections/listener.ts': 'overrides getPeerCertificate with a cache: grpc-js calls it for each request',
   'src/wire/decode.ts': 'extends the protobuf reader',
   'src/wire/encode.ts': 'copies from the buffer of the protobuf writer, to save an allocation',
 };
@@ -88,6 +89,7 @@ const privateAccess = [
   /\bObject\.(getOwnProperty\w+|setPrototypeOf|definePropert(y|ies))\b/,
   /[\w)?](\.|\[')_[a-zA-Z]\w*/,
   /\.prototype\.\w+ = /,
+  /\.get[A-Z]\w* = /,
   /\bas object as\b/,
   /\b(setFlagsFromString|process\.binding|cachedData)\b/,
   /from '[^.'][^']*\/(build|dist|lib|src)\/[^']*'/,
