@@ -98,7 +98,7 @@ const diskFaults: Readonly<Record<string, string>> = {
   ENOSPC: 'no space is left on the disk',
   EDQUOT: 'the disk quota is exceeded',
   EROFS: 'the file system is read-only',
-  EIO: 'the disk cannot be read or written',
+  EIO: 'the device cannot be read or written',
 };
 
 const fileReasons: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -94,4 +94,11 @@ test.each([
   const { exitCode, stderr } = await create(...argv);
   expect(exitCode).toBe(2);
   expect(stderr).toContain(message);
+});
+
+test('a run that cannot write its last file leaves none, so that it can be repeated', async () => {
+  mkdirSync(dir);
+  symlinkSync('nowhere', join(dir, 'node-1.pem'));
+  expect((await create('--node', '1=localhost')).exitCode).not.toBe(0);
+  expect(readdirSync(dir)).toEqual(['node-1.pem']);
 });

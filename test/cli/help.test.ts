@@ -108,7 +108,9 @@ describe('a result that cannot be written', () => {
     expect(failing('ENOSPC')).toEqual([
       'error: the result cannot be written to standard output: no space is left on the disk',
     ]);
-    expect(failing('EIO')).toEqual(['error: the result cannot be written to standard output: EIO: write']);
+    expect(failing('EIO')).toEqual([
+      'error: the result cannot be written to standard output: the device cannot be read or written',
+    ]);
   });
 
   test('is not a failure if the pipe was closed', () => {

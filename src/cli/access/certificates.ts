@@ -1,14 +1,14 @@
 import { X509Certificate } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { isHostName } from '../../base/address.js';
 import { formatIdentity, isClientName, isClusterId } from '../../base/certificate-identity.js';
-import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
+import { codeOf, messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import { type ClientRole, clientRoles, isClientRole } from '../../base/permissions.js';
 import { CertificateAuthority, newClusterId, newToken, tokenLine } from '../../credentials/index.js';
 import { findDuplicate } from '../command/flag-values.js';
-import { writeNewFile } from '../files/write-file.js';
+import { cannotWrite, writeNewFile } from '../files/write-file.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 
 const dayMs = 86_400_000;
@@ -64,8 +64,8 @@ export function createCerts(plan: CertsPlan, now: Date) {
   ];
   if (wanted.length === 0) throw usageError('nothing to make: give --node ID=HOST or --client ROLE:NAME');
   refuseTaken(dir, ['ca', ...wanted.map(({ file }) => file)]);
-  if (mkdirSync(dir, { recursive: true, mode: 0o700 }) !== undefined) chmodSync(dir, 0o700);
-  const { authority, clusterId } = openAuthority(plan, now);
+  const newFiles: NewFile[] = [];
+  const { authority, clusterId } = openAuthority(plan, now, newFiles);
   const notBefore = new Date(now.getTime() - clockSkewMs);
   const notAfter = new Date(now.getTime() + days * dayMs);
   requireLasting(authority, join(dir, 'ca.pem'), now, days);
@@ -73,11 +73,31 @@ export function createCerts(plan: CertsPlan, now: Date) {
     const identity = { ...who, clusterId };
     const made = authority.issue({ name: file, identity, hosts, notBefore, notAfter });
     const [cert, key] = [join(dir, `${file}.pem`), join(dir, `${file}-key.pem`)];
-    writeNewFile(key, made.key, 0o600);
-    writeNewFile(cert, made.cert, 0o644);
+    newFiles.push([key, made.key, 0o600], [cert, made.cert, 0o644]);
     return { identity: formatIdentity(identity), cert, key, expires: notAfter.toISOString() };
   });
+  writeAllOrNone(dir, newFiles);
   return { clusterId, dir, ca: join(dir, 'ca.pem'), files };
+}
+
+type NewFile = Parameters<typeof writeNewFile>;
+
+/** Files of a failed attempt would block the next one. */
+function writeAllOrNone(dir: string, files: readonly NewFile[]): void {
+  const written: string[] = [];
+  try {
+    if (mkdirSync(dir, { recursive: true, mode: 0o700 }) !== undefined) chmodSync(dir, 0o700);
+    for (const [path, text, mode] of files) {
+      writeNewFile(path, text, mode);
+      written.push(path);
+    }
+  } catch (thrown) {
+    for (const path of written) rmSync(path);
+    if (thrown instanceof RaftctlError) throw thrown;
+    // Node's recursive mkdir reports a read-only file system as ENOENT.
+    if (codeOf(thrown) === 'ENOENT') throw usageError(`--dir ${dir}: no folder can be made there`);
+    cannotWrite(dir)(thrown);
+  }
 }
 
 /** A certificate stops working when its authority expires, whatever its own date says. */
@@ -103,7 +123,8 @@ function refuseTaken(dir: string, names: readonly string[]): void {
   });
 }
 
-function openAuthority({ dir, clusterId }: CertsPlan, now: Date) {
+/** Loads the authority, or creates one and adds its files to `newFiles`. */
+function openAuthority({ dir, clusterId }: CertsPlan, now: Date, newFiles: NewFile[]) {
   const [certFile, keyFile] = [join(dir, 'ca.pem'), join(dir, 'ca-key.pem')];
   if (existsSync(certFile)) return loadAuthority(certFile, keyFile, clusterId);
   const ofCluster = clusterId ?? newClusterId();
@@ -112,8 +133,7 @@ function openAuthority({ dir, clusterId }: CertsPlan, now: Date) {
     notBefore: new Date(now.getTime() - clockSkewMs),
     notAfter: new Date(now.getTime() + authorityDays * dayMs),
   });
-  writeNewFile(keyFile, authority.exportKey(), 0o600);
-  writeNewFile(certFile, authority.cert, 0o644);
+  newFiles.push([keyFile, authority.exportKey(), 0o600], [certFile, authority.cert, 0o644]);
   return { authority, clusterId: ofCluster };
 }
 
