@@ -2,6 +2,7 @@
 
 import { majority } from '../base/majority.js';
 import { counted } from '../base/words.js';
+import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
 import { idsIn, isSplit } from './placement/distances.js';
 import { dialFailures, expected, preferredVoters, successor } from './placement/successors.js';
@@ -45,7 +46,8 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   const isCaughtUp = (id: number) => facts.live.has(id) && (lagOf(facts, id) ?? 0) <= maxLagOf(input);
   const ready = target.voters.filter((id) => awaited.includes(id) || isCaughtUp(id));
   const needed = majority(target.voters.length);
-  const problem = (id: number) => (facts.live.has(id) ? `is ${lagOf(facts, id)} entries behind` : 'is not live');
+  const problem = (id: number) =>
+    facts.live.has(id) ? `is ${lagOf(facts, id)} entries behind` : whyNotLive(facts, id);
   const missing = except(target.voters, ready).map((id) => `${nodeName(facts, id)} ${problem(id)}`);
   const counts = `the new voters ${braces(target.voters)} need ${needed}, ${ready.length} are live and caught up`;
   const notes = [...missing, ...(awaited.length > 0 ? [`${listIds(awaited)} to be waited for`] : [])];
@@ -53,6 +55,10 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   if (ready.length < needed) return fail(message);
   const cannotElect = `${message}, but they do not reach each other, and could not elect a leader`;
   return splitsVoters(input) ? fail(cannotElect) : ok(message);
+}
+
+function whyNotLive(facts: PlanningFacts, id: number): string {
+  return facts.said.get(id)?.space === SpaceLevel.FULL ? 'has a full disk' : 'is not live';
 }
 
 /** Whether the voters of the target answer the leader, but do not reach each other. */
@@ -90,7 +96,7 @@ export function learnerReady(input: CheckInput): Verdict {
     const peer = facts.progress.get(id);
     const name = nodeName(facts, id);
     if (!facts.live.has(id) && isEmpty(facts, id)) return `${name} has an empty log and cannot become a voter`;
-    if (!facts.live.has(id)) return `${name} is not live`;
+    if (!facts.live.has(id)) return `${name} ${whyNotLive(facts, id)}`;
     if (peer === undefined) return `${name} is not tracked by the leader`;
     if (peer.match === undefined) return `the progress of ${name} is not known yet`;
     if (peer.state !== 'replicate')

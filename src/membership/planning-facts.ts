@@ -1,5 +1,5 @@
 import type { ConfState } from '../gen/raft/v1/raft.js';
-import type { Member, NodeAbilities, Tombstone } from '../gen/raftctl/v1/member.js';
+import type { Member, NodeAbilities, SpaceLevel, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { Topology } from './placement/distances.js';
 
 /** The leader's view of another node. */
@@ -17,6 +17,7 @@ export interface SaidFacts {
   readonly clusterId?: string | undefined;
   readonly incarnation?: number | undefined;
   readonly diskFreeBytes?: number | undefined;
+  readonly space?: SpaceLevel | undefined;
   /** The part of the free space that a snapshot may not use. */
   readonly appendReserveBytes?: number | undefined;
   /** Its supported features and the names in its certificate. */

@@ -271,6 +271,13 @@ it('a plan does not count on a full voter, even before it lags', async () => {
   await setFree(follower, full, FULL);
   await cluster.until(() => node.status().links.find(({ space }) => space === FULL));
   const request = ChangeMembersRequest.fromPartial({ voters: { ids: [id, follower] }, dryRun: true });
-  const { value } = await node.changeMembers(request)[Symbol.asyncIterator]().next();
+  const plan = () => node.changeMembers(request)[Symbol.asyncIterator]().next();
+  const { value } = await plan();
   expect(value.plan.safety.at(-1).sets).toMatchObject([{ live: 1, needed: 2 }]);
+  expect(JSON.stringify(value.plan.checks)).toContain(`n${follower} has a full disk`);
+
+  await setFree((follower % 3) + 1, full, FULL);
+  await cluster.until(() => node.status().links.every(({ space }) => space === FULL) || undefined);
+  await cluster.turns(id, 2);
+  await expect(plan()).rejects.toMatchObject({ code: 'E_NO_SPACE' });
 });

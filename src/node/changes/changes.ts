@@ -57,8 +57,8 @@ export class MembershipChanges {
 
   /**
    * Plans a change. Unless it is a dry run, begins it and streams its events.
-   * @throws RaftctlError E_NOT_LEADER, E_USAGE, E_CONFLICT, E_CHANGE_RUNNING, E_REFUSED before anything is changed;
-   * E_CHANGE_FAILED if a new voter did not catch up; E_OUTCOME_UNKNOWN if the leadership was lost
+   * @throws RaftctlError E_NOT_LEADER, E_USAGE, E_CONFLICT, E_CHANGE_RUNNING, E_REFUSED, E_NO_SPACE before anything
+   * is changed; E_CHANGE_FAILED if a new voter did not catch up; E_OUTCOME_UNKNOWN if the leadership was lost
    */
   async *change(request: ChangeMembersRequest, call: CallOptions = {}): ChangeStream {
     const { context, records, events } = this;
@@ -79,6 +79,7 @@ export class MembershipChanges {
     const plan = { ...planned.plan, changeId: id, hash: planHash(planned.plan) };
     const first = events.planned(plan, planned.unchanged);
     requirePlan(request, plan);
+    if (!planned.unchanged) context.space.requireForControl(context.quorum.blockingFullDisks);
     if (request.dryRun) return yield first;
     requireNoChange(records.running, this.absent());
     if (planned.refusal !== undefined) {

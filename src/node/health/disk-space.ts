@@ -93,6 +93,12 @@ export class SpaceWatch {
     return leftBytes < this.options.config.appendReserveBytes * untouchedShare ? undefined : { ...message, entries };
   }
 
+  /** @throws RaftctlError E_NO_SPACE if not even a control command fits */
+  requireForControl(fullPeers: readonly number[]): void {
+    const refusal = this.refusalOf({ kind: CommandKind.CONTROL, payload: new Uint8Array() }, fullPeers);
+    if (refusal !== undefined) throw refusal;
+  }
+
   /** @throws RaftctlError E_NO_SPACE if a snapshot of this size would use the reserve for entries */
   requireForSnapshot(bytes: number): void {
     const { id, config, store } = this.options;
