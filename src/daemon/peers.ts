@@ -41,6 +41,8 @@ export class Announcer {
   #lastLogged = '';
   /** The cluster that has last accepted the announcement. A spare may wait longer than its seeds live. */
   #cluster = { id: '', addresses: new Set<string>() };
+  /** The leader that accepted the last round, while this node waits. It comes first, because a seed may be silent. */
+  #leader: string | undefined;
 
   constructor(private readonly options: AnnouncerOptions) {}
 
@@ -67,7 +69,9 @@ export class Announcer {
     let failure = '';
     // The cluster's own reason is more useful than the failure of a later seed.
     let refusal: string | undefined;
-    for (const first of new Set([...seeds, ...this.#cluster.addresses])) {
+    const candidates = new Set([this.#leader ?? [], ...seeds, ...this.#cluster.addresses].flat());
+    this.#leader = undefined;
+    for (const first of candidates) {
       let address = first;
       // Follow leader hints. A leader that was just deposed redirects once more.
       for (let hop = 0; hop < 3 && address !== ''; hop++) {
@@ -95,6 +99,7 @@ export class Announcer {
 
   #accept(address: string, answer: AnnounceResponse): AnnounceResponse {
     this.#cluster = { id: answer.clusterId, addresses: new Set([address, ...answer.addresses.filter(isDialable)]) };
+    if (!answer.isMember) this.#leader = address;
     this.options.onFound(address, answer);
     this.#logOnce(answer.isMember ? 'is a member of the cluster' : 'announced to the cluster', { by: address });
     return answer;

@@ -70,12 +70,15 @@ test('goes past seeds that do not answer, follows the hint to the leader, and re
     const members = { configIndex: seen.length, members: [{ id: 2 }] };
     return { clusterId: 'c', isMember: seen.length === 3, members, addresses: [] };
   });
+  let redirects = 0;
   const follower = await serve(() => {
+    redirects++;
     throw new RaftctlError('E_NOT_LEADER', 'n2 leads', { leaderHint: { id: 2, address: leader, term: 1 } });
   });
   announceTo('127.0.0.1:1', follower);
   await until(() => log.lines.some(({ message }) => message === 'is a member of the cluster'));
   expect(seen).toEqual([announcement, announcement, announcement]);
+  expect(redirects).toBe(1);
   // Said once each, not at every round.
   expect(log.lines.map(({ message }) => message)).toEqual(['announced to the cluster', 'is a member of the cluster']);
   expect(log.lines[0]?.fields).toEqual({ by: leader });

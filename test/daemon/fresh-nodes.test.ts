@@ -155,6 +155,7 @@ describe('if the only seed is gone', () => {
       facts: [expect.any(String), `${seed.address}: connection refused`],
       hint: `restart node 4 with --join ${others.map(({ address }) => address).join(',')}`,
     });
+    await expect(clientOf(fresh).view()).rejects.toMatchObject({ hint: expect.stringContaining('--join') });
 
     const unchecked = ChangeMembersRequest.fromPartial({ requestId: 'swap', peers, voters: { ids: [2, 3, 4] } });
     const reason = 'refused: node 4 has not reached its cluster';
@@ -193,5 +194,7 @@ test('a client tells a second bootstrap from the first, although both have one c
   expect(view).toMatchObject({ ledBy: undefined, strangers: [{ id: 1, clusterId }] });
   await daemons.start(3, { listen: third.address });
   await clientOf(intact).kv.put('b', '1');
+  const peers = [{ id: 1, name: '', address: twin.address, addedIndex: 0 }];
+  await expect(checkJoiners(clientOf(intact), peers)).rejects.toThrow('another cluster with the same id');
   await expect(clientOf(twin, intact).kv.put('b', '2')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
 });

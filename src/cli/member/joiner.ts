@@ -4,9 +4,11 @@ import { formatMismatch, replaceCommand, sameReleaseHint } from '../../base/peer
 import {
   type Client,
   type ClusterView,
+  foundersOf,
   isJoining,
   type ListMembersResponse,
   type Member,
+  mayShareBootstrap,
   type NodeStatus,
 } from '../../client/index.js';
 import { statusIfUp } from '../command/cluster-command.js';
@@ -100,7 +102,7 @@ async function checkJoiner(client: Client, { id, address }: Member, cluster: Lis
   }
   const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
   if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
-  if (status.clusterId !== '') await checkIncarnation(client, status);
+  if (status.clusterId !== '') await checkHistory(client, status, cluster);
   else if (clusterId !== '' && !hasHadData(id, cluster)) await checkSeeds(client, { ...status, address }, clusterId);
   return true;
 }
@@ -146,12 +148,19 @@ function seedError({ id, address, seeds, seedClusterId, joinError }: NodeStatus,
   });
 }
 
-/** A node that was left out of a recovery is fenced off, and would never answer. */
-async function checkIncarnation(client: Client, { id, address, incarnation }: NodeStatus): Promise<void> {
-  const view = await client.view();
-  if (view.incarnation === incarnation) return;
-  throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} has incarnation ${incarnation}`, {
-    facts: [`the cluster was recovered without it, and has incarnation ${view.incarnation}`],
-    hint: 'stop it, empty its directory, and start it under a new id: raftctl node reset --help',
+/** A node with the cluster's id would still never answer if it missed a recovery, or had a bootstrap of its own. */
+async function checkHistory(client: Client, status: NodeStatus, { members }: ListMembersResponse): Promise<void> {
+  const { id, address } = status;
+  const { incarnation } = await client.view();
+  if (status.incarnation !== incarnation) {
+    throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} has incarnation ${status.incarnation}`, {
+      facts: [`the cluster was recovered without it, and has incarnation ${incarnation}`],
+      hint: 'stop it, empty its directory, and start it under a new id: raftctl node reset --help',
+    });
+  }
+  if (mayShareBootstrap(foundersOf(status), foundersOf({ incarnation, members }))) return;
+  throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} belongs to another cluster with the same id`, {
+    facts: ['it was bootstrapped separately, and may hold data that this cluster lacks'],
+    hint: `raftctl status --endpoints ${address}`,
   });
 }

@@ -200,7 +200,7 @@ export class Directory {
 }
 
 /** The members that remain from the bootstrap. A restore changes their data directories, so it leaves none. */
-function foundersOf({ incarnation, members }: NodeStatus): Member[] {
+export function foundersOf({ incarnation, members }: Pick<NodeStatus, 'incarnation' | 'members'>): Member[] {
   return incarnation === FIRST_INCARNATION ? members.filter(({ addedIndex }) => addedIndex === BOOTSTRAP_INDEX) : [];
 }
 
@@ -208,7 +208,7 @@ function foundersOf({ incarnation, members }: NodeStatus): Member[] {
  * Under TLS the certificates give the cluster id, so a wiped node that is bootstrapped again gets the old one.
  * A cluster only loses founders. So of any two lists from one cluster, the longer contains the shorter.
  */
-function mayShareBootstrap(one: readonly Member[], other: readonly Member[]): boolean {
+export function mayShareBootstrap(one: readonly Member[], other: readonly Member[]): boolean {
   const [shorter, longer] = one.length < other.length ? [one, other] : [other, one];
   const instances = new Map(longer.map(({ id, instance }) => [id, instance]));
   return shorter.every(({ id, instance }) => {

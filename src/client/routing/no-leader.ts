@@ -67,7 +67,11 @@ function onlyFreshNodes(probes: readonly Probe[]): RaftctlError {
     const found = status.foundClusterAt.find((address) => !fresh.includes(address));
     if (found) return error.with({ facts: [foundClusterText(status.id, found)], hint: foundClusterHint(found) });
   }
-  return error.with({ hint: 'raftctl cluster bootstrap --help' });
+  const facts = answersOf(probes).flatMap(({ status: { id, joinError } }) =>
+    joinError === undefined ? [] : `--join of node ${id} fails: ${joinError}`,
+  );
+  const advice = facts.length === 0 ? '' : 'give --join a running member; only if there is no cluster yet: ';
+  return error.with({ facts, hint: `${advice}raftctl cluster bootstrap --help` });
 }
 
 function noMemberAnswers(probes: readonly Probe[]): RaftctlError {
@@ -77,6 +81,7 @@ function noMemberAnswers(probes: readonly Probe[]): RaftctlError {
     const answers = probes.filter(isAnswer);
     return new RaftctlError('E_WRONG_CLUSTER', 'all nodes that answer belong to another cluster than before', {
       facts: answers.map(({ address, status }) => `node ${status.id} at ${address} belongs to ${status.clusterId}`),
+      hint: 'a new bootstrap makes another cluster, even under the old id; to use it, restart this client',
     });
   }
   const others = [...new Set(errors.map(({ message }) => message))].filter((message) => message !== worst.message);
