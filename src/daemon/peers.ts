@@ -63,7 +63,7 @@ export class Announcer {
     this.#timer = setTimeout(() => void this.#round(), answer?.isMember ? memberIntervalMs : joinIntervalMs);
   }
 
-  /** Tries each seed and then each known member, until a node accepts the announcement. */
+  /** Tries the last leader, each seed and each known member, until a node accepts the announcement. */
   async #announce(): Promise<AnnounceResponse | undefined> {
     const { seeds } = this.options;
     let failure = '';

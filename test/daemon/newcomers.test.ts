@@ -152,7 +152,9 @@ describe('a fresh node', () => {
       { msgType: MessageType.REQUEST_VOTE, term: 2 ** 52 },
       { msgType: MessageType.APPEND, term: 2 ** 52 },
     );
-    if (isTold) await expect(stranger.accepted()).rejects.toThrow('node 9 is not a member as far as node 2 knows');
+    // The reason depends on whether the seed has answered yet.
+    const reason = /node 9 is not a member as far as node 2 knows|node 2 has not reached its cluster yet/;
+    if (isTold) await expect(stranger.accepted()).rejects.toThrow(reason);
     else await stranger.until((heard) => heard.some(({ msgType }) => msgType === MessageType.APPEND_RESPONSE));
     await change(1, [1, 2]);
     const state = await running.until(fresh, ({ leader }) => leader !== 0, admin);
