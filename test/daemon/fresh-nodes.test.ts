@@ -144,7 +144,7 @@ describe('if the only seed is gone', () => {
     await daemons.until(spare, (status) => status.foundClusterAt[0] !== seed.address);
   });
 
-  test('a node that never reached it is not added, and a change that has it already says why it waits', async () => {
+  test('a new node is refused, and an unchecked change says why it waits', async () => {
     const [seed, ...others] = members;
     await seed.stop();
     const fresh = await daemons.start(4, { join: [seed.address] });

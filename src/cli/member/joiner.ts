@@ -107,7 +107,7 @@ async function checkJoiner(client: Client, { id, address }: Member, cluster: Lis
   return true;
 }
 
-/** The cluster refuses the announcements of a wiped member. That must not block a change that only repeats its address. */
+/** Whether a member has had data. If it was wiped since, its `--join` always fails, which must not block a change. */
 function hasHadData(id: number, { members }: ListMembersResponse): boolean {
   return members.some((member) => member.id === id && member.instance !== undefined);
 }

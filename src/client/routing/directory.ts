@@ -199,14 +199,14 @@ export class Directory {
   }
 }
 
-/** The members that remain from the bootstrap. A restore changes their data directories, so it leaves none. */
+/** The members that remain from the bootstrap. Empty after a restore or recovery, which rewrite the members. */
 export function foundersOf({ incarnation, members }: Pick<NodeStatus, 'incarnation' | 'members'>): Member[] {
   return incarnation === FIRST_INCARNATION ? members.filter(({ addedIndex }) => addedIndex === BOOTSTRAP_INDEX) : [];
 }
 
 /**
- * Under TLS the certificates give the cluster id, so a wiped node that is bootstrapped again gets the old one.
- * A cluster only loses founders. So of any two lists from one cluster, the longer contains the shorter.
+ * Whether two lists of founders can come from one cluster. A cluster only loses founders, so the longer list must
+ * contain the shorter. The cluster id cannot tell: under TLS, every bootstrap takes it from the certificates.
  */
 export function mayShareBootstrap(one: readonly Member[], other: readonly Member[]): boolean {
   const [shorter, longer] = one.length < other.length ? [one, other] : [other, one];

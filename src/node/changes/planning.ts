@@ -43,7 +43,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     context.isVoter(peer)
       ? leaderForMs > context.electionTimeoutMs && context.progresses.isFarBehind(peer, context.matchOf(peer))
       : context.progresses.stalledMs(peer) !== undefined;
-  // A full node acknowledges nothing, although it does not lag yet.
+  // A node with a full disk acknowledges no new entries, even if it does not lag yet.
   const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
   return {
     confState,

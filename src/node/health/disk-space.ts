@@ -73,7 +73,8 @@ export class SpaceWatch {
     if (fits && fullPeers.length === 0) return undefined;
     const { id, store } = this.options;
     if (fits) return noSpace(`no majority has space for writes: the disks of nodes ${fullPeers.join(', ')} are full`);
-    const free = `${formatBytes(this.freeBytes ?? 0)} free, and needs an eighth more than its reserve of ${formatBytes(this.reserveBytes)}`;
+    const reserve = formatBytes(this.reserveBytes);
+    const free = `${formatBytes(this.freeBytes ?? 0)} free, and needs an eighth more than its reserve of ${reserve}`;
     const facts = [`data directory: ${store.status().dataDir}`];
     return noSpace(`the disk of node ${id} has ${free}: it refuses writes`, facts);
   }
