@@ -12,6 +12,7 @@ import { type BootstrapPlan, type BootstrapResult, bootstrap } from './bootstrap
 import { ChangesClient, changeMembers } from './changes-client.js';
 import { type ClusterSight, type ClusterView, viewCluster, watchCluster } from './cluster-view.js';
 import { listEvents, type WatchOptions, watchEvents } from './events.js';
+import { checkJoiners, type Joiner, statusIfUp } from './joiners.js';
 import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
 import { backOff, callAny, callLeader, callNode, unary } from './routing/calls.js';
@@ -106,6 +107,11 @@ export class Client {
     return getStatus(this.#context.connect(address), this.#context.dialDeadline());
   }
 
+  /** Like `identify`, but undefined if nothing is running at the address. */
+  statusIfUp(address: string): Promise<cluster.NodeStatus | undefined> {
+    return statusIfUp(this.#context, address);
+  }
+
   /** Proposes one command, and resolves when it is applied. */
   propose(kind: proposal.CommandKind, payload: Uint8Array): Promise<proposal.ProposeResponse> {
     return proposeOnce(this.#context, proposal.ProposalServiceService.propose, { kind, payload });
@@ -124,6 +130,11 @@ export class Client {
   /** The member list of the leader, or of any node if there is no leader. */
   listMembers(): Promise<member.ListMembersResponse> {
     return callAny(this.#context, unary(member.MemberServiceService.listMembers, {}));
+  }
+
+  /** Refuses new or moved nodes that could never take part. @returns those that do not answer */
+  checkJoiners(joiners: readonly Joiner[]): Promise<readonly Joiner[]> {
+    return checkJoiners(this.#context, joiners);
   }
 
   /** Runs a membership change and yields its events, the plan first. The signal ends the events, not the change. */

@@ -49,7 +49,6 @@ export type { SaveSnapshotResponse } from '../gen/raftctl/v1/snapshot.js';
 export { Client, createClient, type LeaderSight } from './client.js';
 export type { ClusterSight, ClusterView, NodeView, Stranger } from './cluster-view.js';
 export type { BatchItem, BatchOutcome } from './propose-stream.js';
-export { foundersOf, mayShareBootstrap } from './routing/directory.js';
 export type { ClientOptions, TlsOptions } from './routing/options.js';
 export { isJoining } from './routing/survey.js';
 export type {

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { checkJoiners, resolveJoiner } from '../../src/cli/member/joiner.js';
+import { resolveJoiner } from '../../src/cli/member/joiner.js';
 import { createClient } from '../../src/client/index.js';
+import * as library from '../../src/client/library/index.js';
 import type { Daemon, DaemonOptions } from '../../src/daemon/index.js';
 import { KVClient, KVService } from '../../src/gen/etcdserverpb/etcd.js';
 import { ChangeMembersRequest, MemberServiceClient } from '../../src/gen/raftctl/v1/member.js';
@@ -94,7 +95,7 @@ test('a node that asks to join one cluster refuses another, although both have a
   await daemons.until(fresh, ({ seedClusterId }) => seedClusterId === clusterId);
 
   const peers = [{ id: 2, name: 'n2', address: fresh.address, addedIndex: 0 }];
-  await expect(checkJoiners(clientOf(other), peers)).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+  await expect(clientOf(other).checkJoiners(peers)).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
   const unchecked = ChangeMembersRequest.fromPartial({ peers, voters: { ids: [1] }, learners: { ids: [2] } });
   const events = daemons.clientOf(MemberServiceClient, other).changeMembers(unchecked);
   events.on('error', () => {}).resume();
@@ -113,7 +114,7 @@ test('a waiting node may be added right after its seed has formed a new cluster'
   await daemons.writeOnLeader([seed], 'b');
 
   const peers = [{ id: 2, name: 'n2', address: fresh.address, addedIndex: 0 }];
-  expect(await checkJoiners(clientOf(seed), peers)).toEqual([]);
+  expect(await clientOf(seed).checkJoiners(peers)).toEqual([]);
 });
 
 test('a node whose seed is fresh too can be bootstrapped', async () => {
@@ -150,7 +151,7 @@ describe('if the only seed is gone', () => {
     const fresh = await daemons.start(4, { join: [seed.address] });
     const client = clientOf(...others);
     const peers = [{ id: 4, name: 'n4', address: fresh.address, addedIndex: 0 }];
-    await expect(checkJoiners(client, peers)).rejects.toMatchObject({
+    await expect(client.checkJoiners(peers)).rejects.toMatchObject({
       code: 'E_REFUSED',
       facts: [expect.any(String), `${seed.address}: connection refused`],
       hint: `restart node 4 with --join ${others.map(({ address }) => address).join(',')}`,
@@ -195,6 +196,21 @@ test('a client tells a second bootstrap from the first, although both have one c
   await daemons.start(3, { listen: third.address });
   await clientOf(intact).kv.put('b', '1');
   const peers = [{ id: 1, name: '', address: twin.address, addedIndex: 0 }];
-  await expect(checkJoiners(clientOf(intact), peers)).rejects.toThrow('another cluster with the same id');
+  await expect(clientOf(intact).checkJoiners(peers)).rejects.toThrow('another cluster with the same id');
   await expect(clientOf(twin, intact).kv.put('b', '2')).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER' });
+});
+
+test('the library refuses an address at which another node answers, and changes nothing', async () => {
+  const [own, foreign] = await Promise.all([daemons.start(1), daemons.start(2)]);
+  const { address } = foreign;
+  await bootstrap(own);
+  await clientOf(foreign).bootstrap({ name: '', voters: [{ id: 2, address }] });
+  const client = library.createClient({ endpoints: [own.address] });
+  afterThisTest(() => client.close());
+
+  const adding = (id: number) => ({ learners: [id], peers: [{ id, address }] });
+  await expect(client.planChange(adding(3))).rejects.toMatchObject({ code: 'E_WRONG_NODE' });
+  await expect(client.changeMembers(adding(2))).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER', changed: 'no' });
+  await expect(client.updateMember(1, { address })).rejects.toMatchObject({ code: 'E_WRONG_NODE' });
+  expect((await client.listMembers()).members).toMatchObject([{ id: 1, address: own.address }]);
 });

@@ -294,13 +294,3 @@ const credentialErrors: ReadonlySet<string> = new Set(['E_PERMISSION', 'E_TLS', 
 function unusedText(variables: readonly string[]): string {
   return `not used, because it may be meant for another cluster: ${variables.join(', ')}`;
 }
-
-const notUpYet: ReadonlySet<string> = new Set(['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED']);
-
-/** The status of the node at an address; undefined if nothing is running there. */
-export function statusIfUp(client: Client, address: string): Promise<NodeStatus | undefined> {
-  return client.identify(address).catch((thrown: unknown) => {
-    if (thrown instanceof RaftctlError && notUpYet.has(thrown.code)) return undefined;
-    throw thrown;
-  });
-}

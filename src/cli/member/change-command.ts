@@ -25,7 +25,7 @@ import {
 import { type ChangeFlagValues, type ChangeTarget, changeFlags, toRequest } from './change-flags.js';
 import { fetchChange } from './change-status.js';
 import { beginTimeoutMs, followChange, reportFor, restingPhases } from './follow.js';
-import { checkJoiners, type Joiner, resolveJoiner } from './joiner.js';
+import { type Joiner, resolveJoiner } from './joiner.js';
 import { changeLine, planText } from './plan-text.js';
 import { MemberCommand } from './single-steps/member-command.js';
 import { targetFrom } from './target.js';
@@ -68,7 +68,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   protected async send(request: ChangeMembersRequest): Promise<Output> {
     const client = await this.connect();
     if (this.verbose) this.progress(`request ${request.requestId}`);
-    await checkJoiners(client, request.peers);
+    await client.checkJoiners(request.peers);
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
     const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');

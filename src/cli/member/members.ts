@@ -15,7 +15,6 @@ import type { Warning } from '../command/documents.js';
 import { escapeControl, factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
 import { isoTime } from '../terminal/units.js';
-import { checkJoiners } from './joiner.js';
 
 /** `data` of `member list`. */
 export type MemberListData = ReturnType<typeof toMemberListData>;
@@ -151,7 +150,7 @@ export async function updateMember(
     throw usageError('nothing to change: give --address, --name, --zone or --priority', 'raftctl member update --help');
   }
   if (address !== undefined) {
-    const silent = await checkJoiners(client, [{ id, address, name: '', addedIndex: 0 }]);
+    const silent = await client.checkJoiners([{ id, address }]);
     if (silent.length > 0) {
       const message = `no node answers at ${address} yet: while node ${id} leads, writes through other nodes would fail`;
       await accept({ code: 'W_NOT_UP_YET', message, nodes: [id] });

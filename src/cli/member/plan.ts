@@ -6,7 +6,6 @@ import { isDeeperThan, isMapping } from '../files/yaml-file.js';
 import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';
 import { planFlags } from './change-flags.js';
 import { fetchChange } from './change-status.js';
-import { checkJoiners } from './joiner.js';
 import { isStepPlanFile, type StepPlanFile } from './single-steps/plan-file.js';
 
 /** The file that `member plan` writes and `member apply` reads. */
@@ -14,7 +13,7 @@ type PlanFile = ReturnType<typeof toPlanFile>;
 
 /** Asks the leader for a plan. @param request a dry run */
 export async function makePlan(client: Client, request: ChangeMembersRequest) {
-  await checkJoiners(client, request.peers);
+  await client.checkJoiners(request.peers);
   for await (const event of client.changeMembers(request)) {
     if (event.plan === undefined) continue;
     const data = toChangeData(event.plan, event, true);

@@ -3,7 +3,7 @@ import { RaftctlError } from '../../base/errors.js';
 import type { Client } from '../../client/index.js';
 import { newClusterId } from '../../credentials/index.js';
 import { type NewCluster, type RestorePlan, replacesCluster } from '../../recovery/index.js';
-import { openClient, statusIfUp } from '../command/cluster-command.js';
+import { openClient } from '../command/cluster-command.js';
 import { chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
 import type { Warning } from '../command/documents.js';
 import { wholeClusterFlags } from '../command/flags.js';
@@ -50,7 +50,7 @@ export async function probeAddresses(nodes: readonly { address: string }[], flag
 /** Empty if nothing listens at the address. */
 async function probe(client: Client, address: string): Promise<Answering[]> {
   try {
-    const status = await statusIfUp(client, address);
+    const status = await client.statusIfUp(address);
     if (status === undefined) return [];
     const { id, clusterId, incarnation, leader } = status;
     return [{ address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null }];

@@ -81,6 +81,7 @@ export async function* openChange(
   request: ChangeMembersRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ChangeMembersResponse> {
+  await wire.checkJoiners(request.peers);
   try {
     yield* wire.changeMembers(request, signal);
   } catch (thrown) {

@@ -163,18 +163,25 @@ export class Client {
   /**
    * Changes the members. Resolves when the change is done, or waits for `changes.promote` or `changes.leave`. A check
    * that only warns does not stop it: `planChange` shows the warnings.
-   * @throws RaftctlError E_REFUSED if a check fails; E_CHANGE_RUNNING, E_CHANGE_FAILED, E_ABORTED, E_PENDING
+   * @throws RaftctlError E_REFUSED if a check fails; E_WRONG_NODE or E_WRONG_CLUSTER if another node answers at the
+   * address of a peer; E_NO_ADDRESS, E_CHANGE_RUNNING, E_CHANGE_FAILED, E_ABORTED, E_PENDING
    */
   changeMembers(change: MemberChange, options: ChangeOptions = {}): Promise<ChangeProgress> {
     return runChange(this.#runner, change, options);
   }
 
-  /** Sets the name, address, zone or priority of a member. */
+  /**
+   * Sets the name, address, zone or priority of a member.
+   * @throws RaftctlError E_WRONG_NODE or E_WRONG_CLUSTER if another node answers at the address
+   */
   async updateMember(id: number, update: MemberUpdate, options: CallOptions = {}): Promise<Member> {
     check.id(id, 'id');
     check.object(memberFields)(update, 'update');
     const request = { ...update, id, ifConfigIndex: 0, by: '', reason: '' };
-    return toMember((await this.#runner.call(options, {}, (wire) => wire.updateMember(request))).member);
+    return this.#runner.call(options, {}, async (wire) => {
+      if (request.address) await wire.checkJoiners([{ id, address: request.address }]);
+      return toMember((await wire.updateMember(request)).member);
+    });
   }
 
   /** Transfers the leadership, by default to the best voter by zone, priority and round trips (Thesis §3.10). */

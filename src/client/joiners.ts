@@ -1,0 +1,133 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { RaftctlError } from '../base/errors.js';
+import { formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
+import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
+import { type ListMembersResponse, type Member, MemberServiceService } from '../gen/raftctl/v1/member.js';
+import { type ClusterView, viewCluster } from './cluster-view.js';
+import { callAny, unary } from './routing/calls.js';
+import type { ClientContext } from './routing/context.js';
+import { foundersOf, mayShareBootstrap } from './routing/directory.js';
+import { getStatus } from './routing/survey.js';
+
+/** Time for two announcements of a waiting node, which are 2 s apart. */
+const announcementWaitMs = 5000;
+const pollMs = 100;
+const notUpYet: ReadonlySet<string> = new Set(['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED']);
+
+/** A node that a request expects at an address. */
+export type Joiner = Pick<Member, 'id' | 'address'>;
+
+/** The status of the node at an address; undefined if nothing is running there. */
+export async function statusIfUp(context: ClientContext, address: string): Promise<NodeStatus | undefined> {
+  return getStatus(context.connect(address), context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
+    if (thrown instanceof RaftctlError && notUpYet.has(thrown.code)) return undefined;
+    throw thrown;
+  });
+}
+
+/**
+ * Checks new nodes before a change is requested. Once the change is in the log, a wrong node can only be removed.
+ * @returns the nodes that are not running yet; the change may start, and waits for them
+ * @throws RaftctlError E_WRONG_NODE, E_WRONG_CLUSTER or E_NOT_RAFTNODE; E_REFUSED for another data format, or
+ * a `--join` that does not reach the cluster
+ */
+export async function checkJoiners(context: ClientContext, joiners: readonly Joiner[]): Promise<readonly Joiner[]> {
+  if (joiners.length === 0) return [];
+  const cluster = await callAny(context, unary(MemberServiceService.listMembers, {}));
+  const up = await Promise.all(joiners.map((joiner) => checkJoiner(context, joiner, cluster)));
+  return joiners.filter((_, place) => !up[place]);
+}
+
+/** @returns whether it answers */
+async function checkJoiner(
+  context: ClientContext,
+  { id, address }: Joiner,
+  cluster: ListMembersResponse,
+): Promise<boolean> {
+  const { clusterId, dataFormat } = cluster;
+  const status = await statusIfUp(context, address);
+  if (status === undefined) return false;
+  if (status.id !== id) {
+    throw new RaftctlError('E_WRONG_NODE', `node ${status.id} answers at ${address}, not node ${id}`);
+  }
+  if (status.clusterId !== '' && status.clusterId !== clusterId) {
+    throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} belongs to another cluster`, {
+      facts: [`its cluster is ${status.clusterId}`, `this one is ${clusterId}`],
+      hint: 'start it with an empty data directory and a new id',
+    });
+  }
+  const mismatch = formatMismatch(`node ${id}`, status.dataFormat, 'the cluster', dataFormat);
+  if (mismatch !== undefined) throw new RaftctlError('E_REFUSED', mismatch, { hint: sameReleaseHint });
+  if (status.clusterId !== '') await checkHistory(context, status, cluster);
+  else if (clusterId !== '' && !hasHadData(id, cluster)) await checkSeeds(context, { ...status, address }, clusterId);
+  return true;
+}
+
+/** Whether a member has had data. If it was wiped since, its `--join` always fails, which must not block a change. */
+function hasHadData(id: number, { members }: ListMembersResponse): boolean {
+  return members.some((member) => member.id === id && member.instance !== undefined);
+}
+
+/**
+ * A fresh node with `--join` takes data only from the cluster that has accepted its announcement. After a start, an
+ * election or a restore, that may need one more attempt.
+ */
+async function checkSeeds(context: ClientContext, first: NodeStatus, clusterId: string): Promise<void> {
+  const { address } = first;
+  const startMs = performance.now();
+  for (let status = first; status.seeds.length > 0 && status.seedClusterId !== clusterId; ) {
+    const hasTried = (status.seedClusterId ?? status.joinError) !== undefined;
+    if (performance.now() - startMs > Math.min(context.settings.timeoutMs, hasTried ? announcementWaitMs : Infinity)) {
+      throw seedError({ ...status, address }, await viewCluster(context));
+    }
+    await pause(pollMs, undefined, { signal: context.signal });
+    status = await getStatus(context.connect(address), context.dialDeadline());
+  }
+}
+
+function seedError({ id, address, seeds, seedClusterId, joinError }: NodeStatus, view: ClusterView): RaftctlError {
+  if (seedClusterId !== undefined) {
+    return new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} asks to join another cluster`, {
+      facts: [`its --join last reached ${seedClusterId}`, `this cluster is ${view.clusterId}`],
+      hint: 'check --endpoints, or restart the node with another --join',
+    });
+  }
+  if (joinError === undefined) {
+    return new RaftctlError('E_REFUSED', `node ${id} at ${address} has not reached the cluster yet`, {
+      facts: [`no address of --join ${seeds.join(',')} has answered so far`],
+      hint: 'try again in a few seconds',
+      retryable: true,
+    });
+  }
+  const running = view.nodes
+    .filter((node) => node.member && node.isRunning && node.id !== id)
+    .map((node) => node.address);
+  const runningSeed = seeds.find((seed) => running.includes(seed));
+  return new RaftctlError('E_REFUSED', `node ${id} at ${address} has not reached the cluster`, {
+    facts: [`it takes no data until --join ${seeds.join(',')} succeeds`, joinError],
+    hint: runningSeed
+      ? `check the certificates and the network from node ${id} to ${runningSeed}`
+      : `restart node ${id} with --join ${running.slice(0, 3).join(',')}`,
+  });
+}
+
+/** A node with the cluster's id would still never answer if it missed a recovery, or had a bootstrap of its own. */
+async function checkHistory(
+  context: ClientContext,
+  status: NodeStatus,
+  { members }: ListMembersResponse,
+): Promise<void> {
+  const { id, address } = status;
+  const { incarnation } = await viewCluster(context);
+  if (status.incarnation !== incarnation) {
+    throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} has incarnation ${status.incarnation}`, {
+      facts: [`the cluster was recovered without it, and has incarnation ${incarnation}`],
+      hint: 'stop it, empty its directory, and start it under a new id: raftctl node reset --help',
+    });
+  }
+  if (mayShareBootstrap(foundersOf(status), foundersOf({ incarnation, members }))) return;
+  throw new RaftctlError('E_WRONG_CLUSTER', `node ${id} at ${address} belongs to another cluster with the same id`, {
+    facts: ['it was bootstrapped separately, and may hold data that this cluster lacks'],
+    hint: `raftctl status --endpoints ${address}`,
+  });
+}
