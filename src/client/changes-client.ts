@@ -143,7 +143,7 @@ export async function* changeMembers(
 
 /** Whether the leader has refused a change because it knows no address of a new node. */
 export function isMissingAddress(thrown: unknown): thrown is RaftctlError {
-  return thrown instanceof RaftctlError && thrown.message.endsWith('no known address');
+  return thrown instanceof RaftctlError && thrown.code === 'E_NO_ADDRESS';
 }
 
 /** Polls with dry runs, which leave no audit records. Returns whether the addresses have arrived. */

@@ -134,7 +134,7 @@ describe('bad input, what is in the messages', () => {
       '30: a stranger',
       MemberServiceService.changeMembers,
       members({ voters: { ids: [1, 9] } }),
-      /^E_(USAGE|NOT_FOUND|REFUSED).*9/,
+      /^E_NO_ADDRESS.*9/,
     ],
     ['30: node 0', MemberServiceService.changeMembers, members({ voters: { ids: [0] } }), /^E_USAGE/],
     [
