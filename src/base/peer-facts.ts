@@ -67,7 +67,25 @@ export function isInstance(text: string): boolean {
 /** The reason for refusing a node whose data directory is not the `known` one. */
 export function otherInstance(id: number, instance: string | undefined, known: string): string {
   const [now, before] = [instance ?? 'unknown', known].map((text) => text.slice(0, shownCharacters));
-  return `node ${id} has another data directory (${now}, not ${before}). Was it wiped? Remove it and add it under a new id`;
+  return `${otherInstanceClaim(id)} (${now}, not ${before}). Was it wiped? Remove it and add it under a new id`;
+}
+
+const otherInstanceClaim = (id: number) => `node ${id} has another data directory`;
+
+/** The error of a link that one of its ends has refused. */
+export function linkRefusal(reason: string): string {
+  return `refused: ${reason}`;
+}
+
+/**
+ * Classifies the error of a link; undefined if it is not a refusal. Peers of other releases send only text, so the
+ * words that this function matches are part of the protocol. Both ends get the same text, whichever is at fault.
+ * @param link `id` is the peer's
+ */
+export function refusalOf(link: { id: number; error: string }): 'peer-wiped' | 'other-format' | 'other' | undefined {
+  if (!link.error.startsWith(linkRefusal(''))) return undefined;
+  if (link.error.includes(otherInstanceClaim(link.id))) return 'peer-wiped';
+  return link.error.includes('has data format') ? 'other-format' : 'other';
 }
 
 /** Log entries that were acknowledged or committed, and are now missing. */

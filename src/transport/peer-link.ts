@@ -1,6 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import { assert } from '../base/assert.js';
 import { messageOf } from '../base/errors.js';
+import { linkRefusal } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
 import { type PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import type { LinkStatus } from '../node/ports.js';
@@ -114,7 +115,7 @@ export class PeerLink {
     const refusal = recheckHello(live.hello, this.context.identity);
     if (refusal === undefined) return;
     live.abort(refusal.reason);
-    this.onFailure(`refused: ${refusal.reason}`);
+    this.onFailure(linkRefusal(refusal.reason));
   }
 
   /** Applies the address in the member list. */
@@ -230,7 +231,7 @@ export class PeerLink {
   private onDialAnswered(stream: PeerStream, hello: PeerHello): void {
     const verdict = admit(hello, this.context.identity, this.context.events, { dialled: this.id });
     if (verdict.kind === 'refused') {
-      stream.fail(verdict.code, `refused: ${verdict.reason}`);
+      stream.fail(verdict.code, linkRefusal(verdict.reason));
     } else if (this.state.kind === 'dialling' && this.state.stream === stream) {
       if (this.state.held !== undefined) this.refuse(this.state.held);
       this.goLive(stream, hello, this.state.address);

@@ -2,6 +2,7 @@ import type { Readable, Writable } from 'node:stream';
 import { Metadata, type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { deferred } from '../base/deferred.js';
 import { messageOf } from '../base/errors.js';
+import { linkRefusal } from '../base/peer-facts.js';
 import type { PeerHello, PeerLane } from '../gen/raftctl/v1/transport.js';
 import { MessageReader } from '../wire/index.js';
 import type { PeerTls, TransportContext } from './context.js';
@@ -197,7 +198,7 @@ export function dialLane(
   }
   const onHello = (hello: PeerHello) => {
     const verdict = checkHello(hello, context.identity, { dialled: peer.from });
-    if (verdict.kind === 'refused') stream.fail(verdict.code, `refused: ${verdict.reason}`);
+    if (verdict.kind === 'refused') stream.fail(verdict.code, linkRefusal(verdict.reason));
     else if (isSameProcess(hello, peer)) onOpen(stream);
     else stream.fail(status.ABORTED, `two processes answer as node ${peer.from}`);
   };

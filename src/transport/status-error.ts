@@ -1,6 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../base/error-codes.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
+import { linkRefusal } from '../base/peer-facts.js';
 
 /** Facts that a node adds when it refuses a peer's hello. */
 export interface RefusalFacts {
@@ -70,7 +71,7 @@ export function describeStatus({ code, details }: CallStatus): { code: ErrorCode
       return { code: 'E_STOPPED', text: 'ended by the peer' };
     case status.FAILED_PRECONDITION:
     case status.PERMISSION_DENIED:
-      return { code: 'E_REFUSED', text: `refused: ${excerpt}` };
+      return { code: 'E_REFUSED', text: linkRefusal(excerpt) };
     case status.INVALID_ARGUMENT:
     case status.INTERNAL:
     case status.UNKNOWN:

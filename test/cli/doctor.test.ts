@@ -177,17 +177,25 @@ describe('single nodes', () => {
     expect(ids(saying(view, 4, { links: refused }))).toEqual([['removed-node-running', 'warning']]);
   });
 
+  const wipedRefusal = 'refused: node 3 has another data directory (12, not 34)';
+
+  test('the peers that refuse a wiped node are not taken for wiped', () => {
+    const refusing = saying(steady(), 1, { links: [link(3, { error: wipedRefusal })] });
+    const view = saying(refusing, 3, { links: [1, 2].map((id) => link(id, { error: wipedRefusal })) });
+    expect(examined(view).findings).toMatchObject([{ what: 'n3 has a different data directory than before' }]);
+  });
+
   test('a wiped node, reported by itself or by its peers', () => {
     const stranger = { address: '10.0.0.3:7400', id: 3, clusterId: '', incarnation: 0 };
     expect(ids({ ...steady(), strangers: [stranger] })).toEqual([['wiped-node', 'acts-now']]);
-    const refused = link(3, { error: 'node 3 has another data directory, 12 instead of 34' });
+    const refused = link(3, { error: wipedRefusal });
     const view = saying(steady(), 1, { links: [link(2), refused, link(4)] });
     expect(ids(view)).toEqual([['wiped-node', 'acts-now']]);
   });
 
   test('a wiped node is one finding, although it is also refused and unreachable', () => {
     const strangers = [{ address: '10.0.0.3:7400', id: 3, clusterId: '', incarnation: 0 }];
-    const view = saying({ ...oneDown(), strangers }, 2, { links: [link(3, { error: 'another data directory' })] });
+    const view = saying({ ...oneDown(), strangers }, 2, { links: [link(3, { error: wipedRefusal })] });
     expect(examined(view).findings).toMatchObject([{ what: 'n3 runs at 10.0.0.3:7400, but its data is gone' }]);
   });
 

@@ -1,4 +1,4 @@
-import { describeFormat, describeLoss, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
+import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
 import { type Rules, shutOut } from './finding.js';
@@ -105,7 +105,7 @@ export const identityRules: Rules = {
         continue;
       const evidence = view.nodes.flatMap((peer) =>
         (peer.status?.links ?? [])
-          .filter((link) => link.id === id && link.error.includes('data directory'))
+          .filter((link) => link.id === id && refusalOf(link) === 'peer-wiped')
           .map(({ error }) => `${peer.name}: ${error}`),
       );
       if (member?.instance && status?.instance !== undefined && member.instance !== status.instance) {
@@ -135,7 +135,7 @@ export const identityRules: Rules = {
     if (reference === undefined) return;
     for (const { id, name, status } of members) {
       // If the node does not answer this client, the refusal of its link tells.
-      const refusal = reference.links.find((link) => link.id === id && link.error.includes('data format'));
+      const refusal = reference.links.find((link) => link.id === id && refusalOf(link) === 'other-format');
       if (status ? status.dataFormat === reference.dataFormat : refusal === undefined) continue;
       yield {
         id: 'other-format',

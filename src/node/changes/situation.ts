@@ -1,4 +1,5 @@
 import { majority } from '../../base/majority.js';
+import { refusalOf } from '../../base/peer-facts.js';
 import { nameIn, nameOrDefault } from '../../base/words.js';
 import {
   type CatchUp,
@@ -104,10 +105,8 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
   });
   for (const id of absent) {
     const node = describeNode(context, id);
-    const error = context.linkTo(id)?.error;
-    advice.push(
-      error?.startsWith('refused: ') ? `${node} ${error}` : `start ${node}, which the change needs as a voter`,
-    );
+    const link = context.linkTo(id);
+    advice.push(link && refusalOf(link) ? `${node} ${link.error}` : `start ${node}, which the change needs as a voter`);
   }
   if (hasSplitTarget(context, record)) advice.push('let the new voters reach each other: raftctl check net');
   if (quorums.some(isBroken)) {
