@@ -8,7 +8,7 @@ import { idsIn, isSplit } from './placement/distances.js';
 import { dialFailures, expected, preferredVoters, successor } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
-import { quorumSets, STOPPED, voterSets } from './tolerance.js';
+import { evenVotersWarning, quorumSets, STOPPED, voterSets } from './tolerance.js';
 import { braces, describeCuts, listIds, nodeName, nounWithIds } from './words.js';
 
 export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
@@ -31,13 +31,12 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   return warn(lacksLeaders ? `${loss}; let a paused voter lead: raftctl node election resume ${paused}` : loss);
 }
 
-/** An even number of voters needs one more acknowledgement, but tolerates no more failures. */
 export function evenVoters({ now, target }: CheckInput): Verdict {
   const count = target.voters.length;
-  if (count % 2 === 1) return ok(`${counted(count, 'voter')}, an odd number`);
+  const warning = evenVotersWarning(count);
+  if (warning === undefined) return ok(`${counted(count, 'voter')}, an odd number`);
   if (target.voters.join() === now.voters.join()) return ok(`${count} voters, an even number, as now`);
-  const lost = count - majority(count);
-  return warn(`${count} voters tolerate ${counted(lost, 'failure')}, the same as ${count - 1}`);
+  return warn(warning);
 }
 
 /** Whether a majority of the new voters is live, caught up and linked. New nodes count, as the change waits for them. */

@@ -1,6 +1,6 @@
 /** Checks of the identity and resources of each node. A fact that is unknown never fails a check. */
 
-import { CLOCK_SKEW_MS_MAX } from '../base/limits.js';
+import { isSkewed } from '../base/limits.js';
 import { majority } from '../base/majority.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
@@ -16,8 +16,8 @@ const DISK_TRAFFIC_WARN_BYTES = 64 * 1024 * 1024;
 /** A receiver needs space for two snapshots: the loaded data, and a file of its own. */
 const SNAPSHOTS_FREE_MIN = 2;
 
-/** The margin is for the delay of the network, which these offsets include. */
-const CLOCK_SKEW_WARN_MS = CLOCK_SKEW_MS_MAX + 500;
+/** The assumed round trip of a node that has only announced itself. It may include connecting and TLS. */
+const ANNOUNCEMENT_RTT_MS = 1000;
 
 /**
  * A removed voter may return only with its old data directory, which the transport then enforces. With an empty disk it
@@ -133,11 +133,11 @@ export function diskSpace(input: CheckInput): Verdict {
 
 export function clockSkew({ facts, target }: CheckInput): Verdict {
   const offsets = memberIds(target).flatMap((id) => {
-    const offsetMs = facts.said.get(id)?.clockOffsetMs;
-    return offsetMs === undefined ? [] : { id, offsetMs };
+    const { clockOffsetMs: offsetMs, rttMs = ANNOUNCEMENT_RTT_MS } = facts.said.get(id) ?? {};
+    return offsetMs === undefined ? [] : { id, offsetMs, rttMs };
   });
-  const off = offsets.filter(({ offsetMs }) => Math.abs(offsetMs) >= CLOCK_SKEW_WARN_MS);
-  if (off.length === 0) return ok(`${counted(offsets.length, 'clock')} compared, none is off by a second`);
+  const off = offsets.filter(({ offsetMs, rttMs }) => isSkewed(offsetMs, rttMs / 2));
+  if (off.length === 0) return ok(`${counted(offsets.length, 'clock')} compared, no skew found`);
   const each = off.map(({ id, offsetMs }) => {
     const offset = formatDuration(Math.abs(offsetMs));
     return `the clock of ${nodeName(facts, id)} is ${offset} ${offsetMs > 0 ? 'ahead of' : 'behind'} the leader's`;

@@ -24,6 +24,8 @@ export interface SaidFacts {
   readonly abilities?: NodeAbilities | undefined;
   /** Estimate of how far its wall clock is ahead of the leader's. */
   readonly clockOffsetMs?: number | undefined;
+  /** The round trip of the link that measured the offset; absent if the offset comes from an announcement. */
+  readonly rttMs?: number | undefined;
   /** The node does not campaign, because it is drained, paused, or has just stepped down. */
   readonly declinesLeadership?: boolean | undefined;
   /** The node does not lead even if no other voter can. */

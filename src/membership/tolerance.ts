@@ -1,4 +1,5 @@
 import { majority } from '../base/majority.js';
+import { counted } from '../base/words.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import { ascending } from './target.js';
@@ -30,6 +31,12 @@ export function quorumSets(sets: VoterSets, live: ReadonlySet<number>): QuorumSe
 export function tolerance(sets: VoterSets, live: ReadonlySet<number>): number {
   const margins = quorumSets(sets, live).map((set) => set.live - set.needed);
   return Math.max(STOPPED, Math.min(...margins));
+}
+
+/** An even number of voters needs one more acknowledgement, but tolerates no more failures. Undefined if it is odd. */
+export function evenVotersWarning(count: number): string | undefined {
+  if (count % 2 === 1) return undefined;
+  return `${count} voters tolerate ${counted(count - majority(count), 'failure')}, the same as ${count - 1}`;
 }
 
 /**

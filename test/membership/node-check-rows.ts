@@ -189,13 +189,14 @@ export const nodeCheckRows: CheckRow[] = [
     'warn: n1 must send a snapshot of 812 MiB to 4,5, 1.6 GiB in all: 25.4s at the limit of 64 MiB/s, but 22m42s on a line of 10 Mbit/s',
   ],
 
-  ['clock-skew', three, {}, { voters: [1, 3] }, 'ok: 0 clocks compared, none is off by a second'],
+  ['clock-skew', three, {}, { voters: [1, 3] }, 'ok: 0 clocks compared, no skew found'],
+  ['clock-skew', three, says(3, { clockOffsetMs: 999 }), { voters: [1, 3] }, 'ok: 1 clock compared, no skew found'],
   [
     'clock-skew',
     three,
-    says(3, { clockOffsetMs: 999 }),
+    says(3, { clockOffsetMs: 700, rttMs: 2 }),
     { voters: [1, 3] },
-    'ok: 1 clock compared, none is off by a second',
+    "warn: the clock of n3 is 700ms ahead of the leader's: timestamps will be inconsistent",
   ],
   [
     'clock-skew',
@@ -204,11 +205,5 @@ export const nodeCheckRows: CheckRow[] = [
     { voters: [1, 3] },
     "warn: the clock of n3 is 1m02s behind the leader's: timestamps will be inconsistent",
   ],
-  [
-    'clock-skew',
-    three,
-    says(2, { clockOffsetMs: 5000 }),
-    { voters: [1, 3] },
-    'ok: 0 clocks compared, none is off by a second',
-  ],
+  ['clock-skew', three, says(2, { clockOffsetMs: 5000 }), { voters: [1, 3] }, 'ok: 0 clocks compared, no skew found'],
 ];

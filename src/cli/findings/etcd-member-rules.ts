@@ -1,5 +1,6 @@
-import { counted, quorumShortage } from '../../base/words.js';
+import { quorumShortage } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
+import { evenVotersWarning } from '../../membership/tolerance.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { shellWord } from '../terminal/shell.js';
 import { nodeLine, type Rules, votes } from './finding.js';
@@ -218,10 +219,10 @@ export const etcdMemberRules: Rules = {
   },
 
   /** A missing member or a learner is about to change the number anyway. */
-  *evenVoters({ members, data: { quorum } }) {
+  *evenVoters({ members }) {
     const count = members.length;
-    if (count % 2 === 1 || members.some(({ running, set }) => !running || set !== 'voter')) return;
-    const what = `${count} voters tolerate ${counted(quorum.toleratesNominal, 'failure')}, no more than ${count - 1} would`;
+    const what = evenVotersWarning(count);
+    if (what === undefined || members.some(({ running, set }) => !running || set !== 'voter')) return;
     const next = ['raftctl member add NAME=PEER-URL --voter'];
     if (count > 2) next.push(`or: raftctl member remove ${members.findLast(({ role }) => role !== 'leader')?.id}`);
     yield { id: 'even-voters', code: 'W_EVEN_VOTERS', severity: 'warning', what, next };

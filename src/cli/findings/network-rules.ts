@@ -1,4 +1,4 @@
-import { CLOCK_SKEW_MS_MAX } from '../../base/limits.js';
+import { isSkewed } from '../../base/limits.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -141,7 +141,7 @@ export const networkRules: Rules = {
     for (const { node, name, aheadMs, uncertainMs } of clocks) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
       if (node === null && extra === undefined) continue;
-      if (aheadMs === null || Math.abs(aheadMs) - (uncertainMs ?? 0) <= CLOCK_SKEW_MS_MAX) continue;
+      if (aheadMs === null || !isSkewed(aheadMs, uncertainMs ?? 0)) continue;
       const skew = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
       const what = `the clock of ${name} is ${skew} ${others}`;
       const next = [`let NTP set the clock of ${name}`];

@@ -1,8 +1,9 @@
 /** The plan for the rest of a goal: its steps, the safety after each step, and the checks. */
+
 import { RaftctlError } from '../../base/errors.js';
 import { majority } from '../../base/majority.js';
 import { counted } from '../../base/words.js';
-import { STOPPED, tolerance } from '../tolerance.js';
+import { evenVotersWarning, STOPPED, tolerance } from '../tolerance.js';
 import { collide, type Goal, type GoalMember, type Roster, type RosterMember } from './goal.js';
 import { expectedLive, type SingleStep, type StepFacts, safestOrder, weakestOf } from './order.js';
 
@@ -103,13 +104,8 @@ function checksOf(order: readonly SingleStep[], { now, target, live }: StepFacts
   for (const member of goal.filter((other) => !schemes.includes(schemeOf(other)))) {
     warn('peer-scheme', `${member.name} would use ${schemeOf(member)}, but its peers use ${schemes[0]}`);
   }
-  const count = target.voters.length;
-  if (count % 2 === 0 && count !== now.voters.length) {
-    warn(
-      'even-voters',
-      `${count} voters tolerate ${counted(count - majority(count), 'failure')}, the same as ${count - 1}`,
-    );
-  }
+  const even = evenVotersWarning(target.voters.length);
+  if (even !== undefined && target.voters.length !== now.voters.length) warn('even-voters', even);
   return checks;
 }
 

@@ -88,7 +88,12 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
     // A disconnected node is assumed to keep its features.
     said.set(id, connected ? { ...link, clusterId, incarnation } : { abilities: link.abilities });
   }
-  for (const [id, announced] of announcements.said()) said.set(id, { ...said.get(id), ...announced });
+  for (const [id, announced] of announcements.said()) {
+    const linked = said.get(id);
+    // A ping reads the clock more exactly.
+    const { clockOffsetMs, rttMs } = linked?.clockOffsetMs === undefined ? announced : linked;
+    said.set(id, { ...linked, ...announced, clockOffsetMs, rttMs });
+  }
   return said;
 }
 
