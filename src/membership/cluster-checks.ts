@@ -26,9 +26,18 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   const single = cuts.filter((cut) => cut.length === 1).flat();
   const lost = single.length > 0 ? single.map((id) => nodeName(facts, id)).join(' or ') : describeCuts(cuts);
   const loss = `${drop}: ${when}, ${cuts.length === 0 ? 'no voter may lead' : `losing ${lost} stops writes`}`;
-  const paused = worst.sets.flatMap(({ voters }) => voters).find((id) => facts.said.get(id)?.electionsPaused);
   const lacksLeaders = cuts.length === 0 || worst.sets.every(({ live, needed }) => live - needed > worst.tolerates);
-  return warn(lacksLeaders ? `${loss}; let a paused voter lead: raftctl node election resume ${paused}` : loss);
+  const voters = worst.sets.flatMap((set) => set.voters).filter((id) => facts.live.has(id));
+  return warn(lacksLeaders ? `${loss}; ${leaderAdvice(facts, voters)}` : loss);
+}
+
+/** How to get another possible leader among these voters. */
+function leaderAdvice(facts: PlanningFacts, voters: readonly number[]): string {
+  const paused = voters.find((id) => facts.said.get(id)?.electionsPaused);
+  if (paused !== undefined) return `let a paused voter lead: raftctl node election resume ${paused}`;
+  const low = voters.find((id) => facts.said.get(id)?.space === SpaceLevel.LOW);
+  if (low !== undefined) return `free disk space on ${nodeName(facts, low)}, so that it can lead`;
+  return 'let the voters reach each other: raftctl check net';
 }
 
 export function evenVoters({ now, target }: CheckInput): Verdict {

@@ -1,6 +1,13 @@
 import { messageOf, RaftctlError } from '../base/errors.js';
-import type { ChangeMembersRequest, ChangePlan, Member, PlanSafety } from '../gen/raftctl/v1/member.js';
+import {
+  type ChangeMembersRequest,
+  type ChangePlan,
+  type Member,
+  type PlanSafety,
+  SpaceLevel,
+} from '../gen/raftctl/v1/member.js';
 import { checkAcceptedRisks, refusalOf, runChecks } from './checks.js';
+import { brokenLinksOf } from './placement/distances.js';
 import { plannedLatency } from './placement/successors.js';
 import type { PlanningFacts } from './planning-facts.js';
 import { checkPromotion } from './promotion.js';
@@ -17,7 +24,7 @@ import {
   transition,
 } from './target.js';
 import { quorumSets, type VoterSets, voterSets } from './tolerance.js';
-import { marginOf, type Situation, toleratedFailures } from './what-if.js';
+import { marginOf, type Situation, toleratedFailures, withLowDisks } from './what-if.js';
 
 /** A plan to show to the operator, and the transition that executes it. */
 export interface PlannedChange extends Transition {
@@ -104,9 +111,12 @@ function currentPhase(facts: PlanningFacts): Phase {
   return phaseOf(facts, 'now', voterSets(facts.confState));
 }
 
-function phaseOf({ live, leader, said }: PlanningFacts, name: Phase['name'], sets: VoterSets): Phase {
+function phaseOf(facts: PlanningFacts, name: Phase['name'], sets: VoterSets): Phase {
+  const { live, leader, said } = facts;
   const declining = new Set(sets.flat().filter((id) => said.get(id)?.electionsPaused));
-  return { name, sets, live, leader, declining, logs: new Map() };
+  const low = sets.flat().filter((id) => said.get(id)?.space === SpaceLevel.LOW);
+  const brokenLinks = brokenLinksOf(facts, facts.confState.voters);
+  return { name, ...withLowDisks({ sets, live, leader, declining, brokenLinks, logs: new Map() }, low) };
 }
 
 function safetyOf(phase: Phase): PlanSafety {

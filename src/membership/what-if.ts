@@ -135,3 +135,9 @@ export function without(situation: Situation, lost: readonly number[]): Situatio
   const live = new Set([...situation.live].filter((id) => !lost.includes(id)));
   return { ...situation, live };
 }
+
+/** The same situation for writes, if these nodes are low on disk space. They acknowledge writes, but accept none. */
+export function withLowDisks(situation: Situation, low: readonly number[]): Situation {
+  const { leader, declining } = situation;
+  return { ...situation, leader: low.includes(leader) ? 0 : leader, declining: new Set([...declining, ...low]) };
+}

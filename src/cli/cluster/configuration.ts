@@ -1,7 +1,7 @@
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { spaceNames } from '../../client/wire-names.js';
 import { quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
-import { marginOf, type Situation, without } from '../../membership/what-if.js';
+import { marginOf, type Situation, withLowDisks, without } from '../../membership/what-if.js';
 
 /** A configuration in JSON output. */
 export type ConfigData = ReturnType<typeof toConfigData>;
@@ -129,8 +129,7 @@ export function writeSituationOf(view: ClusterView): Situation {
       isBehind(node.id),
   );
   const low = idsOf((node) => spaceOf(node) === 'low');
-  const now = without(situationOf(view), unable);
-  return { ...now, leader: low.includes(now.leader) ? 0 : now.leader, declining: new Set([...now.declining, ...low]) };
+  return withLowDisks(without(situationOf(view), unable), low);
 }
 
 /** Whether a node answers the leader. `recentActive` changes only once per election timeout, so the link comes first. */

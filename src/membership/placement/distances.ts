@@ -23,6 +23,12 @@ export function unreached({ distances }: Topology, { leader, voters }: Led): num
   return voters.filter((id) => id !== leader && !peers.includes(id));
 }
 
+/** The pairs of voters that both report no connection to each other. A single report may be out of date. */
+export function brokenLinksOf(topology: Topology, voters: readonly number[]): (readonly [number, number])[] {
+  const lacks = (from: number, to: number) => unreached(topology, { leader: from, voters }).includes(to);
+  return voters.flatMap((a) => voters.filter((b) => a < b && lacks(a, b) && lacks(b, a)).map((b) => [a, b] as const));
+}
+
 /** False if a node reports that it is not connected to a majority of `voters`. */
 export function reachesMajority(topology: Topology, led: Led): boolean {
   return led.voters.length - unreached(topology, led).length >= majority(led.voters.length);

@@ -82,7 +82,7 @@ function saidFacts(context: NodeContext, announcements: Announcements): Map<numb
   const { id: self, store, version, transport } = context.options;
   const { clusterId, incarnation, instance } = store.identity;
   const abilities = selfAbilities(context.options);
-  const own = { version, clusterId, incarnation, instance, abilities, clockOffsetMs: 0 };
+  const own = { version, clusterId, incarnation, instance, abilities, clockOffsetMs: 0, space: context.space.level };
   const said = new Map<number, SaidFacts>([[self, { ...own, diskFreeBytes: store.status().diskFreeBytes }]]);
   for (const { id, connected, ...link } of transport.links()) {
     // A disconnected node is assumed to keep its features.
