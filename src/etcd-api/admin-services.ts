@@ -95,7 +95,7 @@ function describeStatus(status: NodeStatus) {
     storageVersion: etcdVersion,
     dbSize: storage?.dbBytes ?? 0,
     dbSizeInUse: storage?.dbUsedBytes ?? 0,
-    dbSizeQuota: (storage?.dbBytes ?? 0) + (storage?.diskFreeBytes ?? 0),
+    dbSizeQuota: storage?.diskFreeBytes === undefined ? 0 : storage.dbBytes + storage.diskFreeBytes,
     leader: String(leader),
     raftIndex: log?.commit ?? 0,
     raftTerm: status.hardState?.term ?? 0,

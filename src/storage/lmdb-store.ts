@@ -225,7 +225,7 @@ export class LmdbStore implements LogStore {
     } catch {
       // The database is closed or damaged. Keep the last values: reads and writes report the error.
     }
-    return { dataDir, ...this.#stats, diskFreeBytes: space.freeBytes() ?? 0 };
+    return { dataDir, ...this.#stats, diskFreeBytes: space.freeBytes() };
   }
 
   freeBytes(): number | undefined {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { DATA_FORMAT } from '../../src/base/peer-facts.js';
-import { CheckStatus, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
+import { CheckStatus } from '../../src/gen/raftctl/v1/member.js';
 import type { CheckId, PlannedChange, PlanningFacts } from '../../src/membership/index.js';
 import { abilityCheckRows } from './ability-check-rows.js';
 import { healthy, plan, type Wanted } from './facts.js';
@@ -227,20 +227,6 @@ const table: CheckRow[] = [
     { said: new Map([2, 3].map((id) => [id, { declinesLeadership: true, electionsPaused: true }])) },
     three,
     'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; let a paused voter lead: raftctl node election resume 2',
-  ],
-  [
-    'tolerance-loss',
-    { voters: [1, 2, 3, 4] },
-    { said: new Map([2, 3].map((id) => [id, { space: SpaceLevel.LOW }])) },
-    three,
-    'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; free disk space on n2, so that it can lead',
-  ],
-  [
-    'tolerance-loss',
-    { voters: [1, 2, 3, 4] },
-    { distances: new Map([2, 3].map((id) => [id, [{ id: 1 }, { id: 4 }]])) },
-    three,
-    'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; let the voters reach each other: raftctl check net',
   ],
   [
     'tolerance-loss',

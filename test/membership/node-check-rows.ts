@@ -1,4 +1,5 @@
 import { DATA_FORMAT, sameReleaseHint } from '../../src/base/peer-facts.js';
+import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import type { CheckId, PlanningFacts, SaidFacts } from '../../src/membership/index.js';
 import { type healthy, member, type Wanted } from './facts.js';
 
@@ -189,6 +190,20 @@ export const nodeCheckRows: CheckRow[] = [
     'warn: n1 must send a snapshot of 812 MiB to 4,5, 1.6 GiB in all: 25.4s at the limit of 64 MiB/s, but 22m42s on a line of 10 Mbit/s',
   ],
 
+  [
+    'tolerance-loss',
+    { voters: [1, 2, 3, 4] },
+    { said: new Map([2, 3].map((id) => [id, { space: SpaceLevel.LOW }])) },
+    three,
+    'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; free disk space on n2, so that it can lead',
+  ],
+  [
+    'tolerance-loss',
+    { voters: [1, 2, 3, 4] },
+    { distances: new Map([2, 3].map((id) => [id, [{ id: 1 }, { id: 4 }]])) },
+    three,
+    'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; let the voters reach each other: raftctl check net',
+  ],
   ['clock-skew', three, {}, { voters: [1, 3] }, 'ok: 0 clocks compared, no skew found'],
   ['clock-skew', three, says(3, { clockOffsetMs: 999 }), { voters: [1, 3] }, 'ok: 1 clock compared, no skew found'],
   [

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { type LogFields, type Logger, silentLogger } from '../../src/base/logger.js';
 import { DiskSpace } from '../../src/storage/directory/disk-space.js';
+import { openTestStore, temporaryFolder } from './store-fixture.js';
 
 test('the free space is unknown before the first answer', async () => {
   const space = new DiskSpace('data', silentLogger, async () => 1000);
@@ -80,4 +81,9 @@ test('every call measures while the node writes much, and every tenth otherwise'
   await look(2);
   expect(asked).toBe(5);
   expect(space.freeBytes()).toBe(1000);
+});
+
+test('a store that cannot measure its disk does not report it as full', async () => {
+  const store = await openTestStore(temporaryFolder(), { freeBytes: () => Promise.reject(new Error('ENOSYS')) });
+  expect(store.status().diskFreeBytes).toBeUndefined();
 });

@@ -73,7 +73,10 @@ async function nodeDetailText(data: ReturnType<typeof toNodeDetailData>, options
   if (data.lost) facts.push(['LOST', `${describeLoss(data.name, data.lost)}: ${replaceCommand(data.id)}`]);
   if (storage) {
     const used = `${formatBytes(storage.dbBytes)} of ${formatBytes(storage.mapBytes)} map`;
-    facts.push(['STORAGE', `${storage.dataDir}   ${used}   disk free ${formatBytes(storage.diskFreeBytes)}`]);
+    facts.push([
+      'STORAGE',
+      `${storage.dataDir}   ${used}   disk free ${orUnknown(storage.diskFreeBytes, formatBytes)}`,
+    ]);
   }
   facts.push(['LOAD', `${loadText(data)}   memory ${orUnknown(data.memoryBytes, formatBytes)}`]);
   if (data.links.length === 0) return factsText(facts);
