@@ -14,7 +14,7 @@ const failedIntervals = 2;
 export class DialProbe {
   /** Why the last two probes failed; undefined if one of them passed. */
   error: string | undefined;
-  /** True until a dial has succeeded, or `error` is set. */
+  /** True while the result is in doubt. That ends when a dial succeeds, or `error` is set. */
   isUntested: boolean;
   private hasFailed = false;
   private intervalsLeft: number;
@@ -41,6 +41,11 @@ export class DialProbe {
     else this.record();
   }
 
+  /** Stops trusting an earlier success, and dials again in the next interval. */
+  retest(): void {
+    if (!this.hasFailed) this.restart();
+  }
+
   /** Forgets the results, because the peer has a new address. */
   restart(): void {
     this.close();
@@ -58,7 +63,7 @@ export class DialProbe {
   private record(failure?: string): void {
     this.close();
     this.error = this.hasFailed ? failure : undefined;
-    if (failure === undefined || this.hasFailed) this.isUntested = false;
+    this.isUntested = failure !== undefined && !this.hasFailed;
     this.hasFailed = failure !== undefined;
     this.intervalsLeft = this.hasFailed ? failedIntervals : passedIntervals;
   }

@@ -173,6 +173,8 @@ export class LiveStream {
       this.pulse.echoed(ping.nonce, this.lastSeenAt, { own: wallClockMs, other: ping.wallClockMs ?? wallClockMs });
       return;
     }
+    // The peer may lead soon, and its maintenance may have changed a firewall.
+    if (this.lastPing?.declinesLeadership && !ping.declinesLeadership) this.probe.retest();
     this.lastPing = ping;
     if (ping.committed !== undefined) this.owner.onCommitted(ping.committed);
     for (const moved of ping.elsewhere) this.context.onPeerMoved(moved);

@@ -69,3 +69,17 @@ test('a probe leaves the streams between the nodes alone', async () => {
   expect(one.link(2)).toMatchObject({ connected: true, dialError: undefined });
   expect([...one.unreachable, ...two.unreachable]).toEqual([]);
 });
+
+test('a peer that wants to lead again is tested at once, although an earlier dial has succeeded', async () => {
+  const one = await nodes.make(1, { identity: { declinesLeadership: true } }).start();
+  // Without ping intervals no probe runs, so the doubt stays visible.
+  const two = await nodes.make(2, { config: { pingIntervalMs: 3_600_000 } }).start();
+  two.transport.setPeers([one.member, two.member]);
+  await two.until(() => two.link(1).declinesLeadership === true);
+  expect(two.link(1).dialUntested).toBeUndefined();
+
+  Object.assign(one.identity, { declinesLeadership: false });
+  one.transport.announceIntent();
+  await two.until(() => two.link(1).declinesLeadership === false);
+  expect(two.link(1).dialUntested).toBe(true);
+});
