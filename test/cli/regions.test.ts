@@ -27,6 +27,13 @@ test.each([
   expect(found(view)).toEqual([`n1 leads outside the preferred zone ${reason}`]);
 });
 
+test('status names a broken link that keeps the leader elsewhere', () => {
+  const view = steady();
+  view.leader!.preferredZone = 'b';
+  view.nodes[1]!.status!.links = [{ ...view.leader!.links[0]!, id: 3, connected: false, error: 'no answer' }];
+  expect(found(view)).toContain('n1 leads outside the preferred zone b: its voters have broken links');
+});
+
 test('status reports an unfinished change of the tick', () => {
   const view = steady();
   Object.assign(view.nodes[0]!.status!, { tickMs: 300, electionTimeoutMs: 3000 });

@@ -114,6 +114,14 @@ describe('a voter that cannot be dialled', () => {
 });
 
 describe('the preferred zone', () => {
+  it('does not lead in a plan while its voter has a broken link', async () => {
+    await inZones('abcc');
+    cluster.network.cut(3, 2);
+    await prefer('b');
+    const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3), dryRun: true });
+    expect(first?.plan?.latency?.leaderAfter).toBe(1);
+  });
+
   it('gets the leadership back only after the members have dialled its voter', async () => {
     await inZones('abc');
     await cluster.crash(2);

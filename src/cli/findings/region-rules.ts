@@ -1,6 +1,7 @@
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { situationOf } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
 import { dialFailures } from './network-rules.js';
@@ -57,6 +58,11 @@ function whyOutside({ view, members, data }: Facts, zone: string): Pick<Finding,
   if (willing.length === 0) return { severity: 'note', what: 'no voter there can lead now' };
   if (willing.every(({ id }) => dialFailures(id, view).length > 0)) {
     return { severity: 'note', what: 'new connections to its voters fail', next: ['raftctl check net'] };
+  }
+  const { live, brokenLinks = [] } = situationOf(view);
+  const cutOff = brokenLinks.filter((pair) => pair.every((id) => live.has(id) && votes(id, view))).flat();
+  if (willing.every(({ id }) => cutOff.includes(id) || dialFailures(id, view).length > 0)) {
+    return { severity: 'note', what: 'its voters have broken links', next: ['raftctl check net'] };
   }
   if (data.changeState && data.changeState.phase !== 'ready') return { severity: 'note', what: 'a change is running' };
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };

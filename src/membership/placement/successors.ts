@@ -107,7 +107,7 @@ export function plannedLatency(input: CheckInput): PlanLatency {
   const next = successor(input) ?? facts.leader;
   const preferred = preferredVoters(input);
   const isPinned = request.leaderAfter !== undefined || (facts.isPinned && next === facts.leader);
-  const canReturn = (id: number) => preferred.includes(id) && dialFailures(expected(input), id).length === 0;
+  const canReturn = (id: number) => preferred.includes(id) && countCutOff(expected(input), id) === 0;
   const returned = isPinned || preferred.includes(next) ? next : rankTarget(input).find(canReturn);
   const after = { leader: returned ?? next, voters: target.voters };
   return writeLatency(expected(input), { leader: facts.leader, voters: now.voters }, after);
