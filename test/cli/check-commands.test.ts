@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import CheckDisk from '../../commands/check/disk.js';
 import CheckNet from '../../commands/check/net.js';
 import { assess } from '../../src/cli/findings/assess.js';
+import { toHealthData } from '../../src/cli/health/health.js';
 import { checkDiskError, type DiskFacts, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
 import { checkNetError, netLinksText, toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView } from '../../src/client/index.js';
@@ -137,7 +138,11 @@ describe('check net', () => {
   });
 
   test('fails if an election does not fit into its timeout, but not for a distant learner', () => {
-    expect(checkNetError(toCheckNetData([linked(steady(), 600)]))?.hint).toContain('--tick 700ms');
+    expect(checkNetError(toCheckNetData([linked(steady(), 600)]))?.hint).toContain(
+      '500ms, then again with --tick 700ms',
+    );
+    const assessment = assess(linked(steady(), 600));
+    expect([toHealthData(assessment).verdict, assessment.health]).toEqual(['degraded', 'healthy']);
     const view = linked(steady());
     view.leader!.links.find(({ id }) => id === 4)!.baseRttMs = 600;
     expect(checkNetError(toCheckNetData([view]))).toBeUndefined();

@@ -12,6 +12,8 @@ const roundTripsWanted = 10;
 const roundTripsNeeded = 2;
 /** A suggested tick is a multiple of this. */
 const tickStepMs = 50;
+/** One rolling restart may raise the tick by this factor. A slower leader would send too few heartbeats. */
+const tickFactorMax = 5;
 
 /** Findings about distance: election timeouts, and the zone of the leader. */
 export const regionRules: Rules = {
@@ -92,13 +94,19 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
   const failover = (ms: number) => `${formatDuration(ms)} to ${formatDuration(2 * ms)}`;
   const price = `a failover then takes ${failover(newTickMs * ticks)} instead of ${failover(electionTimeoutMs)}`;
   const trip = `the round trip of ${formatDuration(rttMs)} between ${from.name} and ${nameOf(to, view)}`;
+  const steps: string[] = [];
+  for (let ms = tickMs * tickFactorMax; ms < newTickMs; ms *= tickFactorMax) steps.push(`--tick ${ms}ms`);
+  const flags = [...steps, `--tick ${newTickMs}ms`].join(', then again with ');
+  const isCritical = rttMs * roundTripsNeeded > electionTimeoutMs;
   const finding: Finding = {
     id: 'short-timeout',
     code: 'W_SHORT_TIMEOUT',
-    severity: rttMs * roundTripsNeeded > electionTimeoutMs ? 'acts-now' : 'warning',
+    severity: isCritical ? 'acts-now' : 'warning',
     what: `the election timeout of ${formatDuration(electionTimeoutMs)} is short for ${trip}`,
     evidence: ['a few lost packets can cause an election'],
-    next: [`restart the nodes one at a time with --tick ${newTickMs}ms; ${price}`],
+    next: [`restart the nodes one at a time with ${flags}; ${price}`],
+    // This check does not block `wait healthy`, which the rolling restart needs.
+    checks: isCritical ? { configuration: 'warn' } : {},
     nodes: [from.id, to],
   };
   return { rttMs, limitMs, finding };
