@@ -3,14 +3,6 @@
 /** By default, a member counts as caught up if it lags by at most this many entries. */
 export const MAX_LAG_DEFAULT = 1000;
 
-/** Raft does not depend on wall clocks, but history and certificates do. */
-const CLOCK_SKEW_MS_MAX = 500;
-
-/** Whether a clock is too far off, even if its reading has an error of `uncertainMs`. */
-export function isSkewed(aheadMs: number, uncertainMs: number): boolean {
-  return Math.abs(aheadMs) - uncertainMs > CLOCK_SKEW_MS_MAX;
-}
-
 /** From this round trip on, two nodes count as being in different regions. */
 export const DISTANT_RTT_MS = 20;
 

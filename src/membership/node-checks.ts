@@ -1,6 +1,6 @@
 /** Checks of the identity and resources of each node. A fact that is unknown never fails a check. */
 
-import { isSkewed } from '../base/limits.js';
+import { describeSkew, trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { majority } from '../base/majority.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
@@ -131,17 +131,20 @@ export function diskSpace(input: CheckInput): Verdict {
   return ok(`the free space of ${listIds(unknown)} is not known; ${formatBytes(needed)} are needed`);
 }
 
-export function clockSkew({ facts, target }: CheckInput): Verdict {
-  const offsets = memberIds(target).flatMap((id) => {
-    const { clockOffsetMs: offsetMs, rttMs = ANNOUNCEMENT_RTT_MS } = facts.said.get(id) ?? {};
-    return offsetMs === undefined ? [] : { id, offsetMs, rttMs };
+/** Members that leave help to tell which clock is wrong, but cause no warning. */
+export function clockSkew({ facts, now, target }: CheckInput): Verdict {
+  const readings = [...new Set([now, target].flatMap(memberIds))].flatMap((id) => {
+    const { clockOffsetMs: aheadMs, rttMs = ANNOUNCEMENT_RTT_MS } = facts.said.get(id) ?? {};
+    return aheadMs === undefined ? [] : { id, aheadMs, uncertainMs: id === facts.leader ? 0 : rttMs / 2 };
   });
-  const off = offsets.filter(({ offsetMs, rttMs }) => isSkewed(offsetMs, rttMs / 2));
-  if (off.length === 0) return ok(`${counted(offsets.length, 'clock')} compared, no skew found`);
-  const each = off.map(({ id, offsetMs }) => {
-    const offset = formatDuration(Math.abs(offsetMs));
-    return `the clock of ${nodeName(facts, id)} is ${offset} ${offsetMs > 0 ? 'ahead of' : 'behind'} the leader's`;
+  const trusted = trustedClock(readings);
+  const others = trusted === ZERO_CLOCK ? "the leader's" : 'the others';
+  const staying = readings.filter(({ id }) => memberIds(target).includes(id));
+  const each = staying.flatMap((reading) => {
+    const skew = describeSkew(reading, trusted);
+    return skew === undefined ? [] : `the clock of ${nodeName(facts, reading.id)} is ${skew} ${others}`;
   });
+  if (each.length === 0) return ok(`${counted(staying.length, 'clock')} compared, no skew found`);
   return warn(`${each.join('; ')}: timestamps will be inconsistent`);
 }
 

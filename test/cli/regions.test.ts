@@ -84,6 +84,12 @@ test('the advice says how many nodes a majority lacks', () => {
   expect(startAdvice(['n1', 'n2'], 2)).toBe('start n1 and n2');
 });
 
+test('a leader with a wrong clock is named, and its followers are not', () => {
+  const view = steady();
+  const nodes = view.nodes.map((node) => ({ ...node, clockAheadMs: node.id === 1 ? 5000 : 0 }));
+  expect(found({ ...view, nodes })).toEqual(['the clock of n1 is 5.0s ahead of the others']);
+});
+
 test('a distant client judges the clocks by the pings of the leader', () => {
   const view = steady();
   for (const link of view.leader!.links) link.clockOffsetMs = link.id === 2 ? 700 : 0;

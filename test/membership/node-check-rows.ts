@@ -204,6 +204,13 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; let the voters reach each other: raftctl check net',
   ],
+  [
+    'clock-skew',
+    three,
+    { said: new Map([0, -5000, -5000].map((clockOffsetMs, at) => [at + 1, { clockOffsetMs }])) },
+    { voters: [1, 3] },
+    'warn: the clock of n1 is 5.0s ahead of the others: timestamps will be inconsistent',
+  ],
   ['clock-skew', three, {}, { voters: [1, 3] }, 'ok: 0 clocks compared, no skew found'],
   ['clock-skew', three, says(3, { clockOffsetMs: 999 }), { voters: [1, 3] }, 'ok: 1 clock compared, no skew found'],
   [

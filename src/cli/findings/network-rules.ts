@@ -1,4 +1,4 @@
-import { isSkewed } from '../../base/limits.js';
+import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -137,12 +137,16 @@ export const networkRules: Rules = {
 
   *clockSkew({ view, extra }) {
     const { reference, clocks } = compareClocks(view, extra?.earlier);
-    const others = reference === view.ledBy?.id ? 'the leader’s' : 'the others';
-    for (const { node, name, aheadMs, uncertainMs } of clocks) {
+    const readings = clocks.flatMap(({ node, name, aheadMs, uncertainMs }) =>
+      aheadMs === null ? [] : { node, name, aheadMs, uncertainMs: uncertainMs ?? 0 },
+    );
+    const trusted = trustedClock(readings.filter(({ node }) => node !== null));
+    const others = reference === view.ledBy?.id && trusted === ZERO_CLOCK ? 'the leader’s' : 'the others';
+    for (const { node, name, ...reading } of readings) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
       if (node === null && extra === undefined) continue;
-      if (aheadMs === null || !isSkewed(aheadMs, uncertainMs ?? 0)) continue;
-      const skew = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
+      const skew = describeSkew(reading, trusted);
+      if (skew === undefined) continue;
       const what = `the clock of ${name} is ${skew} ${others}`;
       const next = [`let NTP set the clock of ${name}`];
       yield { id: 'clock', code: 'W_CLOCK', severity: 'warning', what, next, nodes: node === null ? [] : [node] };

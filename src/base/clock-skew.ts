@@ -1,0 +1,40 @@
+/** The one judgement of wall clocks, for findings and for plans. */
+
+import { formatDuration } from './words.js';
+
+/** Raft does not depend on wall clocks, but history and certificates do. */
+const CLOCK_SKEW_MS_MAX = 500;
+
+/** A reading of a clock, relative to a zero that all readings share. */
+interface ClockReading {
+  /** Negative if the clock is behind. */
+  readonly aheadMs: number;
+  /** The possible error from reading it over the network. */
+  readonly uncertainMs: number;
+}
+
+/** The clock that defines the zero, usually the leader's. */
+export const ZERO_CLOCK: ClockReading = { aheadMs: 0, uncertainMs: 0 };
+
+/**
+ * The clock to compare the others with: `ZERO_CLOCK`, unless more readings agree with another one. So a leader with a
+ * wrong clock is blamed, and its followers are not.
+ * @param readings of the members, including the one that defines the zero
+ */
+export function trustedClock(readings: readonly ClockReading[]): ClockReading {
+  const skewed = readings.filter((reading) => describeSkew(reading, ZERO_CLOCK) !== undefined);
+  let best = { clock: ZERO_CLOCK, agreeing: Math.max(1, readings.length - skewed.length) };
+  for (const clock of skewed) {
+    const agreeing = skewed.filter((other) => describeSkew(other, clock) === undefined).length;
+    if (agreeing > best.agreeing) best = { clock, agreeing };
+  }
+  return best.clock;
+}
+
+/** For example `700ms behind`. Undefined if the two clocks may be close enough. */
+export function describeSkew(clock: ClockReading, trusted: ClockReading): string | undefined {
+  const aheadMs = clock.aheadMs - trusted.aheadMs;
+  const provenMs = Math.abs(aheadMs) - clock.uncertainMs - trusted.uncertainMs;
+  if (provenMs <= CLOCK_SKEW_MS_MAX) return undefined;
+  return `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
+}
