@@ -8,3 +8,11 @@ export const DISTANT_RTT_MS = 20;
 
 /** 24 days. A longer timeout overflows Node's timers, and the 32 bits in which a grpc-js server holds it. */
 export const TIMEOUT_MS_MAX = 24 * 86_400_000;
+
+/** Connected nodes send each other a ping this often. */
+export const PING_INTERVAL_MS = 1000;
+
+/** Whether a peer that was last heard `lastSeenMs` ago has stopped answering. Its connection ends only later. */
+export function isSilent(lastSeenMs: number, electionTimeoutMs: number): boolean {
+  return lastSeenMs >= Math.max(electionTimeoutMs, PING_INTERVAL_MS);
+}

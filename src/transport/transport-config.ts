@@ -1,4 +1,5 @@
 import type { ServerOptions } from '@grpc/grpc-js';
+import { PING_INTERVAL_MS } from '../base/limits.js';
 
 export type TransportConfig = Readonly<typeof defaultTransportConfig>;
 
@@ -15,7 +16,7 @@ export const defaultTransportConfig = {
   /** The timeout for connecting, and then again for the peer's hello. */
   helloTimeoutMs: 2000,
   /** A stream is closed after two whole intervals without a frame. */
-  pingIntervalMs: 1000,
+  pingIntervalMs: PING_INTERVAL_MS,
   /** The range of the delay before a peer is dialled again. */
   backOffMinMs: 100,
   backOffMaxMs: 500,

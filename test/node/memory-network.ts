@@ -9,6 +9,8 @@ export class MemoryNetwork {
   readonly ends = new Map<number, MemoryTransport>();
   /** The round trip that links report. Messages are not delayed. */
   rttMs: ((from: number, to: number) => number | undefined) | undefined;
+  /** The silence that the links to a node report. */
+  readonly lastSeenMs = new Map<number, number>();
   private readonly cuts = new Set<string>();
   private readonly undialable = new Set<string>();
   private readonly silenced = new Set<string>();
@@ -134,7 +136,7 @@ export class MemoryTransport implements Transport {
           address,
           connected: obstacle === undefined,
           commit: other?.committed?.index,
-          lastSeenMs: undefined,
+          lastSeenMs: this.network.lastSeenMs.get(id),
           rttMs: undefined,
           baseRttMs: this.network.rttMs?.(this.id, id),
           dialError: this.network.dialError(this.id, id),

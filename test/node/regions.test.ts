@@ -278,3 +278,13 @@ describe('a burst of writes', () => {
   it('is one entry if a quorum is near', async () => expect(await entriesOfBurst('abc')).toBe(1));
   it('is split if the quorum is distant', async () => expect(await entriesOfBurst('cab')).toBeGreaterThan(4));
 });
+
+it('a new leader does not count on the frozen old one, although their link is still open', async () => {
+  await inZones('abc');
+  await node(3).setElections(true);
+  for (const id of [2, 3]) cluster.network.silence(1, id);
+  cluster.network.lastSeenMs.set(1, 1500);
+  await leads(2);
+  const [first] = await change(cluster.at(2), { voters: sets(1, 2), dryRun: true });
+  expect(first?.plan?.safety.at(-1)?.sets).toMatchObject([{ live: 1, needed: 2 }]);
+});

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
+import { isSilent } from '../../base/limits.js';
 import { features } from '../../base/peer-facts.js';
 import {
   ChangeMembersRequest,
@@ -45,6 +46,11 @@ export function planningFacts(context: NodeContext, announcements: Announcements
       : context.progresses.stalledMs(peer) !== undefined;
   // A node with a full disk acknowledges no new entries, even if it does not lag yet.
   const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
+  // After an election, the connection to a frozen old leader is still open.
+  const answers = (peer: number) =>
+    raft.tracker.progress.get(peer)?.recentActive ||
+    !isSilent(context.linkTo(peer)?.lastSeenMs ?? 0, context.electionTimeoutMs);
+  const isLive = (peer: number) => answers(peer) && !fallsBehind(peer) && !isFull(peer);
   return {
     confState,
     configIndex,
@@ -56,7 +62,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     distances: successionOf(context).distances,
     leaderForMs,
     electionTimeoutMs: context.electionTimeoutMs,
-    live: new Set([...context.quorum.reachableIds()].filter((peer) => !fallsBehind(peer) && !isFull(peer))),
+    live: new Set([...context.quorum.reachableIds()].filter(isLive)),
     progress,
     commit: raft.raftLog.committed,
     applied: context.applied.index,
