@@ -5,7 +5,7 @@ import { ChangePhase, type PlanStep } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, maxLagOf } from './check-input.js';
 import { successor } from './placement/successors.js';
 import { promotionText, watchedVoters } from './promotion.js';
-import { except, memberIds, type TargetSets } from './target.js';
+import { changedFields, except, memberIds, type TargetSets } from './target.js';
 import { braces, listIds, nodeName, nounWithIds } from './words.js';
 
 /** Describes the steps of a change, in order. */
@@ -18,7 +18,8 @@ function* preparationSteps(input: CheckInput): Iterable<PlanStep> {
   const ids = changes.learnersFirst.flatMap((change) => change.changes.map((single) => single.nodeId));
   if (ids.length > 0) {
     const how = `${counted(ids.length, 'simple change')}, committed by ${quorum(now.voters)}`;
-    yield { phase: ChangePhase.ADDING_LEARNERS, text: `add ${nounWithIds('learner', ids)}: ${how}` };
+    const what = [`add ${nounWithIds('learner', ids)}`, ...(changes.final ? [] : describeUpdates(input))].join('; ');
+    yield { phase: ChangePhase.ADDING_LEARNERS, text: `${what}: ${how}` };
   }
   if (changes.catchUp.length > 0) {
     const text = `wait until ${listIds(changes.catchUp)} ${caughtUp(input, changes.catchUp)}`;
@@ -32,7 +33,7 @@ function changeSteps(input: CheckInput): PlanStep[] {
   const { request, now, target, changes } = input;
   const transfer = handOver(input);
   if (changes.final === undefined) return transfer;
-  const what = describeChanges(changes.final.changes, now);
+  const what = [...describeChanges(changes.final.changes, now), ...describeUpdates(input)].join('; ');
   const text = `${what}: one ${changes.joint ? 'joint' : 'simple'} change, committed by ${quorum(now.voters)}`;
   if (!changes.joint) {
     const change = { phase: ChangePhase.CHANGING, text };
@@ -74,7 +75,7 @@ function caughtUp(input: CheckInput, ids: readonly number[]): string {
   return `${ids.length === 1 ? 'is' : 'are'} within ${counted(maxLagOf(input), 'entry', 'entries')} of the leader`;
 }
 
-function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets): string {
+function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets): string[] {
   const idsOf = (type: ConfChangeType, isIn: (id: number) => boolean) =>
     changes.filter((single) => single.changeType === type && isIn(single.nodeId)).map((single) => single.nodeId);
   const isVoter = (id: number) => now.voters.includes(id);
@@ -84,9 +85,19 @@ function describeChanges(changes: readonly ConfChangeSingle[], now: TargetSets):
     ['demote voter', idsOf(ConfChangeType.ADD_LEARNER_NODE, isVoter)],
     ['remove voter', idsOf(ConfChangeType.REMOVE_NODE, isVoter)],
     ['remove learner', idsOf(ConfChangeType.REMOVE_NODE, (id) => !isVoter(id))],
-    ['update member', idsOf(ConfChangeType.UPDATE_NODE, () => true)],
   ];
-  return parts.flatMap(([what, ids]) => (ids.length === 0 ? [] : nounWithIds(what, ids))).join('; ');
+  return parts.flatMap(([what, ids]) => (ids.length === 0 ? [] : nounWithIds(what, ids)));
+}
+
+/** The new details of existing members: `set the zone of n2 to paris`. */
+function describeUpdates({ facts, target }: CheckInput): string[] {
+  return facts.members.flatMap((before) => {
+    const after = target.members.find(({ id }) => id === before.id) ?? before;
+    const name = nodeName(facts, before.id);
+    return changedFields(before, after).map((field) =>
+      after[field] === '' ? `clear the ${field} of ${name}` : `set the ${field} of ${name} to ${after[field]}`,
+    );
+  });
 }
 
 /** `2 of {1,2,3}` */

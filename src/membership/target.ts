@@ -114,10 +114,14 @@ function resolveMembers(facts: PlanningFacts, request: ChangeMembersRequest, ids
     }
     owners.set(resolved.address, id);
     checkIdentity(facts, ids, resolved, known);
-    const fields = ['address', 'name', 'zone', 'priority'] as const;
-    if (known === undefined || fields.some((field) => known[field] !== resolved[field])) changed.push(resolved);
+    if (known === undefined || changedFields(known, resolved).length > 0) changed.push(resolved);
   }
   return changed;
+}
+
+/** The details in which two records of a member differ. */
+export function changedFields(before: Member, after: Member) {
+  return (['address', 'name', 'zone', 'priority'] as const).filter((field) => before[field] !== after[field]);
 }
 
 /** The error for a request that gives a member another address. Only `member update` tests a new address first. */

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { reversal } from '../../src/cli/member/target.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
@@ -287,4 +288,14 @@ it('a new leader does not count on the frozen old one, although their link is st
   await leads(2);
   const [first] = await change(cluster.at(2), { voters: sets(1, 2), dryRun: true });
   expect(first?.plan?.safety.at(-1)?.sets).toMatchObject([{ live: 1, needed: 2 }]);
+});
+
+it('a change of zones names each one, warns if one zone gets a majority, and cannot be reverted', async () => {
+  await inZones('abc');
+  const [first] = await change(cluster.at(1), { peers: peers(2, 3).map((peer) => ({ ...peer, zone: 'a' })) });
+  expect(first?.plan?.steps[0]?.text).toContain('set the zone of n2 to a; set the zone of n3 to a');
+  expect(first?.plan?.checks.find(({ id }) => id === 'zone-spof')?.message).toContain('it becomes a single point');
+
+  const [record] = node(1).changes.list(1);
+  expect(() => reversal(record!, node(1).listMembers())).toThrow('only updated members');
 });

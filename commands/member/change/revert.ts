@@ -8,7 +8,7 @@ import { begunReversal, reversal } from '../../../src/cli/member/target.js';
 export default class MemberChangeRevert extends ChangeCommand<typeof MemberChangeRevert> {
   static override summary = 'undo a finished membership change';
   static override description =
-    'Starts a new change back to the old voters and learners. Without an id, it undoes the last change. A removed voter can only return with its old data directory.';
+    'Starts a new change back to the old voters and learners. Without an id, it undoes the last change. A removed voter can only return with its old data directory. Names, zones and priorities stay as they are.';
   static override examples = [
     'raftctl member change revert --dry-run',
     'raftctl member change revert 01HZX3P2QK7V',

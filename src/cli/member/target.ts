@@ -206,7 +206,7 @@ export async function plannedTarget(client: Client, flags: TargetFlagValues, log
 
 /**
  * Undoes a finished change: the target is its old members, at their old addresses.
- * @throws RaftctlError E_CHANGE_RUNNING, or E_CONFLICT if the members have changed since
+ * @throws RaftctlError E_CHANGE_RUNNING; E_CONFLICT if the members have changed since; E_REFUSED for a mere update
  */
 export function reversal(record: ChangeRecord, current: ListMembersResponse): ChangeTarget {
   const { id, members } = record;
@@ -220,6 +220,12 @@ export function reversal(record: ChangeRecord, current: ListMembersResponse): Ch
   const now = toSets(current.confState);
   const wanted = toSets(record.to);
   const isDone = resultNames[record.result] === 'done';
+  if (isDone && sameSets(before, wanted) && record.configIndex > record.fromIndex) {
+    throw new RaftctlError('E_REFUSED', `change ${id} only updated members, and their old details are not recorded`, {
+      facts: record.steps.map(({ text }) => text),
+      hint: 'set them again: raftctl member update --help',
+    });
+  }
   const isAsLeft = record.configIndex === current.configIndex || (isDone && sameSets(now, wanted));
   if (!isAsLeft && !sameSets(now, before)) {
     throw new RaftctlError('E_CONFLICT', `the members have been changed again since change ${id}`, {
