@@ -16,3 +16,11 @@ export const PING_INTERVAL_MS = 1000;
 export function isSilent(lastSeenMs: number, electionTimeoutMs: number): boolean {
   return lastSeenMs >= Math.max(electionTimeoutMs, PING_INTERVAL_MS);
 }
+
+const NAME_BYTES_MAX = 128;
+
+/** Why a text cannot be a name or a zone, starting with "must"; undefined if it can. */
+export function nameProblem(name: string): string | undefined {
+  if (Buffer.byteLength(name) > NAME_BYTES_MAX) return `must be at most ${NAME_BYTES_MAX} bytes`;
+  return /\p{C}/u.test(name) ? 'must not have control characters' : undefined;
+}

@@ -1,12 +1,12 @@
 import { configureTextEncoding, getTextEncoding } from '@bufbuild/protobuf/wire';
 import { isDialable } from '../base/address.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
+import { nameProblem } from '../base/limits.js';
 import { isInstance } from '../base/peer-facts.js';
 import type { Member } from '../gen/raftctl/v1/member.js';
 import { Consistency, type Session } from '../gen/raftctl/v1/proposal.js';
 
 const clientIdBytesMax = 64;
-const nameBytesMax = 128;
 const addressCharsMax = 300;
 
 /** The E_USAGE error for an invalid field. All checks in this file throw it. */
@@ -38,8 +38,8 @@ export function checkBytes(field: string, text: string, bytesMax: number): void 
 
 /** A display name: short, and without control characters. */
 export function checkName(field: string, name: string): void {
-  checkBytes(field, name, nameBytesMax);
-  if (/\p{C}/u.test(name)) throw badField(field, 'must not have control characters');
+  const problem = nameProblem(name);
+  if (problem !== undefined) throw badField(field, problem);
 }
 
 /** An address that other machines can dial. */

@@ -4,6 +4,7 @@ import type { ConfState } from '../gen/raft/v1/raft.js';
 export interface PlacedNode {
   readonly id: number;
   readonly address: string;
+  readonly zone?: string;
 }
 
 /** A node with its address and name. */

@@ -1,5 +1,6 @@
 import { isDialable } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
+import { nameProblem } from '../base/limits.js';
 import { FIRST_INCARNATION } from '../base/peer-facts.js';
 import { nameIn } from '../base/words.js';
 import type { ConfState } from '../gen/raft/v1/raft.js';
@@ -73,8 +74,15 @@ function membersAfter(facts: SnapshotFacts, { voters, learners }: RestoreRequest
     voters = facts.members.filter(({ id }) => confState.voters.includes(id));
     learners = facts.members.filter(({ id }) => confState.learners.includes(id));
   }
+  const oldZone = (id: number) => facts.members.find((member) => member.id === id)?.zone;
   const withRole = (role: RestoredMember['role'], nodes: readonly PlacedNode[] = []) =>
-    nodes.map(({ id, address }) => ({ id, name: nameIn(facts.members, id), address, role }));
+    nodes.map(({ id, address, zone = oldZone(id) }) => ({
+      id,
+      name: nameIn(facts.members, id),
+      address,
+      role,
+      ...(zone && { zone }),
+    }));
   return [...withRole('voter', voters), ...withRole('learner', learners)].sort((a, b) => a.id - b.id);
 }
 
@@ -93,6 +101,10 @@ function checkMembers(members: readonly RestoredMember[]): void {
   if (id !== undefined) throw new RaftctlError('E_USAGE', `node ${id} is named twice`);
   const address = twice(members.map((member) => member.address));
   if (address !== undefined) throw new RaftctlError('E_USAGE', `two nodes have the address ${address}`);
+  for (const { id, zone = '' } of members) {
+    const problem = nameProblem(zone);
+    if (problem !== undefined) throw new RaftctlError('E_USAGE', `the zone of node ${id} ${problem}`);
+  }
   const unusable = members.find((member) => member.address !== '' && !isDialable(member.address));
   if (unusable !== undefined) {
     throw new RaftctlError('E_USAGE', `other nodes cannot dial node ${unusable.id} at ${unusable.address}`, {

@@ -63,7 +63,10 @@ export interface PlannedSurvivor extends RestoredMember {
 
 /** The plan for creating a cluster from a snapshot file. */
 export interface RestorePlan extends Plan {
-  readonly snapshot: Omit<SnapshotFacts, 'clusterName' | 'stateMachine' | 'configuration' | 'members'>;
+  readonly snapshot: Omit<
+    SnapshotFacts,
+    'clusterName' | 'stateMachine' | 'configuration' | 'members' | 'preferredZone'
+  >;
   readonly members: readonly RestoredMember[];
   /** Members in the snapshot that the restored cluster does not have. */
   readonly dropped: readonly NamedNode[];
@@ -87,6 +90,8 @@ export interface SnapshotFacts extends Pick<CollectedNode, 'clusterId' | 'cluste
   /** Null in files of old versions. */
   readonly incarnation: number | null;
   readonly configuration: ConfigurationAt;
+  /** The zone to which the leadership returns, also after the restore. */
+  readonly preferredZone?: string | undefined;
 }
 
 /** The result of applying a restore plan to one node. */

@@ -75,6 +75,18 @@ const restore = ({ plan, file }: Prepared, dataDir: string, nodeId?: number, onS
   applyRestore(plan, { dataDir, file, planId, nodeId, backupDir: undefined, ...(onStep && { onStep }) });
 
 describe('a restore', () => {
+  test('sets the zones of its plan, and a later restore keeps them', async () => {
+    const [{ file }, dataDir] = [await prepared(), temporaryFolder()];
+    const facts = await readRestorable(file);
+    const planWith = (zone: string) => planRestore(facts, { ...wish, voters: [{ id: 6, address: 'n6:7400', zone }] });
+    expect(() => planWith('a\nb')).toThrow('control characters');
+    const plan = planWith('paris');
+    await restore({ file, plan: { ...plan, resultSha256: await restoredSha256(file, plan) } }, dataDir, 6);
+
+    const restored = await readRestorable(join(dataDir, 'snapshots', `${plan.start.index}-${plan.start.term}.snap`));
+    expect(planRestore(restored, { ...wish, ...members }).members.at(-1)).toMatchObject({ id: 6, zone: 'paris' });
+  });
+
   test('installs a whole database, even if the last transactions of the new one fail', async () => {
     const [given, dataDir] = [await prepared(), join(await temporaryFolder(), 'data')];
     const { close } = LmdbStore.prototype;

@@ -296,6 +296,6 @@ it('a change of zones names each one, warns if one zone gets a majority, and can
   expect(first?.plan?.steps[0]?.text).toContain('set the zone of n2 to a; set the zone of n3 to a');
   expect(first?.plan?.checks.find(({ id }) => id === 'zone-spof')?.message).toContain('it becomes a single point');
 
-  const [record] = node(1).changes.list(1);
-  expect(() => reversal(record!, node(1).listMembers())).toThrow('only updated members');
+  const [record] = node(1).listChanges(1);
+  expect(() => reversal(record!, { ...node(1).listMembers(), clusterId: '' })).toThrow('only updated members');
 });

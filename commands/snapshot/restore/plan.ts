@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../../src/cli/command/connection.js';
-import { memberAddressFlag, nameFlag, numberFlag, riskFlag } from '../../../src/cli/command/flags.js';
+import { nameFlag, numberFlag, riskFlag, zonedAddressFlag } from '../../../src/cli/command/flags.js';
 import { checkOldMembers, newCluster, probeAddresses, probeFlags } from '../../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
 import {
@@ -24,13 +24,13 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
   static override baseFlags = probeFlags;
   static override args = { snapshot: Args.string({ description: 'snapshot file', required: true }) };
   static override flags = {
-    peer: memberAddressFlag({
+    peer: zonedAddressFlag({
       aliases: ['node'],
-      description: 'a new voter and its address; replaces the snapshot’s members',
+      description: 'a new voter and its address, with an optional @ZONE; replaces the snapshot’s members',
     }),
     'same-cluster': Flags.boolean({ description: 'replace the lost cluster, and keep its id' }),
     ...planFileFlags,
-    learner: memberAddressFlag({ description: 'a new learner and its address' }),
+    learner: zonedAddressFlag({ description: 'a new learner and its address; @ZONE may follow' }),
     name: nameFlag({ description: 'name of the new cluster [default: the old name]', exclusive: ['same-cluster'] }),
     'latest-incarnation': numberFlag({
       description: 'latest incarnation of the lost cluster, if it is later than the snapshot’s',
@@ -68,7 +68,12 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
     });
     const found = await probeAddresses([...facts.members, ...plan.members], this.flags);
     for (const warning of checkOldMembers(plan, found, this.flags['accept-risk'])) this.caution(warning);
-    const data = { ...plan, certificates: certificatesCommand(plan, facts.members), file: out };
+    const data = {
+      ...plan,
+      preferredZone: facts.preferredZone ?? null,
+      certificates: certificatesCommand(plan, facts.members),
+      file: out,
+    };
     const text = await restorePlanText(data, this.style, this.tableOptions);
     const seal = async () =>
       sealDocument('RestorePlan', { ...plan, resultSha256: await restoredSha256(snapshot, plan) });

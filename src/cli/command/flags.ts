@@ -7,7 +7,6 @@ import {
   type AmountRange,
   durationUnits,
   type IdOf,
-  type MemberAddress,
   type NumberRange,
   parseAddressList,
   parseDuration,
@@ -15,7 +14,6 @@ import {
   parseId,
   parseIdSet,
   parseJoinerAddress,
-  parseMemberAddress,
   parsePartition,
   parseRequestId,
   parseShare,
@@ -86,14 +84,6 @@ export const sizeFlag = amountType('SIZE', parseSize, sizeUnits);
 export const numberFlag = Flags.custom<number, Partial<NumberRange>>({
   helpValue: 'N',
   parse: async (text, _context, { min = 0, max }) => parseWholeNumber(text, { min, max }),
-});
-
-/** `ID=HOST:PORT`; may be repeated. */
-export const memberAddressFlag = Flags.custom<MemberAddress, NodeOptions>({
-  helpValue: 'ID=HOST:PORT',
-  multiple: true,
-  multipleNonGreedy: true,
-  parse: async (text, _context, { idOf }) => parseMemberAddress(text, idOf),
 });
 
 /** `ID=HOST:PORT[@ZONE]`; may be repeated. */

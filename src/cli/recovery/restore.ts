@@ -26,6 +26,8 @@ export const restoreStepText = {
 interface RestorePlanData extends RestorePlan {
   /** Null for a dry run. */
   readonly file: string | null;
+  /** The restored cluster keeps it. */
+  readonly preferredZone: string | null;
   /** See `certificatesCommand`. */
   readonly certificates: string | null;
 }
@@ -73,13 +75,15 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
     ...(dropped.length === 0
       ? []
       : [['  dropped', dropped.map(({ id, name }) => nameOrDefault(id, name)).join(', ')] as const]),
+    ...(data.preferredZone ? [['  leader', preferenceText(data)] as const] : []),
     ['  log resumes', `after index ${start.index}, term ${start.term}`],
     ['  lost', 'all that was written after the snapshot was taken'],
     ['  old cluster', oldCluster],
     ['  certs', certificatesText(data)],
   ]);
-  const rows = members.map(({ id, name, role, address }) => [String(id), name, role, address]);
-  const table = await renderTable(['ID', 'NAME', 'ROLE', 'ADDRESS'], rows, { ...options, indent: '  ' });
+  const rows = members.map(({ id, name, role, address, zone = '-' }) => [String(id), name, role, address, zone]);
+  const heads = ['ID', 'NAME', 'ROLE', 'ADDRESS', ...(members.some(({ zone }) => zone) ? ['ZONE'] : [])];
+  const table = await renderTable(heads, rows, { ...options, indent: '  ' });
   const warnings = [
     ...(start.confState.voters.length === 1 ? ['a single voter tolerates no failure'] : []),
     ...(isReplaced && snapshot.incarnation === null
@@ -88,6 +92,11 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   ].map((warning) => style.red(`  ! ${warning}`));
   const wrap = (line: string) => fitSentence(line, options.width, ' '.repeat('  old cluster  '.length));
   return [wrap(title), ...facts.split('\n').map(wrap), '', table, ...warnings].join('\n');
+}
+
+function preferenceText({ preferredZone, members }: RestorePlanData): string {
+  const hasVoter = members.some(({ role, zone }) => role === 'voter' && zone === preferredZone);
+  return `zone ${preferredZone} stays preferred${hasVoter ? '' : ', but has no voter'}`;
 }
 
 function certificatesText({ certificates, ...plan }: RestorePlanData): string {

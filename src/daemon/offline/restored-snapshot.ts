@@ -47,12 +47,18 @@ export async function* readUpgraded(path: string, decoder = new SnapshotDecoder(
 /** Verifies a snapshot file and returns the facts that a restore needs. @throws RaftctlError as `readSnapshotFile` */
 export async function readRestorable(path: string): Promise<SnapshotFacts> {
   const members: NamedNode[] = [];
+  let preferredZone: string | undefined;
   const { header, info } = await verifySnapshotFile(path, (record) => {
-    if (record.key[0] !== KeyspacePrefix.members) return;
+    if (record.key[0] !== KeyspacePrefix.members && record.key[0] !== KeyspacePrefix.leaderPreference) return;
     const stored = decodeStoredRecord(record);
-    if (stored.type !== 'member') throw new RaftctlError('E_CORRUPT', `${path} has an invalid member record`);
-    const { id, name, address } = stored.member;
-    members.push({ id, name, address });
+    if (stored.type === 'leader-preference') {
+      preferredZone = stored.zone;
+      return;
+    }
+    if (stored.type !== 'member')
+      throw new RaftctlError('E_CORRUPT', `${path} has an invalid record about its members`);
+    const { id, name, address, zone } = stored.member;
+    members.push({ id, name, address, ...(zone && { zone }) });
   });
   const hash = createHash('sha256');
   for await (const bytes of createReadStream(path)) hash.update(bytes);
@@ -64,6 +70,7 @@ export async function readRestorable(path: string): Promise<SnapshotFacts> {
     incarnation: header.incarnation || null,
     configuration: { index: header.configIndex, confState },
     members,
+    preferredZone,
   };
 }
 

@@ -11,7 +11,7 @@ import { applyMembership, decodeTombstoneRecord, putMember, readMembers } from '
 import { skipRevisions } from './revision.js';
 import { decodeSessionRecord } from './session-records.js';
 
-type NamedNode = Pick<Member, 'id' | 'name' | 'address'>;
+type NamedNode = Pick<Member, 'id' | 'name' | 'address' | 'zone'>;
 type HistoryNote = Pick<HistoryEvent, 'atMs' | 'text' | 'by' | 'reason'>;
 type Recovery = HistoryNote & { readonly survivors: readonly NamedNode[] };
 type Restore = HistoryNote & { readonly members: readonly NamedNode[] };
@@ -36,7 +36,7 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
   const { index, term, confState } = after;
   // The lost cluster may have issued more revisions, so the store skips as many numbers as the log does.
   skipRevisions(txn, index - before.index);
-  const members = forced.members.map(({ id, name, address }) => Member.create({ id, name, address }));
+  const members = forced.members.map(({ id, name, address, zone }) => Member.create({ id, name, address, zone }));
   applyMembership(txn, { index, before: before.confState, after: confState, context: { members, atMs } });
   const change = newestChange(txn);
   if (change !== undefined && isRunning(change)) {
