@@ -23,7 +23,6 @@ export const errorCodes = {
   E_USAGE: { exit: ExitCode.usage },
   E_NOT_FOUND: { exit: ExitCode.error },
   E_TOO_LARGE: { exit: ExitCode.usage },
-  E_NO_ADDRESS: { exit: ExitCode.usage },
 
   E_CONN_REFUSED: { exit: ExitCode.unreachable },
   E_CONN_TIMEOUT: { exit: ExitCode.unreachable },

@@ -102,6 +102,9 @@ export function describeLoss(node: string, { first, last, byOthers }: LostEntrie
   return byOthers ? `only ${node} has ${entries}, which the cluster has lost` : `${node} has lost ${entries}`;
 }
 
+/** Ends the refusal of a change that names an unknown node. Clients of all releases match these words, and then wait. */
+export const noKnownAddress = 'no known address';
+
 /** The command that replaces a member that must not continue. */
 export function replaceCommand(id: number, address = 'HOST:PORT'): string {
   return `raftctl member replace ${id} --with ${address}`;

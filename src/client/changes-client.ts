@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
+import { noKnownAddress } from '../base/peer-facts.js';
 import type * as member from '../gen/raftctl/v1/member.js';
 import {
   ChangePhase,
@@ -143,7 +144,7 @@ export async function* changeMembers(
 
 /** Whether the leader has refused a change because it knows no address of a new node. */
 export function isMissingAddress(thrown: unknown): thrown is RaftctlError {
-  return thrown instanceof RaftctlError && thrown.code === 'E_NO_ADDRESS';
+  return thrown instanceof RaftctlError && thrown.message.endsWith(noKnownAddress);
 }
 
 /** Polls with dry runs, which leave no audit records. Returns whether the addresses have arrived. */

@@ -21,7 +21,6 @@ const statusOfCode: Record<ErrorCode, status> = {
   E_USAGE: status.INVALID_ARGUMENT,
   E_NOT_FOUND: status.NOT_FOUND,
   E_TOO_LARGE: status.INVALID_ARGUMENT,
-  E_NO_ADDRESS: status.INVALID_ARGUMENT,
   E_CONN_REFUSED: status.UNAVAILABLE,
   E_CONN_TIMEOUT: status.DEADLINE_EXCEEDED,
   E_DNS: status.UNAVAILABLE,

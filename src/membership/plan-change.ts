@@ -39,8 +39,8 @@ export interface PlannedChange extends Transition {
 
 /**
  * Plans a membership change: its steps, the failure tolerance of each phase, and the checks.
- * @throws RaftctlError E_USAGE for an invalid target or accepted risk; E_NO_ADDRESS; E_CONFLICT if the target was made
- * for another configuration and does not fit this one
+ * @throws RaftctlError E_USAGE for an invalid target or accepted risk; E_CONFLICT if the target was made for another
+ * configuration and does not fit this one
  */
 export function planChange(facts: PlanningFacts, request: ChangeMembersRequest): PlannedChange {
   const target = targetOf(facts, request);

@@ -1,4 +1,5 @@
 import { RaftctlError, usageError } from '../base/errors.js';
+import { noKnownAddress } from '../base/peer-facts.js';
 import {
   type ConfChangeSingle,
   ConfChangeTransition,
@@ -44,7 +45,7 @@ export function describeTransition(from: ConfState | undefined, to: ConfState | 
 /**
  * Resolves a request to sets and members. An address comes from the request, the members, an announcement, or the
  * record of a removed member.
- * @throws RaftctlError E_USAGE if an id is named twice, or if no voter is left; E_NO_ADDRESS; E_CONFLICT if a name
+ * @throws RaftctlError E_USAGE if an id is named twice or has no address, or if no voter is left; E_CONFLICT if a name
  * is taken or a voter would move
  */
 export function resolveTarget(facts: PlanningFacts, request: ChangeMembersRequest): Target {
@@ -156,7 +157,7 @@ function requireAddresses(facts: PlanningFacts, request: ChangeMembersRequest, i
   const [subject, them] =
     unknown.length === 1 ? [`node ${unknown} has`, 'it'] : [`nodes ${unknown.join(', ')} have`, 'them'];
   const peers = unknown.map((id) => `--peer ${id}=HOST:PORT`).join(' ');
-  throw new RaftctlError('E_NO_ADDRESS', `${subject} no known address`, {
+  throw new RaftctlError('E_USAGE', `${subject} ${noKnownAddress}`, {
     facts: unknown.map((id) => `raftctl node start --id ${id} --data-dir DIR --listen HOST:PORT --join ${seed}`),
     hint: `start ${them} as shown and try again, or add ${peers}`,
   });

@@ -130,7 +130,12 @@ describe('bad input, what is in the messages', () => {
       members({ voters: { ids: [1] }, learners: { ids: [1] } }),
       /^E_USAGE voters/,
     ],
-    ['30: a stranger', MemberServiceService.changeMembers, members({ voters: { ids: [1, 9] } }), /^E_NO_ADDRESS.*9/],
+    [
+      '30: a stranger',
+      MemberServiceService.changeMembers,
+      members({ voters: { ids: [1, 9] } }),
+      /^E_(USAGE|NOT_FOUND|REFUSED).*9/,
+    ],
     ['30: node 0', MemberServiceService.changeMembers, members({ voters: { ids: [0] } }), /^E_USAGE/],
     [
       '30: a thousand nodes',

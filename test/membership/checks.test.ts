@@ -320,9 +320,9 @@ describe('a plan is refused', () => {
 
   it('as a conflict, if it was made for another configuration and does not fit this one', () => {
     const stranger = { voters: [1, 2, 3], learners: [9] };
-    expect(() => plan(healthy(three), stranger)).toThrow(expect.objectContaining({ code: 'E_NO_ADDRESS' }));
+    expect(() => plan(healthy(three), stranger)).toThrow(expect.objectContaining({ code: 'E_USAGE' }));
     expect(() => plan(healthy(three), { ...stranger, ifConfigIndex: 118 })).toThrow(
-      expect.objectContaining({ code: 'E_NO_ADDRESS' }),
+      expect.objectContaining({ code: 'E_USAGE' }),
     );
     expect(() => plan(healthy(three), { ...stranger, ifConfigIndex: 90 })).toThrow(
       expect.objectContaining({ code: 'E_CONFLICT', message: expect.stringContaining('not 90') }),

@@ -29,6 +29,8 @@ describe('the target of a change', () => {
     ['one node in both sets', { voters: [1, 2], learners: [2] }, 'node 2 is named as a voter and as a learner'],
     ['no voters', { voters: [] }, 'no voter would be left'],
     ['all voters made learners', { learners: [1, 2, 3] }, 'no voter would be left'],
+    ['a node without an address', { voters: [1, 3, 9] }, 'node 9 has no known address'],
+    ['several nodes without an address', { voters: [1, 8, 9] }, 'nodes 8, 9 have no known address'],
     ['an id twice', { voters: [1, 3, 3] }, 'node 3 is named twice among the voters'],
     ['id 0', { learners: [0] }, '0 is not a node id'],
     [
@@ -50,13 +52,6 @@ describe('the target of a change', () => {
     expect(attempt).toThrow(RaftctlError);
     expect(attempt).toThrow(why);
     expect(attempt).toThrow(expect.objectContaining({ code: 'E_USAGE' }));
-  });
-
-  it.each([
-    [[1, 3, 9], 'node 9 has no known address'],
-    [[1, 8, 9], 'nodes 8, 9 have no known address'],
-  ])('needs the addresses of the voters %j', (voters, message) => {
-    expect(() => plan(cluster, { voters })).toThrow(expect.objectContaining({ code: 'E_NO_ADDRESS', message }));
   });
 
   it('uses the address that a node has announced', () => {

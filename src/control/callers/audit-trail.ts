@@ -48,13 +48,7 @@ export interface AuditTrailOptions {
 }
 
 /** These results are not recorded, because no change was attempted. */
-const nothingTried: ReadonlySet<string> = new Set<ErrorCode>([
-  'E_NOT_LEADER',
-  'E_STOPPED',
-  'E_USAGE',
-  'E_NO_ADDRESS',
-  'E_WRONG_NODE',
-]);
+const nothingTried: ReadonlySet<string> = new Set<ErrorCode>(['E_NOT_LEADER', 'E_STOPPED', 'E_USAGE', 'E_WRONG_NODE']);
 
 /**
  * Records administrative requests with their callers and results. A record goes to the log of this process at once, and
