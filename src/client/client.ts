@@ -107,9 +107,9 @@ export class Client {
     return getStatus(this.#context.connect(address), this.#context.dialDeadline());
   }
 
-  /** Like `identify`, but undefined if nothing is running at the address. */
-  statusIfUp(address: string): Promise<cluster.NodeStatus | undefined> {
-    return statusIfUp(this.#context, address);
+  /** Like `identify`, but undefined if nothing is running at the address. @param id the expected node, if known */
+  statusIfUp(address: string, id?: number): Promise<cluster.NodeStatus | undefined> {
+    return statusIfUp(this.#context, address, id);
   }
 
   /** Proposes one command, and resolves when it is applied. */

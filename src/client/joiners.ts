@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { isEndpoint } from '../base/address.js';
 import { RaftctlError } from '../base/errors.js';
 import { formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
@@ -7,18 +8,29 @@ import { type ClusterView, viewCluster } from './cluster-view.js';
 import { callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { foundersOf, mayShareBootstrap } from './routing/directory.js';
+import { defaultTimeoutMs } from './routing/options.js';
 import { getStatus } from './routing/survey.js';
 
 /** Time for two announcements of a waiting node, which are 2 s apart. */
 const announcementWaitMs = 5000;
+/** Time for a first announcement that meets three silent seeds. */
+const silentSeedsWaitMs = 15_000;
 const pollMs = 100;
 const notUpYet: ReadonlySet<string> = new Set(['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED']);
 
 /** A node that a request expects at an address. */
 export type Joiner = Pick<Member, 'id' | 'address'>;
 
-/** The status of the node at an address; undefined if nothing is running there. */
-export async function statusIfUp(context: ClientContext, address: string): Promise<NodeStatus | undefined> {
+/**
+ * The status of the node at an address; undefined if nothing is running there.
+ * @param id the node that the caller expects there. It may have taken the address of a member.
+ */
+export async function statusIfUp(
+  context: ClientContext,
+  address: string,
+  id?: number,
+): Promise<NodeStatus | undefined> {
+  if (id !== undefined) context.directory.expectJoiner(address, id);
   return getStatus(context.connect(address), context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
     if (thrown instanceof RaftctlError && notUpYet.has(thrown.code)) return undefined;
     throw thrown;
@@ -45,7 +57,8 @@ async function checkJoiner(
   cluster: ListMembersResponse,
 ): Promise<boolean> {
   const { clusterId, dataFormat } = cluster;
-  const status = await statusIfUp(context, address);
+  // The leader explains an invalid address.
+  const status = isEndpoint(address) ? await statusIfUp(context, address, id) : undefined;
   if (status === undefined) return false;
   if (status.id !== id) {
     throw new RaftctlError('E_WRONG_NODE', `node ${status.id} answers at ${address}, not node ${id}`);
@@ -74,10 +87,13 @@ function hasHadData(id: number, { members }: ListMembersResponse): boolean {
  */
 async function checkSeeds(context: ClientContext, first: NodeStatus, clusterId: string): Promise<void> {
   const { address } = first;
+  // A caller that has shortened the timeout wants an early answer.
+  const { timeoutMs } = context.settings;
+  const limitMs = timeoutMs < defaultTimeoutMs ? timeoutMs : Infinity;
   const startMs = performance.now();
   for (let status = first; status.seeds.length > 0 && status.seedClusterId !== clusterId; ) {
     const hasTried = (status.seedClusterId ?? status.joinError) !== undefined;
-    if (performance.now() - startMs > Math.min(context.settings.timeoutMs, hasTried ? announcementWaitMs : Infinity)) {
+    if (performance.now() - startMs > Math.min(limitMs, hasTried ? announcementWaitMs : silentSeedsWaitMs)) {
       throw seedError({ ...status, address }, await viewCluster(context));
     }
     await pause(pollMs, undefined, { signal: context.signal });

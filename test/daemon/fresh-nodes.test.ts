@@ -211,6 +211,9 @@ test('the library refuses an address at which another node answers, and changes 
   const adding = (id: number) => ({ learners: [id], peers: [{ id, address }] });
   await expect(client.planChange(adding(3))).rejects.toMatchObject({ code: 'E_WRONG_NODE' });
   await expect(client.changeMembers(adding(2))).rejects.toMatchObject({ code: 'E_WRONG_CLUSTER', changed: 'no' });
+  await expect(client.planChange({ learners: [3], peers: [{ id: 3, address: '' }] })).rejects.toMatchObject({
+    code: 'E_USAGE',
+  });
   await expect(client.updateMember(1, { address })).rejects.toMatchObject({ code: 'E_WRONG_NODE' });
   expect((await client.listMembers()).members).toMatchObject([{ id: 1, address: own.address }]);
 });

@@ -24,7 +24,7 @@ export async function resolveJoiner(
   log: (line: string) => void,
 ): Promise<Member> {
   const { address, zone } = given;
-  const status = await client.statusIfUp(address);
+  const status = await client.statusIfUp(address, given.id);
   const others = current.members.filter((member) => member.id !== given.replaces);
   const id = given.id ?? status?.id ?? others.find((member) => member.address === address)?.id ?? freshId(current);
   const known = current.members.find((member) => member.id === id);

@@ -48,6 +48,8 @@ export class Directory {
   #hasTunnel = false;
   /** The addresses whose last status was of the client's cluster. */
   readonly #confirmed = new Set<string>();
+  /** By address, the new nodes that the caller has named and that no member list has shown yet. */
+  readonly #joiners = new Map<string, number>();
 
   /** @throws RaftctlError E_USAGE for missing or malformed endpoints */
   constructor(private readonly settings: Settings) {
@@ -100,12 +102,17 @@ export class Directory {
     return hint;
   }
 
+  /** Lets a new node get the token at this address, even if it is still that of a member. */
+  expectJoiner(address: string, id: number): void {
+    this.#joiners.set(address, id);
+  }
+
   /** Why the certified node is not the expected one at this address; undefined if it is acceptable. */
   objectionTo(address: string, { clusterId, nodeId }: { clusterId: string; nodeId: number }): string | undefined {
     this.#certifiedId ??= clusterId;
     if (clusterId !== (this.#clusterId ?? this.#certifiedId)) return `it belongs to another cluster, ${clusterId}`;
     // Another node may have replaced the known one, and the client may have no other address to learn that from.
-    if (this.#endpoints.includes(address)) return undefined;
+    if (this.#endpoints.includes(address) || this.#joiners.get(address) === nodeId) return undefined;
     const expected = [...this.#addressOf].filter(([, known]) => known === address).map(([id]) => id);
     if (expected.length === 0 || expected.includes(nodeId)) return undefined;
     return `it is node ${nodeId}, and node ${expected.join(' or ')} is expected there`;
@@ -170,6 +177,7 @@ export class Directory {
     const index = log?.applied ?? 0;
     const isNewer = index > this.#listed.index;
     for (const { id, address } of listed) {
+      if (this.#joiners.get(address) === id) this.#joiners.delete(address);
       const hasMoved = isNewer && (this.#listed.addressOf.get(id) ?? address) !== address;
       if (!this.#addressOf.has(id)) this.#add(id, address);
       else if (hasMoved) this.#addressOf.set(id, address);
