@@ -16,6 +16,13 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   const before = now?.tolerates ?? STOPPED;
   const worst = ahead.find((phase) => phase.tolerates === Math.min(...ahead.map(({ tolerates }) => tolerates)));
   if (worst === undefined || worst.tolerates >= before) {
+    // A lack of possible leaders may end soon, but a smaller majority stays.
+    const [margin = 0, ...margins] = safety.map(({ sets }) =>
+      Math.min(...sets.map(({ live, needed }) => live - needed)),
+    );
+    const least = Math.min(...margins);
+    if (least >= 0 && least < margin)
+      return warn(`once all live voters can lead, the failure tolerance is ${least} instead of ${margin}`);
     return ok(`every phase tolerates ${counted(Math.max(before, 0), 'failure')} or more, as now`);
   }
   const when =

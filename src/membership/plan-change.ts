@@ -115,7 +115,10 @@ function phaseOf(facts: PlanningFacts, name: Phase['name'], sets: VoterSets): Ph
   const { live, leader, said } = facts;
   const declining = new Set(sets.flat().filter((id) => said.get(id)?.electionsPaused));
   const low = sets.flat().filter((id) => said.get(id)?.space === SpaceLevel.LOW);
-  const brokenLinks = brokenLinksOf(facts, facts.confState.voters);
+  const brokenLinks = brokenLinksOf(
+    facts,
+    facts.members.map(({ id }) => id),
+  );
   return { name, ...withLowDisks({ sets, live, leader, declining, brokenLinks, logs: new Map() }, low) };
 }
 

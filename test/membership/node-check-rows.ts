@@ -205,6 +205,20 @@ export const nodeCheckRows: CheckRow[] = [
     'warn: failure tolerance drops 1 -> 0: with voters 1,2,3, losing n1 stops writes; let the voters reach each other: raftctl check net',
   ],
   [
+    'tolerance-loss',
+    { voters: [1, 2, 3], learners: [4] },
+    { distances: new Map([2, 4].map((id) => [id, [{ id: 1 }, { id: 3 }]])) },
+    { voters: [1, 2, 4] },
+    'warn: failure tolerance drops 1 -> 0: with voters 1,2,4, losing n1 stops writes; let the voters reach each other: raftctl check net',
+  ],
+  [
+    'tolerance-loss',
+    { voters: [1, 2, 3, 4, 5] },
+    { said: new Map([3, 4, 5].map((id) => [id, { space: SpaceLevel.LOW }])) },
+    three,
+    'warn: once all live voters can lead, the failure tolerance is 1 instead of 2',
+  ],
+  [
     'clock-skew',
     three,
     { said: new Map([0, -5000, -5000].map((clockOffsetMs, at) => [at + 1, { clockOffsetMs }])) },

@@ -23,10 +23,10 @@ export function unreached({ distances }: Topology, { leader, voters }: Led): num
   return voters.filter((id) => id !== leader && !peers.includes(id));
 }
 
-/** The pairs of voters that both report no connection to each other. A single report may be out of date. */
-export function brokenLinksOf(topology: Topology, voters: readonly number[]): (readonly [number, number])[] {
-  const lacks = (from: number, to: number) => unreached(topology, { leader: from, voters }).includes(to);
-  return voters.flatMap((a) => voters.filter((b) => a < b && lacks(a, b) && lacks(b, a)).map((b) => [a, b] as const));
+/** The pairs of nodes that both report no connection to each other. A single report may be out of date. */
+export function brokenLinksOf(topology: Topology, ids: readonly number[]): (readonly [number, number])[] {
+  const lacks = (from: number, to: number) => unreached(topology, { leader: from, voters: ids }).includes(to);
+  return ids.flatMap((a) => ids.filter((b) => a < b && lacks(a, b) && lacks(b, a)).map((b) => [a, b] as const));
 }
 
 /** False if a node reports that it is not connected to a majority of `voters`. */
@@ -65,7 +65,8 @@ export function writeLatency(topology: Topology, before: Led, after: Led): PlanL
     const ms = Math.min(...clients.map((id) => roundTripMs(topology, id, led.leader))) + commitMs(topology, led);
     return ms < 2 ** 32 ? ms : undefined;
   };
-  const isUnknown = lacksRoundTrips(topology, after.voters);
+  const isSame = before.leader === after.leader && before.voters.join() === after.voters.join();
+  const isUnknown = !isSame && lacksRoundTrips(topology, after.voters);
   const writes = ['', ...zones].map((zone) => ({
     zone,
     beforeMs: writeMs(zone, before),
