@@ -111,3 +111,13 @@ test.each([
   );
   expect(withRecoveryHint(explainAbsence(probes, true)).hint).toMatch(hint);
 });
+
+test('the hint is not to wait if the running voters do not reach each other', () => {
+  const { nodes, leader } = steady();
+  const cutOff = { leader: 0, links: leader!.links.map((link) => ({ ...link, connected: false })) };
+  const probes = nodes.map(({ id, address }) => {
+    const status = { ...leaderless().nodes[0]!.status!, ...cutOff, id };
+    return { address, status, rttMs: 1, clockAheadMs: 0, isForeign: false };
+  });
+  expect(explainAbsence(probes, true)).toMatchObject({ code: 'E_NO_LEADER', hint: 'raftctl doctor' });
+});

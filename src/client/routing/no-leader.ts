@@ -127,7 +127,10 @@ function noLeader(
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
-  const remedy = arePaused && voters[0] ? `node election resume ${voters[0].id}` : 'wait leader --timeout 30s';
+  const isUp = (id: number) => voters.some((voter) => voter.id === id);
+  const hasBrokenLink = voters.some(({ links }) => links.some(({ id, connected }) => !connected && isUp(id)));
+  const next = hasBrokenLink ? 'doctor' : 'wait leader --timeout 30s';
+  const remedy = arePaused && voters[0] ? `node election resume ${voters[0].id}` : next;
   const details = { facts, retryable: true, hint: hint ?? `raftctl ${remedy}` };
   return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);
 }
