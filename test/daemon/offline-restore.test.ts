@@ -83,7 +83,9 @@ describe('a restore', () => {
     const plan = planWith('paris');
     await restore({ file, plan: { ...plan, resultSha256: await restoredSha256(file, plan) } }, dataDir, 6);
 
-    const restored = await readRestorable(join(dataDir, 'snapshots', `${plan.start.index}-${plan.start.term}.snap`));
+    const store = await openAs(dataDir, 6);
+    const { index, term } = await store.snapshots.create().finally(() => store.close());
+    const restored = await readRestorable(join(dataDir, 'snapshots', `${index}-${term}.snap`));
     expect(planRestore(restored, { ...wish, ...members }).members.at(-1)).toMatchObject({ id: 6, zone: 'paris' });
   });
 
