@@ -102,7 +102,7 @@ export function describeLoss(node: string, { first, last, byOthers }: LostEntrie
   return byOthers ? `only ${node} has ${entries}, which the cluster has lost` : `${node} has lost ${entries}`;
 }
 
-/** Ends the refusal of a change that names an unknown node. Clients of all releases match these words, and then wait. */
+/** The last words of the error for a new node without an address. Do not change them: older clients match them. */
 export const noKnownAddress = 'no known address';
 
 /** The command that replaces a member that must not continue. */

@@ -8,7 +8,7 @@ import { idsIn, isSplit } from './placement/distances.js';
 import { dialFailures, expected, preferredVoters, successor } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
-import { evenVotersWarning, quorumSets, STOPPED, voterSets } from './tolerance.js';
+import { evenVotersWarning, quorumMargin, quorumSets, STOPPED, voterSets } from './tolerance.js';
 import { braces, describeCuts, listIds, nodeName, nounWithIds } from './words.js';
 
 export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
@@ -16,10 +16,8 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   const before = now?.tolerates ?? STOPPED;
   const worst = ahead.find((phase) => phase.tolerates === Math.min(...ahead.map(({ tolerates }) => tolerates)));
   if (worst === undefined || worst.tolerates >= before) {
-    // A lack of possible leaders may end soon, but a smaller majority stays.
-    const [margin = 0, ...margins] = safety.map(({ sets }) =>
-      Math.min(...sets.map(({ live, needed }) => live - needed)),
-    );
+    // A low disk, a pause or a broken link lowers the tolerance now. That must not hide a lasting loss.
+    const [margin = 0, ...margins] = safety.map(({ sets }) => quorumMargin(sets));
     const least = Math.min(...margins);
     if (least >= 0 && least < margin)
       return warn(`once all live voters can lead, the failure tolerance is ${least} instead of ${margin}`);
@@ -33,7 +31,7 @@ export function toleranceLoss({ facts, safety }: CheckInput): Verdict {
   const single = cuts.filter((cut) => cut.length === 1).flat();
   const lost = single.length > 0 ? single.map((id) => nodeName(facts, id)).join(' or ') : describeCuts(cuts);
   const loss = `${drop}: ${when}, ${cuts.length === 0 ? 'no voter may lead' : `losing ${lost} stops writes`}`;
-  const lacksLeaders = cuts.length === 0 || worst.sets.every(({ live, needed }) => live - needed > worst.tolerates);
+  const lacksLeaders = cuts.length === 0 || quorumMargin(worst.sets) > worst.tolerates;
   const voters = worst.sets.flatMap((set) => set.voters).filter((id) => facts.live.has(id));
   return warn(lacksLeaders ? `${loss}; ${leaderAdvice(facts, voters)}` : loss);
 }

@@ -29,8 +29,12 @@ export function quorumSets(sets: VoterSets, live: ReadonlySet<number>): QuorumSe
 
 /** How many more voters may fail before writes stop, in the weaker half; `STOPPED` if they already have. */
 export function tolerance(sets: VoterSets, live: ReadonlySet<number>): number {
-  const margins = quorumSets(sets, live).map((set) => set.live - set.needed);
-  return Math.max(STOPPED, Math.min(...margins));
+  return quorumMargin(quorumSets(sets, live));
+}
+
+/** `tolerance`, if the live voters are already counted. */
+export function quorumMargin(sets: readonly QuorumSet[]): number {
+  return Math.max(STOPPED, Math.min(...sets.map(({ live, needed }) => live - needed)));
 }
 
 /** An even number of voters needs one more acknowledgement, but tolerates no more failures. Undefined if it is odd. */

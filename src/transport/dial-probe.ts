@@ -46,7 +46,7 @@ export class DialProbe {
     if (!this.hasFailed) this.restart();
   }
 
-  /** Forgets the results, because the peer has a new address. */
+  /** Forgets the results, for example because the peer has a new address. */
   restart(): void {
     this.close();
     this.error = undefined;

@@ -26,7 +26,7 @@ export const restoreStepText = {
 interface RestorePlanData extends RestorePlan {
   /** Null for a dry run. */
   readonly file: string | null;
-  /** The restored cluster keeps it. */
+  /** The snapshot's preferred zone, which the restored cluster keeps. */
   readonly preferredZone: string | null;
   /** See `certificatesCommand`. */
   readonly certificates: string | null;

@@ -102,7 +102,7 @@ export class Directory {
     return hint;
   }
 
-  /** Lets a new node get the token at this address, even if it is still that of a member. */
+  /** Allows the token for a new node, even if a member is still listed at its address. */
   expectJoiner(address: string, id: number): void {
     this.#joiners.set(address, id);
   }
