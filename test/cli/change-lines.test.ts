@@ -33,7 +33,6 @@ describe('a change on a terminal', () => {
         '  · joint          joint: commits and elections need 2 of {1,2,3} AND 2 of',
         '                   {1,3,4}',
         '  · leave joint    leave joint (automatic): committed by both',
-        'Ctrl-C stops waiting. The change continues.',
       ].join('\n'),
     );
   });
@@ -49,7 +48,6 @@ describe('a change on a terminal', () => {
       '                   in   {1,3,4}  needs 2  acknowledged 1  missing 3,4',
       '                   out  {1,2,3}  needs 2  acknowledged 1,2  missing 3',
       '  ! stuck          n3 and n4 are not in reach',
-      'Ctrl-C stops waiting. The change continues.',
     ]);
   });
 
@@ -113,15 +111,19 @@ describe('a change without a terminal', () => {
 });
 
 describe('the report', () => {
-  function written(isTTY: boolean, env: NodeJS.ProcessEnv, quiet = false): string {
+  function written(
+    isTTY: boolean,
+    env: NodeJS.ProcessEnv,
+    { quiet = false, format = 'table', events = storyOf() } = {},
+  ): string {
     const parts: string[] = [];
     const report = reportFor(
       changeId,
-      { quiet, verbose: env['DEBUG'] !== undefined },
+      { quiet, format, verbose: env['DEBUG'] !== undefined },
       { isTTY, columns: 80, write: (text) => parts.push(text) },
       env,
     );
-    for (const told of storyOf()) report.see(told);
+    for (const told of events) report.see(told);
     report.end();
     return parts.join('');
   }
@@ -141,7 +143,23 @@ describe('the report', () => {
     expect(written(true, env)).not.toContain('\u001b');
   });
 
+  test('leaves nothing on the screen if the plan is refused, and never says that the change continues', () => {
+    const text = written(true, {}, { events: storyOf().slice(0, 1) });
+    expect(text.split('\u001b[0J').at(-1)).toBe('');
+    expect(text).not.toContain('continues');
+  });
+
+  test('offers Ctrl-C only while the command waits', () => {
+    const frames = written(true, {}, { events: storyOf().slice(0, 2) }).split('\u001b[0J');
+    expect(frames.slice(-2).map((frame) => frame.includes('Ctrl-C'))).toEqual([true, false]);
+    expect(frames.at(-1)).toContain('learner 4 is added');
+  });
+
+  test('erases no line of ndjson', () => {
+    expect(written(true, {}, { format: 'ndjson' })).not.toContain('\u001b');
+  });
+
   test('prints nothing with -q', () => {
-    expect(written(true, {}, true)).toBe('');
+    expect(written(true, {}, { quiet: true })).toBe('');
   });
 });

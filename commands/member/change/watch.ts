@@ -25,9 +25,10 @@ export default class MemberChangeWatch extends ClusterCommand<typeof MemberChang
       this.answer(ended);
       return changeStatusOutput(before, this.tableOptions.width);
     }
+    const reporting = { quiet: this.quiet, verbose: this.verbose, format: this.format };
     const { detached } = await followChange((signal) => client.changes.watch(before.id, signal), {
       id: before.id,
-      report: reportFor(before.id, { quiet: this.quiet, verbose: this.verbose }, process.stderr, process.env),
+      report: reportFor(before.id, reporting, process.stderr, process.env),
       wait: true,
       waitTimeoutMs: this.flags['wait-timeout'],
       restsIn: [],

@@ -100,7 +100,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     request: Pick<ChangeMembersRequest, 'requestId' | 'dryRun' | 'explicitLeave' | 'promotion'>,
   ) {
     const flags = this.#changeFlags;
-    const reporting = { quiet: this.quiet || request.dryRun, verbose: this.verbose };
+    const reporting = { quiet: this.quiet || request.dryRun, verbose: this.verbose, format: this.format };
     return followChange(open, {
       id: request.requestId,
       report: reportFor(request.requestId, reporting, process.stderr, process.env),

@@ -27,6 +27,11 @@ export class ChangeProgress {
     this.movedMs = startMs;
   }
 
+  /** False while there is only a plan, which the leader may still refuse. */
+  get hasStarted(): boolean {
+    return this.obstacle !== undefined || this.seen.some(({ phase }) => phase !== 'planned');
+  }
+
   advance(event: ChangeMembersResponse, nowMs: number): this {
     const phase = phaseNames[event.phase];
     const text = eventText(event);
@@ -113,7 +118,6 @@ export function changeBlock(progress: ChangeProgress, nowMs: number, terminal: {
     const steps = plan?.steps ?? [];
     const reached = steps.findLastIndex(({ phase }) => seen.some((past) => past.phase === phase));
     for (const { phase, text } of steps.slice(reached + 1)) lines.push(row(sign.ahead, phase, text));
-    lines.push('Ctrl-C stops waiting. The change continues.');
   }
   return lines.flatMap((line) => line.split('\n')).map((line) => line.trimEnd().slice(0, width));
 }

@@ -35,16 +35,17 @@ export async function followChange(
   const { report, wait, waitTimeoutMs, restsIn } = options;
   const stop = new AbortController();
   let last: ChangeMembersResponse | undefined;
+  let hasBegun = false;
   const detach = () => {
     report.end();
     const id = last?.changeId || options.id;
     const next = options.suggest(`raftctl member change watch ${id}`);
-    process.stderr.write(`\ndetached: the change continues.\nRe-attach with: ${next}\n`);
+    const state = hasBegun ? 'continues' : 'may have started';
+    process.stderr.write(`\ndetached: the change ${state}.\nRe-attach with: ${next}\n`);
     process.exit(INTERRUPTED_EXIT);
   };
   process.once('SIGINT', detach);
   const startedMs = performance.now();
-  let hasBegun = false;
   let timer = setTimeout(() => stop.abort(), Math.max(waitTimeoutMs, beginTimeoutMs));
   let plan: ChangePlan | undefined;
   try {
@@ -93,7 +94,7 @@ function eventDocuments({ changeId, phase, text, catchUp }: ChangeMembersRespons
 /** Shows the progress of a change. */
 interface ChangeReport {
   see(event: ChangeMembersResponse): void;
-  /** Stops updating. The last output stays on the screen. */
+  /** Stops updating. The phases stay on the screen if the change has started. */
   end(): void;
 }
 
@@ -105,16 +106,17 @@ interface ReportStream {
 
 const heartbeatMs = 10_000;
 const redrawMs = 250;
+const detachNote = 'Ctrl-C stops waiting. The change continues.';
 
-/** Redraws a block on a terminal. Prints plain lines elsewhere, and with `-v`, whose lines a redraw would erase. */
+/** Redraws a block on a terminal. Prints plain lines elsewhere, and with `-v` or `ndjson`, whose lines it would erase. */
 export function reportFor(
   id: string,
-  { quiet, verbose }: { readonly quiet: boolean; readonly verbose: boolean },
+  { quiet, verbose, format }: { readonly quiet: boolean; readonly verbose: boolean; readonly format?: string },
   stream: ReportStream,
   env: NodeJS.ProcessEnv,
 ): ChangeReport {
   if (quiet) return { see() {}, end() {} };
-  const drawn = stream.isTTY === true && env['TERM'] !== 'dumb' && !env['CI'] && !verbose;
+  const drawn = stream.isTTY === true && env['TERM'] !== 'dumb' && !env['CI'] && !verbose && format !== 'ndjson';
   const progress = new ChangeProgress(id, performance.now());
   return drawn ? blockReport(progress, stream, isUtf8(env)) : lineReport(progress, stream);
 }
@@ -137,19 +139,27 @@ function lineReport(progress: ChangeProgress, stream: ReportStream): ChangeRepor
 }
 
 function blockReport(progress: ChangeProgress, stream: ReportStream, unicode: boolean): ChangeReport {
-  let cursorUp = '';
+  let height = 0;
+  const replace = (lines: readonly string[]) => {
+    const cursorUp = height === 0 ? '' : `\r\u001b[${height}A`;
+    stream.write(`${cursorUp}\u001b[0J${lines.map((line) => `${line}\n`).join('')}`);
+    height = lines.length;
+  };
+  // Some terminals wrap as soon as the last column is written.
+  const width = () => Math.max(20, (stream.columns ?? 80) - 1);
+  const block = () => changeBlock(progress, performance.now(), { width: width(), unicode });
   const draw = () => {
-    if (progress.seen.length === 0) return;
-    // Some terminals wrap as soon as the last column is written.
-    const width = Math.max(20, (stream.columns ?? 80) - 1);
-    const lines = changeBlock(progress, performance.now(), { width, unicode });
-    stream.write(`${cursorUp}\u001b[0J${lines.join('\n')}\n`);
-    cursorUp = `\u001b[${lines.length}A`;
+    if (progress.seen.length > 0) replace([...block(), ...(progress.hasStarted ? [detachNote.slice(0, width())] : [])]);
   };
   const timer = setInterval(draw, redrawMs).unref();
-  const see = (event: ChangeMembersResponse) => {
-    progress.advance(event, performance.now());
-    draw();
+  return {
+    see(event) {
+      progress.advance(event, performance.now());
+      draw();
+    },
+    end() {
+      clearInterval(timer);
+      if (height > 0) replace(progress.hasStarted ? block() : []);
+    },
   };
-  return { see, end: () => clearInterval(timer) };
 }
