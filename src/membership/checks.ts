@@ -5,6 +5,7 @@ import { CheckStatus, type PlanCheck } from '../gen/raftctl/v1/member.js';
 import type { CheckInput, Verdict } from './check-input.js';
 import * as cluster from './cluster-checks.js';
 import * as nodes from './node-checks.js';
+import { electionTimeout } from './placement/election-timeout.js';
 import { ID_REUSE } from './target.js';
 
 /** The checks in display order. Scripts rely on their ids. */
@@ -26,6 +27,7 @@ const checks = {
   'feature-compat': nodes.featureCompat,
   'tls-identity': nodes.tlsIdentity,
   'zone-spof': nodes.zoneSpof,
+  'election-timeout': electionTimeout,
   'disk-space': nodes.diskSpace,
   'leader-removed': cluster.leaderRemoved,
   'disk-traffic': nodes.diskTraffic,

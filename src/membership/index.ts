@@ -18,7 +18,7 @@
  *
  * This folder has no I/O, clock or state. `src/node/changes` executes the plan, asking `next-step.ts` what to do.
  * Start reading at `plan-change.ts`. `single-steps` plans for clusters that change one member at a time, such as etcd.
- * `placement` chooses the next leader, and estimates the latency of writes.
+ * `placement` chooses the next leader, estimates the latency of writes, and judges the election timeout.
  */
 export type { CheckId } from './checks.js';
 export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';

@@ -1,13 +1,14 @@
 /** Checks of the identity and resources of each node. A fact that is unknown never fails a check. */
 
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
-import { majority } from '../base/majority.js';
 import { DATA_FORMAT, describeFormat, type Feature, formatMismatch, sameReleaseHint } from '../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../base/words.js';
-import type { ChangeMembersRequest, Member } from '../gen/raftctl/v1/member.js';
+import type { ChangeMembersRequest } from '../gen/raftctl/v1/member.js';
 import { addedIds, type CheckInput, fail, ok, type Verdict, warn } from './check-input.js';
+import { fatalZone } from './placement/distances.js';
+import { expected } from './placement/successors.js';
 import type { PlanningFacts, SaidFacts } from './planning-facts.js';
-import { except, memberIds, type TargetSets } from './target.js';
+import { except, memberIds } from './target.js';
 import { braces, listIds, nodeName, nounWithIds } from './words.js';
 
 /** Total snapshot traffic that causes a warning. */
@@ -75,25 +76,17 @@ export function versionCompat(input: CheckInput): Verdict {
 }
 
 /** Warns if the change makes one zone a single point of failure. */
-export function zoneSpof({ facts, now, target }: CheckInput): Verdict {
-  const members = [...target.members, ...facts.members];
-  if (target.voters.every((id) => !zoneOf(members, id))) return ok('the zones of the new voters are not known');
-  const after = fatalZone(target, members);
+export function zoneSpof(input: CheckInput): Verdict {
+  const { facts, now, target } = input;
+  const { members } = expected(input);
+  if (!members.some(({ id, zone }) => zone && target.voters.includes(id)))
+    return ok('the zones of the new voters are not known');
+  const after = fatalZone({ members }, target.voters);
   if (after === undefined)
     return ok(`no zone is a single point of failure for the new voters ${braces(target.voters)}`);
   const holds = `zone ${after.zone} has ${nounWithIds('node', after.ids)} of the new voters ${braces(target.voters)}`;
-  if (fatalZone(now, facts.members)) return ok(`${holds}; one zone is already a single point of failure`);
+  if (fatalZone(facts, now.voters)) return ok(`${holds}; one zone is already a single point of failure`);
   return warn(`${holds}: it becomes a single point of failure`);
-}
-
-const zoneOf = (members: readonly Member[], id: number) => members.find((member) => member.id === id)?.zone;
-
-/** A zone without which the voters have no majority, and its voters. */
-function fatalZone({ voters }: TargetSets, members: readonly Member[]) {
-  return voters
-    .flatMap((id) => zoneOf(members, id) || [])
-    .map((zone) => ({ zone, ids: voters.filter((id) => zoneOf(members, id) === zone) }))
-    .find(({ ids }) => voters.length - ids.length < majority(voters.length));
 }
 
 /** The rate of the line to a new node is unknown, so the estimate also gives the time on a slow one. */

@@ -48,6 +48,7 @@ export interface PlanningFacts {
   /** An operator chose this leader, so it stays outside the preferred zone. */
   readonly isPinned: boolean;
   readonly distances: Topology['distances'];
+  readonly tickMs: number;
   readonly electionTimeoutMs: number;
   /** The nodes that respond, including the leader. Voters that are seconds behind, and full peers, are left out. */
   readonly live: ReadonlySet<number>;

@@ -234,6 +234,16 @@ describe('member update', () => {
     expect(request?.priority).toBeUndefined();
   });
 
+  test.each([
+    ['a', 'warning: zone a has nodes 1,2 of the voters {1,2,3}: its loss stops writes\n'],
+    ['d', ''],
+  ])('warns only if the zone %s gets a majority', async (zone, stderr) => {
+    const members = [...'abc'].map((zone, at) => ({ id: at + 1, name: '', address: '', addedIndex: 1, zone }));
+    nodes[0].on('listMembers', () => ListMembersResponse.create({ confState, members }));
+    nodes[0].on('updateMember', () => ({ member: { ...members[1]!, zone }, changed: true }));
+    expect(await update('2', '--zone', zone)).toMatchObject({ exitCode: 0, stderr });
+  });
+
   test('refuses the address of another node, and an empty update', async () => {
     expect(await update('4', '--address', nodes[1].address)).toMatchObject({
       exitCode: 3,

@@ -25,6 +25,7 @@ export function healthy(sets: Partial<ConfState>, differs: Partial<PlanningFacts
     preferredZone: '',
     isPinned: false,
     distances: new Map(),
+    tickMs: 100,
     electionTimeoutMs: 1000,
     live: new Set(ids),
     progress: new Map(

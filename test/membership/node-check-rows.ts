@@ -27,8 +27,58 @@ const zones = (byId: Record<number, string>): Partial<PlanningFacts> => ({
   members: Object.entries(byId).map(([id, zone]) => ({ ...member(Number(id)), zone })),
 });
 
+/** Node n lies on a line, at a round trip of `placesMs[n - 1]` from its start. */
+const along = (...placesMs: number[]): Partial<PlanningFacts> => ({
+  distances: new Map(
+    placesMs.map((here, at) => [
+      at + 1,
+      placesMs.map((there, to) => ({ id: to + 1, baseRttMs: Math.abs(here - there) })),
+    ]),
+  ),
+});
+const twoLearners = { ...three, learners: [4, 5] };
+const short = 'the election timeout of 1.0s is short for the round trip of';
+const restart = 'first restart the nodes one at a time with --tick';
+
 /** Cases for the checks of identity and resources. */
 export const nodeCheckRows: CheckRow[] = [
+  ['election-timeout', three, {}, { voters: [1] }, 'ok: no round trip between the new voters is known'],
+  [
+    'election-timeout',
+    twoLearners,
+    along(0, 1, 2, 100, 900),
+    { voters: [1, 2, 4] },
+    'ok: the election timeout of 1.0s suits the known round trips of up to 100ms',
+  ],
+  [
+    'election-timeout',
+    twoLearners,
+    along(0, 1, 2, 240, 3),
+    { voters: [1, 2, 4] },
+    `warn: ${short} 240ms between n1 and n4; ${restart} 300ms; a failover then takes 3.0s to 6.0s instead of 1.0s to 2.0s`,
+  ],
+  [
+    'election-timeout',
+    twoLearners,
+    along(0, 1, 230, 240, 3),
+    { voters: [1, 2, 4] },
+    `ok: ${short} 240ms between n1 and n4, as it is now`,
+  ],
+  [
+    'election-timeout',
+    twoLearners,
+    along(0, 1, 230, 600, 3),
+    { voters: [1, 2, 4] },
+    `warn: ${short} 600ms between n1 and n4; ${restart} 500ms, then again with --tick 700ms; a failover then takes 7.0s to 14.0s instead of 1.0s to 2.0s`,
+  ],
+  [
+    'election-timeout',
+    twoLearners,
+    along(0, 1, 2, 600, 3),
+    { voters: [1, 4] },
+    `fail: ${short} 600ms between n1 and n4, so elections could keep failing; ${restart} 500ms, then again with --tick 700ms; a failover then takes 7.0s to 14.0s instead of 1.0s to 2.0s`,
+  ],
+
   ['id-reuse', three, left(9), { learners: [4], peers: [4] }, 'ok: 1 id added, none of which was a voter before'],
   ['id-reuse', three, left(3), { voters: [1, 3] }, 'ok: 0 ids added, none of which was a voter before'],
   [

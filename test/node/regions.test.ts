@@ -15,6 +15,8 @@ const node = (id: number) => cluster.at(id).node;
 const leads = (id: number) => cluster.until(() => node(id).isLeader() || undefined);
 const prefer = (zone: string) => cluster.onLeader((leader) => leader.node.preferZone(zone));
 const update = (fields: Partial<UpdateMemberRequest>) => node(1).updateMember(UpdateMemberRequest.create(fields));
+/** The test's tick is short for the distance between the remaining voters. */
+const demoteLeader = { voters: sets(2, 3), learners: sets(1), acceptRisks: ['election-timeout'] };
 
 /** One voter for each letter, which is its zone. Node 1 leads. */
 async function inZones(zones: string): Promise<void> {
@@ -64,7 +66,7 @@ describe('a voter that cannot be dialled', () => {
     await inZones('abc');
     await update({ id: 2, priority: 9 });
     cluster.network.blockDialling(1, 2);
-    await begin(cluster.at(1), { voters: sets(2, 3), learners: sets(1) });
+    await begin(cluster.at(1), demoteLeader);
     await cluster.until(() => !node(1).isLeader() || undefined);
     expect(await leaderAfter(1)).toBe(3);
   });
@@ -78,7 +80,7 @@ describe('a voter that cannot be dialled', () => {
   it('is refused as the leader after a change', async () => {
     await inZones('abc');
     cluster.network.blockDialling(3, 2);
-    const refused = change(cluster.at(1), { voters: sets(2, 3), learners: sets(1), leaderAfter: 2 });
+    const refused = change(cluster.at(1), { ...demoteLeader, leaderAfter: 2 });
     await expect(refused).rejects.toMatchObject({
       facts: [expect.stringContaining('takes no new connection from node 3')],
     });
@@ -101,7 +103,7 @@ describe('a voter that cannot be dialled', () => {
     await inZones('abc');
     await update({ id: 2, priority: 9 });
     cluster.network.untested.add(2);
-    await begin(cluster.at(1), { voters: sets(2, 3), learners: sets(1) });
+    await begin(cluster.at(1), demoteLeader);
     expect(await leaderAfter(3)).toBe(1);
     cluster.network.blockDialling(3, 2);
     await leads(3);

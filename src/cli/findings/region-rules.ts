@@ -1,19 +1,11 @@
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
+import { roundTripLimits, tickAdvice } from '../../membership/placement/election-timeout.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
 import { dialFailures } from './network-rules.js';
-
-/** Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout. */
-const roundTripsWanted = 10;
-/** An election takes two round trips: the pre-vote and the vote. */
-const roundTripsNeeded = 2;
-/** A suggested tick is a multiple of this. */
-const tickStepMs = 50;
-/** One rolling restart may raise the tick by this factor. A slower leader would send too few heartbeats. */
-const tickFactorMax = 5;
 
 /** Findings about distance: election timeouts, and the zone of the leader. */
 export const regionRules: Rules = {
@@ -84,27 +76,19 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
   if (worst === undefined) return undefined;
   const { from, to, rttMs } = worst;
   const { electionTimeoutMs, tickMs = electionTimeoutMs } = from;
-  const limitMs = electionTimeoutMs / roundTripsWanted;
+  const { shortMs: limitMs, criticalMs } = roundTripLimits(electionTimeoutMs);
   if (rttMs <= limitMs) return { rttMs, limitMs };
 
-  const ticks = electionTimeoutMs / tickMs;
-  // The extra tenth keeps jitter from bringing the warning back.
-  const wantedMs = 1.1 * roundTripsWanted * Math.max(...links.map((link) => link.rttMs));
-  const newTickMs = Math.ceil(wantedMs / ticks / tickStepMs) * tickStepMs;
-  const failover = (ms: number) => `${formatDuration(ms)} to ${formatDuration(2 * ms)}`;
-  const price = `a failover then takes ${failover(newTickMs * ticks)} instead of ${failover(electionTimeoutMs)}`;
+  const longestMs = Math.max(...links.map((link) => link.rttMs));
   const trip = `the round trip of ${formatDuration(rttMs)} between ${from.name} and ${nameOf(to, view)}`;
-  const steps: string[] = [];
-  for (let ms = tickMs * tickFactorMax; ms < newTickMs; ms *= tickFactorMax) steps.push(`--tick ${ms}ms`);
-  const flags = [...steps, `--tick ${newTickMs}ms`].join(', then again with ');
-  const isCritical = rttMs * roundTripsNeeded > electionTimeoutMs;
+  const isCritical = rttMs > criticalMs;
   const finding: Finding = {
     id: 'short-timeout',
     code: 'W_SHORT_TIMEOUT',
     severity: isCritical ? 'acts-now' : 'warning',
     what: `the election timeout of ${formatDuration(electionTimeoutMs)} is short for ${trip}`,
     evidence: ['a few lost packets can cause an election'],
-    next: [`restart the nodes one at a time with ${flags}; ${price}`],
+    next: [tickAdvice(longestMs, { tickMs, electionTimeoutMs })],
     // This check does not block `wait healthy`, which the rolling restart needs.
     checks: isCritical ? { configuration: 'warn' } : {},
     nodes: [from.id, to],

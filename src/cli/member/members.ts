@@ -8,6 +8,8 @@ import type {
   Tombstone,
   UpdateMemberRequest,
 } from '../../client/index.js';
+import { fatalZone } from '../../membership/placement/distances.js';
+import { braces, nounWithIds } from '../../membership/words.js';
 import { type ClusterStatusData, toStatusData } from '../cluster/cluster-data.js';
 import { type ConfigData, setOf, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
@@ -164,4 +166,24 @@ export async function updateMember(
   if (data.priority !== null) parts.push(`priority ${data.priority}`);
   if (!changed) parts.push('(unchanged)');
   return { data, text: escapeControl(parts.join('  ')), names: [`member/${id}`] };
+}
+
+/**
+ * Warns if a member's new zone makes a zone a single point of failure. It needs no confirmation, because a zone only
+ * records where the node already is.
+ */
+export function zoneWarning(
+  { members, confState }: ListMembersResponse,
+  id: number,
+  zone: string,
+): Warning | undefined {
+  const voters = confState?.voters ?? [];
+  const after = fatalZone(
+    { members: members.map((member) => (member.id === id ? { ...member, zone } : member)) },
+    voters,
+  );
+  if (after === undefined || after.ids.length === 1 || fatalZone({ members }, voters)?.zone === after.zone)
+    return undefined;
+  const holds = `zone ${after.zone} has ${nounWithIds('node', after.ids)} of the voters ${braces(voters)}`;
+  return { code: 'W_ZONE_SPOF', message: `${holds}: its loss stops writes`, nodes: after.ids };
 }

@@ -41,9 +41,10 @@ export function isSplit(topology: Topology, voters: readonly number[]): boolean 
   return live.length >= majority(voters.length) && !live.some(canLead);
 }
 
-/** The round trip from a leader to its nearest majority. Infinite if too few round trips are known. */
+/** The round trip from a leader to its nearest majority. Infinite if too few links work, or are measured. */
 export function commitMs(topology: Topology, { leader, voters }: Led): number {
-  const trips = voters.filter((id) => topology.live.has(id)).map((id) => roundTripMs(topology, leader, id));
+  const isLinked = (id: number) => topology.live.has(id) && brokenLinksOf(topology, [leader, id]).length === 0;
+  const trips = voters.filter(isLinked).map((id) => roundTripMs(topology, leader, id));
   return trips.sort((a, b) => a - b)[majority(voters.length) - 1] ?? Infinity;
 }
 
@@ -80,8 +81,19 @@ export function idsIn({ members }: Pick<Topology, 'members'>, zone: string | und
   return zone ? members.filter((member) => member.zone === zone).map(({ id }) => id) : [];
 }
 
+/** A zone without which the voters have no majority, and its voters. */
+export function fatalZone(
+  topology: Pick<Topology, 'members'>,
+  voters: readonly number[],
+): { zone: string; ids: number[] } | undefined {
+  return topology.members
+    .flatMap(({ zone }) => zone || [])
+    .map((zone) => ({ zone, ids: voters.filter((id) => idsIn(topology, zone).includes(id)) }))
+    .find(({ ids }) => voters.length - ids.length < majority(voters.length));
+}
+
 /** A node without a measurement is taken to be as far away as the others in its zone. Infinite if unknown. */
-function roundTripMs(topology: Topology, from: number, to: number): number {
+export function roundTripMs(topology: Topology, from: number, to: number): number {
   const reported = (a: number, b: number) => topology.distances.get(a)?.find(({ id }) => id === b)?.baseRttMs;
   const measured = (a: number, b: number) => (a === b ? 0 : (reported(a, b) ?? reported(b, a)));
   const near = (node: number) => [node, ...idsIn(topology, topology.members.find(({ id }) => id === node)?.zone)];

@@ -61,6 +61,7 @@ export function planningFacts(context: NodeContext, announcements: Announcements
     isPinned: context.isPinned,
     distances: successionOf(context).distances,
     leaderForMs,
+    tickMs: config.tickMs,
     electionTimeoutMs: context.electionTimeoutMs,
     live: new Set([...context.quorum.reachableIds()].filter(isLive)),
     progress,

@@ -1,0 +1,73 @@
+/** The one judgement of an election timeout, for plans, `status`, `doctor` and `check net`. */
+
+import { formatDuration } from '../../base/words.js';
+import { type CheckInput, fail, ok, type Verdict, warn } from '../check-input.js';
+import { combinations } from '../tolerance.js';
+import { nodeName } from '../words.js';
+import { commitMs, roundTripMs, type Topology } from './distances.js';
+import { expected } from './successors.js';
+
+/** Paper §5.6: a round trip should be an order of magnitude shorter than the election timeout. */
+const roundTripsWanted = 10;
+/** An election takes two round trips: the pre-vote and the vote. */
+const roundTripsNeeded = 2;
+/** A suggested tick is a multiple of this. */
+const tickStepMs = 50;
+/** One rolling restart may raise the tick by this factor. A slower leader would send too few heartbeats. */
+const tickFactorMax = 5;
+
+/** The longest round trips that a timeout suits. Above `shortMs` elections are likelier; above `criticalMs` they fail. */
+export function roundTripLimits(electionTimeoutMs: number): { shortMs: number; criticalMs: number } {
+  return { shortMs: electionTimeoutMs / roundTripsWanted, criticalMs: electionTimeoutMs / roundTripsNeeded };
+}
+
+/** The tick that suits a round trip, and its price. */
+export function tickAdvice(
+  rttMs: number,
+  { tickMs, electionTimeoutMs }: { tickMs: number; electionTimeoutMs: number },
+): string {
+  const ticks = electionTimeoutMs / tickMs;
+  // The extra tenth keeps jitter from bringing the warning back.
+  const newTickMs = Math.ceil((1.1 * roundTripsWanted * rttMs) / ticks / tickStepMs) * tickStepMs;
+  const steps: number[] = [];
+  for (let ms = tickMs * tickFactorMax; ms < newTickMs; ms *= tickFactorMax) steps.push(ms);
+  const flags = [...steps, newTickMs].map((ms) => `--tick ${ms}ms`).join(', then again with ');
+  const failover = (ms: number) => `${formatDuration(ms)} to ${formatDuration(2 * ms)}`;
+  const price = `a failover then takes ${failover(newTickMs * ticks)} instead of ${failover(electionTimeoutMs)}`;
+  return `restart the nodes one at a time with ${flags}; ${price}`;
+}
+
+/** Warns if the change takes a round trip between voters over a limit. Fails if every election would need such a link. */
+export function electionTimeout(input: CheckInput): Verdict {
+  const { facts, now, target } = input;
+  const after = expected(input);
+  const longest = longestLink(after, target.voters);
+  if (longest === undefined) return ok('no round trip between the new voters is known');
+
+  const { shortMs, criticalMs } = roundTripLimits(facts.electionTimeoutMs);
+  const timeout = `the election timeout of ${formatDuration(facts.electionTimeoutMs)}`;
+  if (longest.ms <= shortMs) return ok(`${timeout} suits the known round trips of up to ${formatDuration(longest.ms)}`);
+
+  const ends = longest.ids.map((id) => nodeName(after, id)).join(' and ');
+  const short = `${timeout} is short for the round trip of ${formatDuration(longest.ms)} between ${ends}`;
+  const advice = `first ${tickAdvice(longest.ms, facts)}`;
+  if (isMajorityBeyond(criticalMs, after, target.voters) && !isMajorityBeyond(criticalMs, facts, now.voters)) {
+    return fail(`${short}, so elections could keep failing; ${advice}`);
+  }
+  const beforeMs = longestLink(facts, now.voters)?.ms ?? 0;
+  const getsWorse = [shortMs, criticalMs].some((limitMs) => beforeMs <= limitMs && longest.ms > limitMs);
+  return getsWorse ? warn(`${short}; ${advice}`) : ok(`${short}, as it is now`);
+}
+
+function longestLink(topology: Topology, voters: readonly number[]) {
+  return [...combinations(voters, 2)]
+    .map((ids) => ({ ids, ms: roundTripMs(topology, ids[0]!, ids[1]!) }))
+    .filter(({ ms }) => Number.isFinite(ms))
+    .sort((a, b) => b.ms - a.ms)[0];
+}
+
+/** Whether every live voter is known to be more than `limitMs` from its nearest majority. */
+function isMajorityBeyond(limitMs: number, topology: Topology, voters: readonly number[]): boolean {
+  const trips = voters.filter((id) => topology.live.has(id)).map((leader) => commitMs(topology, { leader, voters }));
+  return trips.length > 0 && trips.every((ms) => Number.isFinite(ms) && ms > limitMs);
+}
