@@ -20,7 +20,11 @@ export default class NodeDrain extends ClusterCommand<typeof NodeDrain> {
 
   async execute() {
     const { id } = this.args;
-    const client = await this.connect();
+    const client = await this.connect({
+      onRetry: ({ changed }) => {
+        if (changed === 'unknown') this.progress(`no answer from node ${id}; trying again until --timeout`);
+      },
+    });
     const wasLeader = roleName(await client.nodeStatus(id)) === 'leader';
     const { unchanged, leader, elapsedMs: ms } = await client.drain(id);
     const state = unchanged ? 'is already drained' : `is drained after ${formatDuration(ms)}`;

@@ -12,6 +12,17 @@ export const TIMEOUT_MS_MAX = 24 * 86_400_000;
 /** Connected nodes send each other a ping this often. */
 export const PING_INTERVAL_MS = 1000;
 
+/** Whether a link is open and has missed no ping. A link to a peer that is cut off stays open for up to 3 s. */
+export function isLinkAlive({
+  connected,
+  lastSeenMs = 0,
+}: {
+  connected: boolean;
+  lastSeenMs?: number | undefined;
+}): boolean {
+  return connected && lastSeenMs < 1.5 * PING_INTERVAL_MS;
+}
+
 /** Whether a peer that was last heard `lastSeenMs` ago has stopped answering. Its connection ends only later. */
 export function isSilent(lastSeenMs: number, electionTimeoutMs: number): boolean {
   return lastSeenMs >= Math.max(electionTimeoutMs, PING_INTERVAL_MS);

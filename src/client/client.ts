@@ -208,7 +208,8 @@ export class Client {
   beginStateHash(at: number, bytesPerSecond: number): Promise<cluster.BeginStateHashResponse> {
     const attempt = unary(cluster.ClusterServiceService.beginStateHash, { at, bytesPerSecond });
     return callLeader(this.#context, attempt, {
-      idempotent: false,
+      // A given index may have passed by the time of a retry.
+      idempotent: at === 0,
       hint: 'it is safe to repeat: raftctl cluster verify',
     });
   }
@@ -257,9 +258,16 @@ export class Client {
     return callAny(this.#context, unary(log.LogServiceService.getLogInfo, {}), id);
   }
 
-  /** Log entries of one node, by default the leader, in order. @throws RaftctlError E_TOO_LARGE above 256 MiB */
-  logEntries(request: log.ListEntriesRequest, id?: number): Promise<readonly log.ListEntriesResponse[]> {
-    return callAny(this.#context, (node, deadlineMs) => collectEntries(node, request, deadlineMs, logBytesMax), id);
+  /**
+   * The summary and some entries of one node's log, by default the leader's.
+   * @throws RaftctlError E_TOO_LARGE above 256 MiB
+   */
+  logEntries(chooseRange: (info: log.GetLogInfoResponse) => log.ListEntriesRequest, id?: number) {
+    const attempt = async (node: Connection, deadlineMs: number) => {
+      const info = await node.unary(log.LogServiceService.getLogInfo, {}, deadlineMs);
+      return { info, entries: await collectEntries(node, chooseRange(info), deadlineMs, logBytesMax) };
+    };
+    return callAny(this.#context, attempt, id);
   }
 
   /** The identity and role of this client. */

@@ -1,4 +1,4 @@
-import { isSilent } from '../../base/limits.js';
+import { isLinkAlive, isSilent } from '../../base/limits.js';
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { spaceNames } from '../../client/wire-names.js';
 import { quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
@@ -137,5 +137,5 @@ export function writeSituationOf(view: ClusterView): Situation {
 export function isActive({ id, recentActive }: PeerProgress, leader: NodeStatus): boolean {
   const link = leader.links.find((peer) => peer.id === id);
   if (link === undefined) return recentActive;
-  return link.connected && (recentActive || !isSilent(link.lastSeenMs ?? Infinity, leader.electionTimeoutMs));
+  return isLinkAlive(link) && (recentActive || !isSilent(link.lastSeenMs ?? Infinity, leader.electionTimeoutMs));
 }

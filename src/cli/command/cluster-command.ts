@@ -126,8 +126,9 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const cluster = await this.chosenCluster();
     if (await this.#openEtcd()) throw notForEtcd(this.#name);
     if (this.verbose) this.#explain(cluster);
-    const onRetry = ({ message }: Error) => {
-      if (this.verbose) this.progress(`again: ${escapeControl(message)}`);
+    const onRetry = (error: RaftctlError) => {
+      if (this.verbose) this.progress(`again: ${escapeControl(error.message)}`);
+      else options.onRetry?.(error);
     };
     const client = await openClient({
       ...(await toClientOptions(this.#connectionFlags, cluster)),

@@ -30,10 +30,13 @@ export async function examine(client: Adapter, first: ClusterView, discover: boo
   // A second view reads the clocks more exactly, and tells one late answer from a node that has just begun to hang.
   // A node that is known to be down is not worth another dial timeout.
   const isSlow = nodes.some(({ running, error }) => !running && error?.code === 'E_CONN_TIMEOUT');
-  const view = isCatchingUp || !isSlow ? await client.view() : first;
+  const second = isCatchingUp || !isSlow ? await client.view() : first;
   const change = changeId === null ? undefined : await optional(client.changes?.get(changeId));
   const history = await optional(client.listEvents?.({ since: 0, types: [], limit: eventsMax }));
-  const misplaced = discover ? await findMisplaced(client, statusesOf(view)) : [];
+  const suspects = discover ? await findMisplaced(client, statusesOf(second)) : [];
+  // A suspect may have failed since the last view.
+  const view = suspects.length > 0 ? await client.view() : second;
+  const misplaced = statusesOf(view).filter(({ id }) => suspects.some((suspect) => suspect.id === id));
   const earlier = isCatchingUp ? first : undefined;
   return assess(view, { extra: { earlier, change, events: history?.events, misplaced } });
 }

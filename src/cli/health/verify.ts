@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
-import type { ClusterView } from '../../client/index.js';
+import type { ClusterView, NodeView } from '../../client/index.js';
 import { hashPhaseNames } from '../../client/wire-names.js';
 import type { Adapter, StateHash } from '../command/adapter.js';
 import { assess } from '../findings/assess.js';
@@ -16,14 +16,15 @@ type HashAnswer = StateHash | RaftctlError;
 export async function collectHashes(client: Adapter, view: ClusterView, index: number, waitMs: number) {
   const deadlineMs = performance.now() + waitMs;
   const halted = assess(view).findings.filter(({ code }) => code === 'W_FENCED' || code === 'W_LOST_ENTRIES');
-  const ask = async (id: number) => {
+  const ask = async ({ id, isRunning, error }: NodeView) => {
+    if (!isRunning && error) return error;
     const finding = halted.find(({ nodes }) => nodes?.includes(id));
     if (finding !== undefined) return new RaftctlError('E_UNHEALTHY', finding.what);
     const answer = client.awaitStateHash(id, index, deadlineMs);
     return answer.catch((thrown) => (thrown instanceof RaftctlError ? thrown : Promise.reject(thrown)));
   };
   const members = view.nodes.filter(({ member }) => member !== undefined);
-  return new Map(await Promise.all(members.map(async ({ id }) => [id, await ask(id)] as const)));
+  return new Map(await Promise.all(members.map(async (node) => [node.id, await ask(node)] as const)));
 }
 
 /** Compares the state hashes at an index. The most common hash counts as correct, and the leader breaks a tie. */

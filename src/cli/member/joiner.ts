@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { replaceCommand } from '../../base/peer-facts.js';
-import { type Client, isJoining, type ListMembersResponse, type Member } from '../../client/index.js';
+import { type Client, isJoining, isTokenWithheld, type ListMembersResponse, type Member } from '../../client/index.js';
 
 /** A new node, as the command line describes it. */
 export interface Joiner {
@@ -24,7 +24,12 @@ export async function resolveJoiner(
   log: (line: string) => void,
 ): Promise<Member> {
   const { address, zone } = given;
-  const status = await client.statusIfUp(address, given.id);
+  const status = await client.statusIfUp(address, given.id).catch((thrown: unknown) => {
+    // At the address of a member, the client sends its token only to a node that it expects there.
+    const old = current.members.find((member) => member.id === given.replaces && member.address === address);
+    if (!old || given.id !== undefined || !isTokenWithheld(thrown)) throw thrown;
+    throw thrown.with({ hint: `give the id of the new node: ${replaceCommand(old.id, `ID=${address}`)}` });
+  });
   const others = current.members.filter((member) => member.id !== given.replaces);
   const id = given.id ?? status?.id ?? others.find((member) => member.address === address)?.id ?? freshId(current);
   const known = current.members.find((member) => member.id === id);

@@ -18,10 +18,15 @@ export abstract class SnapshotsCommand<C extends typeof Command> extends Cluster
   /** Asks the given nodes in parallel, or all nodes if none is given. One failure does not hide the other results. */
   protected async onEachNode(given: readonly number[], ask: (id: number) => Promise<SnapshotInfo[]>): Promise<Output> {
     const client = await this.connect();
-    const ids = given.length > 0 ? [...new Set(given)] : (await client.view()).nodes.map(({ id }) => id);
+    const nodes = given.length > 0 ? [] : (await client.view()).nodes;
+    const ids = [...new Set(given), ...nodes.map(({ id }) => id)];
+    const askIfRunning = (id: number) => {
+      const error = nodes.find((node) => node.id === id && !node.isRunning)?.error;
+      return error ? Promise.reject(error) : ask(id);
+    };
     const snapshots: NodeSnapshot[] = [];
     const errors: { node: number; error: RaftctlError }[] = [];
-    for (const [index, result] of (await Promise.allSettled(ids.map(ask))).entries()) {
+    for (const [index, result] of (await Promise.allSettled(ids.map(askIfRunning))).entries()) {
       const node = ids[index]!;
       if (result.status === 'fulfilled')
         snapshots.push(...result.value.map((one) => ({ node, ...toSnapshotData(one) })));

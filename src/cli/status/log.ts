@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
-import type { Client, ListEntriesResponse } from '../../client/index.js';
+import type { Client, GetLogInfoResponse, ListEntriesResponse } from '../../client/index.js';
 import { entryTypeNames } from '../../client/wire-names.js';
 import { toLogData } from '../cluster/cluster-data.js';
 import { encodeBytes } from '../kv/payload.js';
@@ -17,17 +17,19 @@ type EntryData = ReturnType<typeof toEntryData>;
 type EntryRange = Partial<Record<'from' | 'to' | 'last' | 'node', number | undefined>>;
 
 /** Reads `data` of `log list`. */
-export async function readEntries(client: Client, { from, to, last, node }: EntryRange) {
-  const info = await client.logInfo(node);
+export async function readEntries(client: Client, range: EntryRange) {
+  const { info, entries } = await client.logEntries((found) => toRequest(range, found), range.node);
+  return { node: info.nodeId, ...toLogData(info.log), entries: entries.map(toEntryData) };
+}
+
+function toRequest({ from, to, last }: EntryRange, info: GetLogInfoResponse) {
   const log = toLogData(info.log);
   if (to !== undefined && to < log.first) {
     const message = `node ${info.nodeId} has compacted the entries below ${log.first}`;
     throw new RaftctlError('E_NOT_FOUND', message, { hint: `raftctl log list --from ${log.first}` });
   }
   const tailStart = Math.max(log.first, log.last - (last ?? lastDefault) + 1);
-  const request = { from: from ?? (to === undefined ? tailStart : log.first), to: to ?? 0, limit: 0 };
-  const entries = await client.logEntries(request, info.nodeId);
-  return { node: info.nodeId, ...log, entries: entries.map(toEntryData) };
+  return { from: from ?? (to === undefined ? tailStart : log.first), to: to ?? 0, limit: 0 };
 }
 
 /** Converts an entry for JSON output. */

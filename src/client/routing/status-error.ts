@@ -154,3 +154,8 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   const hint = `secure the connection: --cacert FILE --cert FILE --key FILE; ${orFullHint}`;
   return transient('E_TLS_REQUIRED', `${address} closes plain-text connections at once; it may want TLS`, hint);
 }
+
+/** Whether this client did not send its token, because it expected another certificate. */
+export function isTokenWithheld(thrown: unknown): thrown is RaftctlError {
+  return thrown instanceof RaftctlError && thrown.message.includes(tokenWithheld);
+}

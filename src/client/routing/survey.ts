@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { isLinkAlive } from '../../base/limits.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Connection } from './connection.js';
@@ -143,7 +144,8 @@ export async function getStatus(node: Connection, deadlineMs: number, signal?: A
  */
 export async function requireOneCluster(context: ClientContext, deadlineMs: number): Promise<void> {
   if (context.root.isOneCluster) return;
-  const limitMs = context.dialDeadline(deadlineMs);
+  // A silent endpoint must leave time for the write.
+  const limitMs = context.dialDeadline((performance.now() + deadlineMs) / 2);
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
   // A node of an old incarnation is foreign too, but it is not another cluster.
   const isOfOtherCluster = ({ status }: Answer) => context.directory.isOtherCluster(status);
@@ -189,8 +191,8 @@ export interface LedBy {
 }
 
 /**
- * The node that is named as leader in the highest term. If it answered, it must agree. Otherwise the follower must be
- * connected to it, because followers keep naming a dead leader for an election timeout.
+ * The node that is named as leader in the highest term. If it answered, it must agree. Otherwise the follower must
+ * hear it, because followers keep naming a dead leader for an election timeout.
  */
 export function leaderIn(probes: readonly Probe[]): LedBy | undefined {
   const answers = answersOf(probes).map(({ status }) => status);
@@ -199,7 +201,7 @@ export function leaderIn(probes: readonly Probe[]): LedBy | undefined {
     const term = hardState?.term ?? 0;
     if (id === 0 || term < (leader?.term ?? 0)) continue;
     const own = answers.find((answer) => answer.id === id);
-    const leads = own === undefined ? links.find((link) => link.id === id)?.connected !== false : own.leader === id;
+    const leads = own === undefined ? links.every((link) => link.id !== id || isLinkAlive(link)) : own.leader === id;
     if (leads) leader = { id, term };
   }
   return leader;
@@ -236,12 +238,12 @@ export function isJoining({ clusterId, instance }: NodeStatus, member: Member | 
   return clusterId === '' && (!member?.instance || member.instance === instance);
 }
 
-/** Whether a node answers or refuses this client, or is connected to a node that answers. */
+/** Whether a node answers or refuses this client, or is heard by a node that answers. */
 export function isRunning(id: number, address: string | undefined, probes: readonly Probe[]): boolean {
   const member = newestFirst(probes)[0]?.status.members.find((other) => other.id === id);
   const isMember = (status: NodeStatus) => status.id === id && (status.clusterId !== '' || isJoining(status, member));
   const isSeen = answersOf(probes).some(
-    ({ status }) => isMember(status) || status.links.some((link) => link.id === id && link.connected),
+    ({ status }) => isMember(status) || status.links.some((link) => link.id === id && isLinkAlive(link)),
   );
   return isSeen || refusals.has(errorAt(address, probes)?.code ?? '');
 }
