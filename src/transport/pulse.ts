@@ -4,6 +4,8 @@ const newestWeight = 1 / 8;
 const clockSampleRttMaxMs = 500;
 /** Whole intervals without a frame after which a stream is silent. */
 const silentIntervalsMax = 2;
+/** A round trip can be longer than the interval between pings, so this many are remembered. */
+const unansweredMax = 4;
 /** The base round trip is the shortest of this many. Fewer could all be slowed by the start of a process. */
 const baseSamples = { min: 4, max: 10 };
 
@@ -13,7 +15,8 @@ const baseSamples = { min: 4, max: 10 };
  */
 export class Pulse {
   private nonce = 0;
-  private pingedAt: number | undefined;
+  /** When the unanswered pings were sent, by nonce. */
+  private readonly pingedAt = new Map<number, number>();
   private heardInInterval = true;
   private silentIntervals = 0;
   private recentMs: number[] = [];
@@ -39,18 +42,19 @@ export class Pulse {
     return this.silentIntervals >= silentIntervalsMax;
   }
 
-  /** Starts a ping and returns its nonce. It replaces the previous ping. */
+  /** Starts a ping and returns its nonce. */
   ping(nowMs: number): number {
     this.nonce += 1;
-    this.pingedAt = nowMs;
+    this.pingedAt.set(this.nonce, nowMs).delete(this.nonce - unansweredMax);
     return this.nonce;
   }
 
-  /** Records the echo of the latest ping, and ignores others. @param wallClocks Unix time in milliseconds */
+  /** Records the echo of a recent ping, and ignores others. @param wallClocks Unix time in milliseconds */
   echoed(nonce: number, nowMs: number, wallClocks: { readonly other: number; readonly own: number }): void {
-    if (nonce !== this.nonce || this.pingedAt === undefined) return;
-    const measured = nowMs - this.pingedAt;
-    this.pingedAt = undefined;
+    const sentMs = this.pingedAt.get(nonce);
+    if (sentMs === undefined) return;
+    this.pingedAt.delete(nonce);
+    const measured = nowMs - sentMs;
     if (measured <= clockSampleRttMaxMs)
       this.clockOffsetMs = Math.round(wallClocks.other - (wallClocks.own - measured / 2));
     this.recentMs = [...this.recentMs, measured].slice(-baseSamples.max);

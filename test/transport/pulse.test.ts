@@ -28,15 +28,19 @@ describe('the pulse of a stream', () => {
     expect(pulse.beat()).toBe(false);
   });
 
-  it('smooths the round-trip time, and accepts only the echo of the last ping', () => {
+  it('measures a round trip that is longer than the interval, but forgets old pings', () => {
     const pulse = new Pulse();
-    const first = pulse.ping(0);
-    const second = pulse.ping(100);
-    pulse.echoed(first, 150, clocks);
-    expect(pulse.rttMs).toBeUndefined();
-    pulse.echoed(second, 108, clocks);
+    const nonces = [0, 1000, 2000, 3000, 4000].map((ms) => pulse.ping(ms));
+    for (const at of [0, 3]) pulse.echoed(nonces[at]!, 4200, clocks);
+    expect(pulse.rttMs).toBe(1200);
+  });
+
+  it('smooths the round-trip time, and counts each echo once', () => {
+    const pulse = new Pulse();
+    const nonce = pulse.ping(100);
+    pulse.echoed(nonce, 108, clocks);
     expect(pulse.rttMs).toBe(8);
-    pulse.echoed(second, 500, clocks);
+    pulse.echoed(nonce, 500, clocks);
     expect(pulse.rttMs).toBe(8);
     pulse.echoed(pulse.ping(1000), 1016, clocks);
     expect(pulse.rttMs).toBe(9);

@@ -2,7 +2,7 @@
 
 import { formatDuration } from '../../base/words.js';
 import { type CheckInput, fail, ok, type Verdict, warn } from '../check-input.js';
-import { combinations } from '../tolerance.js';
+import { combinations, liveOf, type VoterSets } from '../tolerance.js';
 import { nodeName } from '../words.js';
 import { commitMs, roundTripMs, type Topology } from './distances.js';
 import { expected } from './successors.js';
@@ -37,23 +37,25 @@ export function tickAdvice(
   return `restart the nodes one at a time with ${flags}; ${price}`;
 }
 
-/** Warns if the change takes a round trip between voters over a limit. Fails if every election would need such a link. */
+/** Warns if the change takes a round trip between voters over a limit. Fails if every election would be too slow. */
 export function electionTimeout(input: CheckInput): Verdict {
-  const { facts, now, target } = input;
+  const { facts, now, target, changes } = input;
   const after = expected(input);
-  const longest = longestLink(after, target.voters);
+  const { shortMs, criticalMs } = roundTripLimits(facts.electionTimeoutMs);
+  // In a joint configuration, an election also needs a majority of the old voters.
+  const sets = changes.joint ? [now.voters, target.voters] : [target.voters];
+  const stopsElections = isQuorumBeyond(criticalMs, after, sets) && !isQuorumBeyond(criticalMs, facts, [now.voters]);
+  const longest = longestLink(after, stopsElections ? sets.flat() : target.voters);
   if (longest === undefined) return ok('no round trip between the new voters is known');
 
-  const { shortMs, criticalMs } = roundTripLimits(facts.electionTimeoutMs);
   const timeout = `the election timeout of ${formatDuration(facts.electionTimeoutMs)}`;
   if (longest.ms <= shortMs) return ok(`${timeout} suits the known round trips of up to ${formatDuration(longest.ms)}`);
 
   const ends = longest.ids.map((id) => nodeName(after, id)).join(' and ');
   const short = `${timeout} is short for the round trip of ${formatDuration(longest.ms)} between ${ends}`;
-  const advice = `first ${tickAdvice(longest.ms, facts)}`;
-  if (isMajorityBeyond(criticalMs, after, target.voters) && !isMajorityBeyond(criticalMs, facts, now.voters)) {
-    return fail(`${short}, so elections could keep failing; ${advice}`);
-  }
+  const when = now.voters.every((id) => facts.live.has(id)) ? 'first' : 'once all voters are live,';
+  const advice = `${when} ${tickAdvice(longest.ms, facts)}`;
+  if (stopsElections) return fail(`${short}, so elections could keep failing; ${advice}`);
   const beforeMs = longestLink(facts, now.voters)?.ms ?? 0;
   const getsWorse = [shortMs, criticalMs].some((limitMs) => beforeMs <= limitMs && longest.ms > limitMs);
   return getsWorse ? warn(`${short}; ${advice}`) : ok(`${short}, as it is now`);
@@ -66,8 +68,11 @@ function longestLink(topology: Topology, voters: readonly number[]) {
     .sort((a, b) => b.ms - a.ms)[0];
 }
 
-/** Whether every live voter is known to be more than `limitMs` from its nearest majority. */
-function isMajorityBeyond(limitMs: number, topology: Topology, voters: readonly number[]): boolean {
-  const trips = voters.filter((id) => topology.live.has(id)).map((leader) => commitMs(topology, { leader, voters }));
-  return trips.length > 0 && trips.every((ms) => Number.isFinite(ms) && ms > limitMs);
+/** Whether every live voter is known to be more than `limitMs` from a majority of one of the sets. */
+function isQuorumBeyond(limitMs: number, topology: Topology, sets: VoterSets): boolean {
+  const isBeyond = (ms: number) => Number.isFinite(ms) && ms > limitMs;
+  const live = liveOf(sets.flat(), topology.live);
+  return (
+    live.length > 0 && live.every((leader) => sets.some((voters) => isBeyond(commitMs(topology, { leader, voters }))))
+  );
 }
