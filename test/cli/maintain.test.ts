@@ -1,10 +1,11 @@
 import { expect, test, vi } from 'vitest';
 import ClusterMaintain from '../../commands/cluster/maintain.js';
 import { RaftctlError } from '../../src/base/errors.js';
-import { runMaintenance } from '../../src/cli/health/maintain.js';
+import { planMaintenance, runMaintenance } from '../../src/cli/health/maintain.js';
 import { afterThisTest } from '../clean-up.js';
 import { startTrio } from '../client/fake-node.js';
 import { runCommand } from './run-command.js';
+import { steady } from './views.js';
 
 test("cluster maintain has nothing to do on raftctl's own nodes, and does not ask", async () => {
   const nodes = await startTrio();
@@ -32,4 +33,11 @@ test('cluster maintain defragments no further member after one has died', async 
   });
   await expect(run).rejects.toMatchObject({ code: 'E_CONN_REFUSED', facts: [expect.stringContaining('step 1 of 3')] });
   expect(defragmented).toEqual([1]);
+});
+
+test('cluster maintain does not count on a voter that is cut off, but still names its leader', () => {
+  const view = steady();
+  expect(planMaintenance(view, 1, false).refusal).toBeUndefined();
+  view.nodes[2]!.status!.applyStalled = true;
+  expect(planMaintenance(view, 1, false).refusal?.message).toBe('only 2 of 3 voters are available');
 });
