@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { toOkToStopData } from '../../src/cli/health/what-if.js';
+import { confirmedView, toOkToStopData } from '../../src/cli/health/what-if.js';
 
 export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override summary = 'check that writes would continue without these nodes';
@@ -20,7 +20,8 @@ export default class NodeOkToStop extends ClusterCommand<typeof NodeOkToStop> {
   static override kind = 'OkToStop';
 
   async execute() {
-    const data = toOkToStopData(await this.view(), this.args.ids, this.flags['require-tolerance']);
+    const view = await confirmedView(() => this.view());
+    const data = toOkToStopData(view, this.args.ids, this.flags['require-tolerance']);
     if (!data.ok) this.answer(new RaftctlError('E_UNHEALTHY', 'not ok to stop', { facts: data.reasons }));
     return { data, text: [data.ok ? 'ok to stop' : 'NOT ok to stop', ...data.reasons].join('\n  ') };
   }

@@ -11,6 +11,8 @@ export const TIMEOUT_MS_MAX = 24 * 86_400_000;
 
 /** Connected nodes send each other a ping this often. */
 export const PING_INTERVAL_MS = 1000;
+/** After this much silence, a peer has missed a ping. */
+export const MISSED_PING_MS = 1500;
 
 /** Whether a link is open and has missed no ping. A link to a peer that is cut off stays open for up to 3 s. */
 export function isLinkAlive({
@@ -20,7 +22,7 @@ export function isLinkAlive({
   connected: boolean;
   lastSeenMs?: number | undefined;
 }): boolean {
-  return connected && lastSeenMs < 1.5 * PING_INTERVAL_MS;
+  return connected && lastSeenMs < MISSED_PING_MS;
 }
 
 /** Whether a peer that was last heard `lastSeenMs` ago has stopped answering. Its connection ends only later. */

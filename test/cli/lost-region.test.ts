@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
 import ClusterVerify from '../../commands/cluster/verify.js';
 import Doctor from '../../commands/doctor.js';
-import KvPut from '../../commands/kv/put.js';
 import LogList from '../../commands/log/list.js';
 import NodeDrain from '../../commands/node/drain.js';
 import NodeOkToStop from '../../commands/node/ok-to-stop.js';
 import SnapshotList from '../../commands/snapshot/list.js';
+import { createClient } from '../../src/client/index.js';
 import { GetStateHashResponse, NodeStatus, StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
 import { ListEventsResponse } from '../../src/gen/raftctl/v1/history.js';
 import { PutResponse } from '../../src/gen/raftctl/v1/kv.js';
@@ -53,13 +53,27 @@ test.each([
   });
 });
 
-test('a silent endpoint does not use up the timeout of a write', async () => {
+test('a write that waits too long for a silent endpoint is not sent, and a later one is', async () => {
   const removed = await FakeNode.start(4);
   afterThisTest(() => removed.stop());
   removed.on('getStatus', never);
   nodes[0].on('put', () => PutResponse.create());
-  const flags = ['-e', `${removed.address},${nodes[0].address}`, '--timeout', '3s', '--dial-timeout', '3s'];
-  expect(await runCommand(KvPut, 'kv:put', ['k', 'v', ...flags])).toMatchObject({ exitCode: 0 });
+  const client = createClient({ endpoints: [removed.address, nodes[0].address], timeoutMs: 2000, dialTimeoutMs: 2500 });
+  afterThisTest(() => client.close());
+  const refusal = { changed: 'no', message: `no answer from ${removed.address} in time` };
+  await expect(client.kv.put('k', 'v')).rejects.toMatchObject(refusal);
+  await client.kv.put('k', 'v');
+  expect(nodes[0].requests('put')).toHaveLength(1);
+});
+
+test('ok-to-stop does not count a voter that was last heard before the command began', async () => {
+  for (const node of nodes) node.status = NodeStatus.create({ ...node.status, log: { last: 5, lastTerm: 1 } });
+  const cutMs = performance.now() - 500;
+  nodes[0].on('getStatus', () => {
+    const links = [{ id: 3, connected: true, lastSeenMs: Math.round(performance.now() - cutMs) }];
+    return { status: NodeStatus.create({ ...nodes[0].status, links }) };
+  });
+  expect((await runCommand(NodeOkToStop, 'node:ok-to-stop', ['2', ...at])).stdout).toContain('there is no majority');
 });
 
 test('the doctor does not blame the address of a node that fails during the examination', async () => {

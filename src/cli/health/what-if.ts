@@ -1,4 +1,6 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { MISSED_PING_MS } from '../../base/limits.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
@@ -165,6 +167,29 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   if (movesLeader) reasons.push(withNames(`node ${leader} leads; hand over first: ${handOver}`, view.nodes));
   if (view.etcd?.alarms.length) reasons.push('an alarm stops writes meanwhile: raftctl doctor');
   return { ok: true, reasons, ...margins };
+}
+
+const pollMs = 100;
+
+/** A view that counts no voter that was cut off before this call. Waits until each one is heard, or misses a ping. */
+export async function confirmedView(getView: () => Promise<ClusterView>): Promise<ClusterView> {
+  const startMs = performance.now();
+  for (;;) {
+    const waitedMs = performance.now() - startMs;
+    const view = await getView();
+    if (waitedMs >= MISSED_PING_MS || longestSilenceMs(view) <= waitedMs) return view;
+    await pause(pollMs);
+  }
+}
+
+/** The longest time since the last message between the leader and a live voter. */
+function longestSilenceMs(view: ClusterView): number {
+  const { live, leader } = situationOf(view);
+  const counts = (id: number) => live.has(id) && votes(id, view);
+  const links = statusesOf(view)
+    .filter(({ id }) => counts(id))
+    .flatMap((node) => node.links.filter(({ id }) => counts(id) && [id, node.id].includes(leader)));
+  return Math.max(0, ...links.map(({ lastSeenMs = 0 }) => lastSeenMs));
 }
 
 /** Names a running voter that does not count for writes. Empty if all of them count. */

@@ -107,6 +107,7 @@ class Call<Result> implements UnansweredChange {
     const { directory } = this.context;
     const cached = directory.leader;
     let leader = cached ?? (await this.#findLeader());
+    if (this.write) await requireOneCluster(this.context, this.#deadlineMs - roundMinMs);
     for (let hop = 0; ; hop++) {
       try {
         const result = await awaitLeader(this.context, leader, this.#send(leader.address));
@@ -133,6 +134,7 @@ class Call<Result> implements UnansweredChange {
     const address = this.context.directory.addressOf(id) ?? (await this.#findNode(id));
     // The caller chose this node, so waiting for an election does not help.
     this.#mayPass = false;
+    if (this.write) await requireOneCluster(this.context, this.#deadlineMs - roundMinMs);
     return this.#send(address);
   }
 
@@ -206,7 +208,6 @@ class Call<Result> implements UnansweredChange {
 
   async #send(address: string): Promise<Result> {
     const { context, write } = this;
-    if (write) await requireOneCluster(context, this.#deadlineMs);
     const connection = context.connect(address);
     await connection.settle(context.dialDeadline(this.#deadlineMs));
     if (context.directory.isDoubtful(address)) await this.#confirm(address);

@@ -21,6 +21,8 @@ export class ClientContext {
   readonly unanswered: Set<UnansweredChange>;
   /** Whether all endpoints are known to belong to one cluster. Set only on the root. */
   isOneCluster = false;
+  /** The running check of that. */
+  endpointCheck: Promise<void> | undefined;
   #isClosed = false;
   readonly #connections: Map<string, Connection>;
 

@@ -1,7 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { deferred } from '../../base/deferred.js';
 import { RaftctlError } from '../../base/errors.js';
-import { isLinkAlive } from '../../base/limits.js';
+import { isLinkAlive, TIMEOUT_MS_MAX } from '../../base/limits.js';
 import { ClusterServiceService as Cluster, type NodeStatus } from '../../gen/raftctl/v1/cluster.js';
 import type { Member } from '../../gen/raftctl/v1/member.js';
 import type { Connection } from './connection.js';
@@ -140,12 +141,25 @@ export async function getStatus(node: Connection, deadlineMs: number, signal?: A
 
 /**
  * Checks before the first write that all endpoints are in one cluster. Otherwise the fastest cluster would get it.
- * @throws RaftctlError E_WRONG_CLUSTER
+ * The check outlasts a call with a short timeout, so that a later call finds it done.
+ * @throws RaftctlError E_WRONG_CLUSTER; E_CONN_TIMEOUT if an endpoint is still silent at the deadline
  */
-export async function requireOneCluster(context: ClientContext, deadlineMs: number): Promise<void> {
-  if (context.root.isOneCluster) return;
-  // A silent endpoint must leave time for the write.
-  const limitMs = context.dialDeadline((performance.now() + deadlineMs) / 2);
+export async function requireOneCluster({ root }: ClientContext, deadlineMs: number): Promise<void> {
+  if (root.isOneCluster) return;
+  root.endpointCheck ??= checkEndpoints(root).finally(() => (root.endpointCheck = undefined));
+  const expired = deferred<void>();
+  const timer = setTimeout(expired.resolve, Math.max(0, Math.min(deadlineMs - performance.now(), TIMEOUT_MS_MAX)));
+  await Promise.race([root.endpointCheck, expired.promise]).finally(() => clearTimeout(timer));
+  if (root.isOneCluster) return;
+  throw new RaftctlError('E_CONN_TIMEOUT', `no answer from ${root.directory.unknownEndpoints().join(', ')} in time`, {
+    facts: ['an endpoint that is not in the member list may belong to another cluster'],
+    hint: 'leave that endpoint out, or raise --timeout',
+    retryable: true,
+  });
+}
+
+async function checkEndpoints(context: ClientContext): Promise<void> {
+  const limitMs = context.dialDeadline();
   const probes = context.directory.unknownEndpoints().map((address) => probe(context, address, limitMs));
   // A node of an old incarnation is foreign too, but it is not another cluster.
   const isOfOtherCluster = ({ status }: Answer) => context.directory.isOtherCluster(status);
