@@ -51,8 +51,9 @@ function restartInNetwork(): number {
   // Ctrl-C also reaches the child. This process stays to remove the data.
   process.on('SIGINT', () => {});
   const args = ['run', networkScript, 'in', 'b', ...process.argv];
-  const { status } = spawnSync(networkScript, args, { stdio: 'inherit', env });
+  const { status, error } = spawnSync(networkScript, args, { stdio: 'inherit', env });
   if (status !== 1) rmSync(env.TMPDIR, { recursive: true, maxRetries: 3 });
+  if (error) throw error;
   return status ?? 1;
 }
 

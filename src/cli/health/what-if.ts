@@ -171,7 +171,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
 
 const pollMs = 100;
 
-/** A view that counts no voter that was cut off before this call. Waits until each one is heard, or misses a ping. */
+/** Takes views until each voter has been heard since the start, or has missed a ping. So no recent cut stays hidden. */
 export async function confirmedView(getView: () => Promise<ClusterView>): Promise<ClusterView> {
   const startMs = performance.now();
   for (;;) {

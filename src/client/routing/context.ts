@@ -21,7 +21,7 @@ export class ClientContext {
   readonly unanswered: Set<UnansweredChange>;
   /** Whether all endpoints are known to belong to one cluster. Set only on the root. */
   isOneCluster = false;
-  /** The running check of that. */
+  /** The check that sets `isOneCluster`, while it runs. */
   endpointCheck: Promise<void> | undefined;
   #isClosed = false;
   readonly #connections: Map<string, Connection>;
