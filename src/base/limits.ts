@@ -15,19 +15,14 @@ export const PING_INTERVAL_MS = 1000;
 export const MISSED_PING_MS = 1500;
 
 /** Whether a link is open and has missed no ping. A link to a peer that is cut off stays open for up to 3 s. */
-export function isLinkAlive({
-  connected,
-  lastSeenMs = 0,
-}: {
-  connected: boolean;
-  lastSeenMs?: number | undefined;
-}): boolean {
-  return connected && lastSeenMs < MISSED_PING_MS;
+export function isLinkAlive(link: { connected: boolean; lastSeenMs?: number | undefined }): boolean {
+  return link.connected && (link.lastSeenMs ?? 0) < MISSED_PING_MS;
 }
 
-/** Whether a peer that was last heard `lastSeenMs` ago has stopped answering. Its connection ends only later. */
-export function isSilent(lastSeenMs: number, electionTimeoutMs: number): boolean {
-  return lastSeenMs >= Math.max(electionTimeoutMs, PING_INTERVAL_MS);
+/** Whether a peer has stopped answering the leader. @param recentActive from the leader's progress of the peer */
+export function isSilent(lastSeenMs: number, recentActive: boolean, electionTimeoutMs: number): boolean {
+  if (lastSeenMs >= MISSED_PING_MS) return true;
+  return !recentActive && lastSeenMs >= Math.max(electionTimeoutMs, PING_INTERVAL_MS);
 }
 
 const NAME_BYTES_MAX = 128;

@@ -45,7 +45,8 @@ export class Pulse {
   /** Starts a ping and returns its nonce. */
   ping(nowMs: number): number {
     this.nonce += 1;
-    this.pingedAt.set(this.nonce, nowMs).delete(this.nonce - unansweredMax);
+    this.pingedAt.set(this.nonce, nowMs);
+    this.pingedAt.delete(this.nonce - unansweredMax);
     return this.nonce;
   }
 

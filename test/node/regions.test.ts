@@ -47,14 +47,6 @@ describe('a voter that cannot be dialled', () => {
     await leads(2);
   });
 
-  it('is not the planned leader, even in the preferred zone', async () => {
-    await inZones('abcc');
-    cluster.network.blockDialling(3, 2);
-    await prefer('b');
-    const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3), dryRun: true });
-    expect(first?.plan?.latency?.leaderAfter).toBe(1);
-  });
-
   it('is passed over by a leader that drains', async () => {
     await inZones('abc');
     cluster.network.blockDialling(3, 2);
@@ -117,9 +109,12 @@ describe('a voter that cannot be dialled', () => {
 });
 
 describe('the preferred zone', () => {
-  it('does not lead in a plan while its voter has a broken link', async () => {
+  it.each([
+    ['has a broken link', 'cut'],
+    ['cannot be dialled', 'blockDialling'],
+  ] as const)('does not lead in a plan while its voter %s', async (_, fault) => {
     await inZones('abcc');
-    cluster.network.cut(3, 2);
+    cluster.network[fault](3, 2);
     await prefer('b');
     const [first] = await change(cluster.at(1), { voters: sets(1, 2, 3), dryRun: true });
     expect(first?.plan?.latency?.leaderAfter).toBe(1);

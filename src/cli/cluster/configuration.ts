@@ -1,4 +1,4 @@
-import { isLinkAlive, isSilent } from '../../base/limits.js';
+import { isSilent } from '../../base/limits.js';
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { spaceNames } from '../../client/wire-names.js';
 import { quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
@@ -136,6 +136,7 @@ export function writeSituationOf(view: ClusterView): Situation {
 /** Whether a node answers the leader. `recentActive` changes only once per election timeout, so the link comes first. */
 export function isActive({ id, recentActive }: PeerProgress, leader: NodeStatus): boolean {
   const link = leader.links.find((peer) => peer.id === id);
-  if (link === undefined) return recentActive;
-  return isLinkAlive(link) && (recentActive || !isSilent(link.lastSeenMs ?? Infinity, leader.electionTimeoutMs));
+  if (link?.connected === false) return false;
+  if (link?.lastSeenMs === undefined) return recentActive;
+  return !isSilent(link.lastSeenMs, recentActive, leader.electionTimeoutMs);
 }

@@ -171,7 +171,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
 
 const pollMs = 100;
 
-/** Takes views until each voter has been heard since the start, or has missed a ping. So no recent cut stays hidden. */
+/** Takes views until each voter has been heard since the start, or has missed a ping. */
 export async function confirmedView(getView: () => Promise<ClusterView>): Promise<ClusterView> {
   const startMs = performance.now();
   for (;;) {

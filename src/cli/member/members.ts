@@ -169,7 +169,7 @@ export async function updateMember(
 }
 
 /**
- * Warns if a member's new zone makes a zone a single point of failure. It needs no confirmation, because a zone only
+ * Warns if the update makes one zone a single point of failure. It needs no confirmation, because a zone only
  * records where the node already is.
  */
 export function zoneWarning(

@@ -41,7 +41,7 @@ export function isSplit(topology: Topology, voters: readonly number[]): boolean 
   return live.length >= majority(voters.length) && !live.some(canLead);
 }
 
-/** The round trip from a leader to its nearest majority. Infinite if too few links work, or are measured. */
+/** The round trip from a leader to its nearest majority. Infinite if too few working links are measured. */
 export function commitMs(topology: Topology, { leader, voters }: Led): number {
   const isLinked = (id: number) => topology.live.has(id) && brokenLinksOf(topology, [leader, id]).length === 0;
   const trips = voters.filter(isLinked).map((id) => roundTripMs(topology, leader, id));

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { RaftctlError } from '../../base/errors.js';
-import { isLinkAlive, isSilent } from '../../base/limits.js';
+import { isSilent } from '../../base/limits.js';
 import { features } from '../../base/peer-facts.js';
 import {
   ChangeMembersRequest,
@@ -48,9 +48,8 @@ export function planningFacts(context: NodeContext, announcements: Announcements
   const isFull = (peer: number) => context.linkTo(peer)?.space === SpaceLevel.FULL;
   // After an election, the connection to a frozen old leader is still open.
   const answers = (peer: number) => {
-    const link = context.linkTo(peer);
-    if (link?.connected && !isLinkAlive(link)) return false;
-    return raft.tracker.progress.get(peer)?.recentActive || !isSilent(link?.lastSeenMs ?? 0, context.electionTimeoutMs);
+    const recentActive = raft.tracker.progress.get(peer)?.recentActive ?? false;
+    return !isSilent(context.linkTo(peer)?.lastSeenMs ?? 0, recentActive, context.electionTimeoutMs);
   };
   const isLive = (peer: number) => answers(peer) && !fallsBehind(peer) && !isFull(peer);
   return {
