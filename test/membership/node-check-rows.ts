@@ -56,6 +56,13 @@ export const nodeCheckRows: CheckRow[] = [
     { voters: [1, 2, 4] },
     `warn: ${short} 240ms between n1 and n4; once all voters are live, restart the nodes one at a time with --tick 300ms; a failover then takes 3.0s to 6.0s instead of 1.0s to 2.0s`,
   ],
+  [
+    'election-timeout',
+    twoLearners,
+    along(300, 301, 302, 0, 600),
+    { voters: [4, 5] },
+    `fail: ${short} 600ms between n4 and n5, so elections could keep failing; ${restart} 500ms, then again with --tick 700ms; a failover then takes 7.0s to 14.0s instead of 1.0s to 2.0s`,
+  ],
   ['election-timeout', three, {}, { voters: [1] }, 'ok: no round trip between the new voters is known'],
   [
     'election-timeout',

@@ -9,6 +9,8 @@ export class MemoryNetwork {
   readonly ends = new Map<number, MemoryTransport>();
   /** The round trip that links report. Messages are not delayed. */
   rttMs: ((from: number, to: number) => number | undefined) | undefined;
+  /** The round trip of the first ping to a node. */
+  readonly firstRttMs = new Map<number, number>();
   /** The silence that the links to a node report. */
   readonly lastSeenMs = new Map<number, number>();
   private readonly cuts = new Set<string>();
@@ -137,7 +139,7 @@ export class MemoryTransport implements Transport {
           connected: obstacle === undefined,
           commit: other?.committed?.index,
           lastSeenMs: this.network.lastSeenMs.get(id),
-          rttMs: undefined,
+          rttMs: this.network.firstRttMs.get(id),
           baseRttMs: this.network.rttMs?.(this.id, id),
           dialError: this.network.dialError(this.id, id),
           distances: other && this.network.distancesOf(id),

@@ -4,7 +4,7 @@ import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { get, put } from './calls.js';
-import { begin, change, lead, peers, sets } from './changes/changes.js';
+import { begin, change, ended, lead, peers, sets, shape } from './changes/changes.js';
 import { tickMs } from './cluster-clock.js';
 import { MemoryCluster } from './memory-cluster.js';
 
@@ -295,4 +295,30 @@ it('a change of zones names each one, warns if one zone gets a majority, and can
 
   const [record] = node(1).listChanges(1);
   expect(() => reversal(record!, { ...node(1).listMembers(), clusterId: '' })).toThrow('only updated members');
+});
+
+describe('a new voter whose first ping is slow', () => {
+  /** Adds node 2 as a voter. Its round trip becomes known after it has caught up. */
+  async function addVoter(rttMs: number | undefined): Promise<string> {
+    cluster = await MemoryCluster.bootstrapped([1]);
+    await cluster.start(2);
+    cluster.network.firstRttMs.set(2, 600);
+    const id = await begin(await cluster.leader(), { voters: sets(1, 2), peers: peers(2) });
+    await leaderAfter(5);
+    expect(shape(cluster.at(1))).toBe('1//2/');
+    cluster.network.rttMs = () => rttMs;
+    return (await ended(cluster, id)).text;
+  }
+
+  it('stays a learner if it is too far for an election, until that risk is accepted', async () => {
+    expect(await addVoter(600)).toMatch(/^no learner was promoted: .* 600ms between n1 and n2.* --tick/);
+    expect(shape(cluster.at(1))).toBe('1//2/');
+    await change(cluster.at(1), { voters: sets(1, 2), acceptRisks: ['election-timeout'] });
+    expect(shape(cluster.at(1))).toBe('12///');
+  });
+
+  it.each([1, undefined])('is promoted if its round trip is then %s', async (rttMs) => {
+    await addVoter(rttMs);
+    expect(shape(cluster.at(1))).toBe('12///');
+  });
 });

@@ -1,4 +1,4 @@
-/** The one judgement of an election timeout, for plans, `status`, `doctor` and `check net`. */
+/** The one judgement of an election timeout, for changes, `status`, `doctor` and `check net`. */
 
 import { formatDuration } from '../../base/words.js';
 import { type CheckInput, fail, ok, type Verdict, warn } from '../check-input.js';
@@ -21,11 +21,13 @@ export function roundTripLimits(electionTimeoutMs: number): { shortMs: number; c
   return { shortMs: electionTimeoutMs / roundTripsWanted, criticalMs: electionTimeoutMs / roundTripsNeeded };
 }
 
+interface Timing {
+  readonly tickMs: number;
+  readonly electionTimeoutMs: number;
+}
+
 /** The tick that suits a round trip, and its price. */
-export function tickAdvice(
-  rttMs: number,
-  { tickMs, electionTimeoutMs }: { tickMs: number; electionTimeoutMs: number },
-): string {
+export function tickAdvice(rttMs: number, { tickMs, electionTimeoutMs }: Timing): string {
   const ticks = electionTimeoutMs / tickMs;
   // The extra tenth keeps jitter from bringing the warning back.
   const newTickMs = Math.ceil((1.1 * roundTripsWanted * rttMs) / ticks / tickStepMs) * tickStepMs;
@@ -37,26 +39,38 @@ export function tickAdvice(
   return `restart the nodes one at a time with ${flags}; ${price}`;
 }
 
-/** Warns if the change takes a round trip between voters over a limit. Fails if every election would be too slow. */
+/** The voters before and after a change. */
+interface Move {
+  readonly before: Topology & { readonly voters: readonly number[] };
+  readonly after: Move['before'];
+  readonly joint: boolean;
+}
+
+/** The check of a plan. */
 export function electionTimeout(input: CheckInput): Verdict {
-  const { facts, now, target, changes } = input;
-  const after = expected(input);
-  const { shortMs, criticalMs } = roundTripLimits(facts.electionTimeoutMs);
+  const { facts, now, changes } = input;
+  return judgeMove({ before: { ...facts, voters: now.voters }, after: expected(input), joint: changes.joint }, facts);
+}
+
+/** Warns if the move takes a round trip between voters over a limit. Fails if every election would be too slow. */
+export function judgeMove({ before, after, joint }: Move, timing: Timing): Verdict {
+  const { shortMs, criticalMs } = roundTripLimits(timing.electionTimeoutMs);
   // In a joint configuration, an election also needs a majority of the old voters.
-  const sets = changes.joint ? [now.voters, target.voters] : [target.voters];
-  const stopsElections = isQuorumBeyond(criticalMs, after, sets) && !isQuorumBeyond(criticalMs, facts, [now.voters]);
-  const longest = longestLink(after, stopsElections ? sets.flat() : target.voters);
+  const phases = joint ? [[before.voters, after.voters], [after.voters]] : [[after.voters]];
+  const isSlowNow = isQuorumBeyond(criticalMs, before, [before.voters]);
+  const slowPhase = isSlowNow ? undefined : phases.find((sets) => isQuorumBeyond(criticalMs, after, sets));
+  const longest = longestLink(after, slowPhase?.flat() ?? after.voters);
   if (longest === undefined) return ok('no round trip between the new voters is known');
 
-  const timeout = `the election timeout of ${formatDuration(facts.electionTimeoutMs)}`;
+  const timeout = `the election timeout of ${formatDuration(timing.electionTimeoutMs)}`;
   if (longest.ms <= shortMs) return ok(`${timeout} suits the known round trips of up to ${formatDuration(longest.ms)}`);
 
   const ends = longest.ids.map((id) => nodeName(after, id)).join(' and ');
   const short = `${timeout} is short for the round trip of ${formatDuration(longest.ms)} between ${ends}`;
-  const when = now.voters.every((id) => facts.live.has(id)) ? 'first' : 'once all voters are live,';
-  const advice = `${when} ${tickAdvice(longest.ms, facts)}`;
-  if (stopsElections) return fail(`${short}, so elections could keep failing; ${advice}`);
-  const beforeMs = longestLink(facts, now.voters)?.ms ?? 0;
+  const when = before.voters.every((id) => before.live.has(id)) ? 'first' : 'once all voters are live,';
+  const advice = `${when} ${tickAdvice(longest.ms, timing)}`;
+  if (slowPhase !== undefined) return fail(`${short}, so elections could keep failing; ${advice}`);
+  const beforeMs = longestLink(before, before.voters)?.ms ?? 0;
   const getsWorse = [shortMs, criticalMs].some((limitMs) => beforeMs <= limitMs && longest.ms > limitMs);
   return getsWorse ? warn(`${short}; ${advice}`) : ok(`${short}, as it is now`);
 }

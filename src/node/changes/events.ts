@@ -118,6 +118,6 @@ function failureOf({ id, errorCode, text, addedLearners }: ChangeRecord): Raftct
   const hint =
     addedLearners.length === 0
       ? `fix the cause and run the command again; for details: raftctl member change status ${id}`
-      : `fix the node and run the command again, or undo it: raftctl member remove ${addedLearners.join(' ')}`;
+      : `fix the cause and run the command again, or undo it: raftctl member remove ${addedLearners.join(' ')}`;
   return new RaftctlError(code, text, { changed: 'yes', hint });
 }

@@ -2,8 +2,10 @@ import { messageOf } from '../../base/errors.js';
 import { formatDuration } from '../../base/words.js';
 import {
   type AbortChangeRequest,
+  ChangePhase,
   type ChangeRecord,
   ChangeResult,
+  CheckStatus,
   MembershipContext,
   PromoteWhen,
 } from '../../gen/raftctl/v1/member.js';
@@ -12,10 +14,13 @@ import {
   isDialUntested,
   isSplit,
   isTarget,
+  judgeMove,
   lacksRoundTrips,
   type NextStep,
   nextStep,
+  roundTripLimits,
   watchedVoters,
+  wayOf,
 } from '../../membership/index.js';
 import { nodeName } from '../../membership/words.js';
 import { EMPTY } from '../../raft/messages.js';
@@ -83,6 +88,7 @@ class ChangeRun {
   /** Since when the voters of the target have not reached each other. */
   private splitSinceMs: number | undefined;
   private measuringSinceMs: number | undefined;
+  private caughtUpAtMs: number | undefined;
   private reportedAtMs = Number.NEGATIVE_INFINITY;
   /** When each watched voter lost its link. A new leader starts again, so it promotes late rather than needlessly. */
   private readonly downSinceMs = new Map<number, number>();
@@ -115,11 +121,34 @@ class ChangeRun {
     });
     const isForLinks = step.kind === 'wait' && step.for === 'links';
     this.splitSinceMs = isForLinks ? (this.splitSinceMs ?? options.clock()) : undefined;
+    if (!this.passesTimeoutCheck(record, step)) return;
     if (step.kind === 'end') this.end(step.result, step.errorCode, step.text);
     else if (step.kind === 'wait') this.wait(record, step);
     else if (step.kind === 'propose') this.proposeConfiguration(record, step);
     else if (this.enterPhase(record, step) && !this.isMeasuring(record, step.candidates))
       void this.handOver(record, step.candidates);
+  }
+
+  /**
+   * Repeats the check `election-timeout` before a promotion, because the plan knew no round trips of new nodes.
+   * Returns false while they are measured, or after ending the change.
+   */
+  private passesTimeoutCheck(record: ChangeRecord, step: NextStep): boolean {
+    if (!isPromotion(record, step) || record.request?.acceptRisks.includes('election-timeout')) {
+      this.caughtUpAtMs = undefined;
+      return true;
+    }
+    const { context } = this;
+    const { electionTimeoutMs, options } = context;
+    const move = { before: successionOf(context), after: successionOf(context, record.to), joint: wayOf(record).joint };
+    const { status, message } = judgeMove(move, { electionTimeoutMs, tickMs: options.config.tickMs });
+    if (status === CheckStatus.FAIL) {
+      this.end(ChangeResult.FAILED, 'E_CHANGE_FAILED', `no learner was promoted: ${message}`);
+      return false;
+    }
+    this.caughtUpAtMs ??= options.clock();
+    if (options.clock() - this.caughtUpAtMs >= MEASURING_MS_MAX) return true;
+    return !mayBeTooFar(context, [...move.before.voters, ...move.after.voters]);
   }
 
   /** Whether the choice of a successor still waits for the round trips of a new voter, or for the dials to it. */
@@ -267,6 +296,21 @@ class ChangeRun {
     wake();
     return true;
   }
+}
+
+function isPromotion(record: ChangeRecord, step: NextStep): boolean {
+  const changesVoters =
+    step.kind === 'propose' && [ChangePhase.ENTERING_JOINT, ChangePhase.CHANGING].includes(step.phase);
+  return changesVoters && wayOf(record).catchUp.length > 0;
+}
+
+/** Whether an unknown round trip may be critical. Two nodes within half that limit of the leader are near enough. */
+function mayBeTooFar(context: NodeContext, voters: readonly number[]): boolean {
+  const { criticalMs } = roundTripLimits(context.electionTimeoutMs);
+  const far = voters
+    .flatMap((id) => context.linkTo(id) ?? [])
+    .filter(({ baseRttMs, rttMs = 0 }) => (baseRttMs ?? rttMs) > criticalMs / 2);
+  return far.some(({ baseRttMs }) => baseRttMs === undefined || lacksRoundTrips(successionOf(context), voters));
 }
 
 function goalOf({ abortRequested, from, to }: ChangeRecord) {
