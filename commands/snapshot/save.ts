@@ -9,6 +9,7 @@ import {
   snapshotFileText,
   streamSnapshot,
   withProgress,
+  withRestarts,
 } from '../../src/cli/snapshot/save.js';
 
 export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
@@ -42,11 +43,19 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
       await refuseToOverwrite(file, overwrite);
     }
     const { SnapshotDecoder, verifySnapshotFile } = await import('../../src/daemon/offline/snapshot-files.js');
-    const sent = await (await this.adapter()).saveSnapshot(stale, reason, from);
-    const parts = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
-    const saved = isStreamed
-      ? await streamSnapshot(process.stdout, parts, new SnapshotDecoder())
-      : await saveSnapshotFile(file, parts, (partial) => checkSnapshotFile(partial, verifySnapshotFile));
+    const cluster = await this.adapter();
+    // A pipe cannot take bytes back, and a named source has no substitute.
+    const restartsMax = isStreamed || from !== undefined ? 0 : 2;
+    const saved = await withRestarts(restartsMax, {
+      open: () => cluster.saveSnapshot(stale, reason, from),
+      save: (sent) => {
+        const parts = process.stderr.isTTY ? withProgress(sent, this.progress) : sent;
+        return isStreamed
+          ? streamSnapshot(process.stdout, parts, new SnapshotDecoder())
+          : saveSnapshotFile(file, parts, (partial) => checkSnapshotFile(partial, verifySnapshotFile));
+      },
+      report: this.progress,
+    });
     const data = { ...saved, stale };
     return { data, text: snapshotFileText(data, 'saved and verified'), paths: isStreamed ? [] : [file] };
   }

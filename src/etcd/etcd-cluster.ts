@@ -6,7 +6,7 @@ import type { EtcdOptions } from './channel.js';
 import { EtcdConnection } from './connection.js';
 import { orError } from './errors.js';
 import { EtcdDatabases } from './maintenance/databases.js';
-import { awaitStateHash, beginStateHash, snapshotParts } from './maintenance/state.js';
+import { awaitStateHash, beginStateHash, snapshotParts, snapshotSource } from './maintenance/state.js';
 import { transferLeader } from './maintenance/transfer.js';
 import { EtcdSteps } from './single-steps.js';
 import { viewCluster } from './view.js';
@@ -66,7 +66,7 @@ export class EtcdCluster {
   }
 
   async saveSnapshot(stale: boolean, _reason: string, id?: number) {
-    return snapshotParts(this.#connection, stale, id);
+    return snapshotParts(this.#connection, await snapshotSource(this.#connection, stale, id));
   }
 
   beginStateHash(at: number, bytesPerSecond: number) {

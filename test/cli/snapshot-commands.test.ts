@@ -7,6 +7,7 @@ import SnapshotDiff from '../../commands/snapshot/diff.js';
 import SnapshotInspect from '../../commands/snapshot/inspect.js';
 import SnapshotSave from '../../commands/snapshot/save.js';
 import SnapshotVerify from '../../commands/snapshot/verify.js';
+import { RaftctlError } from '../../src/base/errors.js';
 import { refuseTerminal } from '../../src/cli/snapshot/save.js';
 import { SnapshotInfo } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -32,7 +33,7 @@ function fileOf(name: string, values: Readonly<Record<string, string>>): string 
 const monday = fileOf('monday.snap', { 'app/colour': 'green', 'app/size': '123456789012345678901234567890' });
 const tuesday = fileOf('tuesday.snap', { 'app/colour': 'red', 'app/shape': '1' });
 
-describe('snapshot save to standard output', () => {
+describe('snapshot save', () => {
   let nodes: [FakeNode, FakeNode, FakeNode];
   beforeEach(async () => {
     bareEnvironment();
@@ -53,7 +54,7 @@ describe('snapshot save to standard output', () => {
     return runCommand(SnapshotSave, 'snapshot save', ['-', '-e', nodes[0].address, ...flags]);
   }
 
-  test('writes the bytes there and nothing else, and the result to stderr', async () => {
+  test('writes only the bytes to stdout, and the result to stderr', async () => {
     const content = readFileSync(monday);
     const text = await save(content);
     expect([text.exitCode, text.stdout]).toEqual([0, content.toString('latin1')]);
@@ -62,6 +63,36 @@ describe('snapshot save to standard output', () => {
     expect(json.stdout).toBe(content.toString('latin1'));
     expect(JSON.parse(json.stderr)).toMatchObject({ ok: true, data: { path: '-', index: 50, verified: true } });
     expect(existsSync('-')).toBe(false);
+  });
+
+  /** The leader stops in the middle of its first `failures` snapshots. */
+  function saveAfter(failures: number, ...args: string[]) {
+    const content = readFileSync(monday);
+    let attempts = 0;
+    nodes[0].onStream('saveSnapshot', async function* () {
+      yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes: content.length }) } };
+      yield { part: { $case: 'chunk', value: content.subarray(0, 100) } };
+      if (attempts++ < failures) yield new RaftctlError('E_STOPPED', 'the node is stopping', { retryable: true });
+      else yield { part: { $case: 'chunk', value: content.subarray(100) } };
+    });
+    return runCommand(SnapshotSave, 'snapshot save', [...args, '-e', nodes[0].address]);
+  }
+
+  test('starts a file again if its source is lost', async () => {
+    const path = join(folder, 'again.snap');
+    expect((await saveAfter(2, path)).stderr).toBe('the node is stopping; starting again\n'.repeat(2));
+    expect(readFileSync(path)).toEqual(readFileSync(monday));
+  });
+
+  const lost = join(folder, 'lost.snap');
+  test.each([
+    ['after three lost sources', 3, [lost]],
+    ['if the named source is lost', 1, [lost, '--from', '1']],
+    ['if the source of a pipe is lost', 1, ['-']],
+  ])('fails %s', async (_, failures, args) => {
+    const run = await saveAfter(failures, ...args);
+    expect(run).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no complete backup was saved') });
+    expect(existsSync(lost)).toBe(false);
   });
 
   test('stops writing at damage, and exits with 14', async () => {

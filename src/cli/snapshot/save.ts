@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Writable } from 'node:stream';
+import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError, reasonOf, usageError } from '../../base/errors.js';
 import { formatBytes } from '../../base/words.js';
 import type { SaveSnapshotResponse, SnapshotInfo } from '../../client/index.js';
 import { standardOutput, writeWholeFile } from '../files/write-file.js';
+import { escapeControl } from '../terminal/style.js';
 import { checkFor, type SnapshotCheck } from './check.js';
 
 /** `data` of `snapshot save` and `snapshot verify`. */
@@ -47,6 +49,31 @@ export async function streamSnapshot(out: Writable, parts: AsyncIterable<SaveSna
   if (check === undefined) throw new RaftctlError('E_CORRUPT', 'the node sent an empty snapshot');
   const { index, term } = check.end().info;
   return { path: standardOutput, index, term, bytes, sha256, verified: true };
+}
+
+interface Backup<Saved> {
+  /** Chooses a source. It has its own retries. */
+  open(): Promise<AsyncIterable<SaveSnapshotResponse>>;
+  save(parts: AsyncIterable<SaveSnapshotResponse>): Promise<Saved>;
+  report(line: string): void;
+}
+
+/** Starts a backup again if its source is lost. It cannot resume, because the next snapshot has other bytes. */
+export async function withRestarts<Saved>(restartsMax: number, { open, save, report }: Backup<Saved>): Promise<Saved> {
+  for (let restarts = 0; ; restarts++) {
+    const parts = await open();
+    try {
+      return await save(parts);
+    } catch (thrown) {
+      if (!(thrown instanceof RaftctlError && thrown.retryable && thrown.exitCode === ExitCode.unreachable))
+        throw thrown;
+      if (restarts === restartsMax) {
+        const hint = thrown.hint ?? 'check the nodes with raftctl status, then run the command again';
+        throw thrown.with({ facts: [...thrown.facts, 'no complete backup was saved'], hint });
+      }
+      report(`${escapeControl(thrown.message)}; starting again`);
+    }
+  }
 }
 
 const progressMs = 2000;

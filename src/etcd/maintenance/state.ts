@@ -34,25 +34,29 @@ export async function alarmsUnlessCorrupt(connection: EtcdConnection, hint: stri
 }
 
 /**
- * Streams the size of a snapshot, and then the file that etcdctl would save: the database and its SHA-256.
+ * Chooses the member that sends a snapshot.
  * @param stale skip the quorum check. etcd makes none, and serves old data from a member that is cut off.
  */
-export async function* snapshotParts(
-  connection: EtcdConnection,
-  stale: boolean,
-  id?: number,
-): AsyncGenerator<SaveSnapshotResponse> {
-  const source = stale
-    ? { id: id ?? newestVoter((await connection.survey()).members)?.id }
-    : await orError(readBarrier(connection, id ?? 'voter'));
+export async function snapshotSource(connection: EtcdConnection, stale: boolean, id?: number): Promise<Receiver> {
+  // The last survey may still name the source of a failed attempt.
+  const { members } = await connection.survey();
+  const source = stale ? { id: id ?? newestVoter(members)?.id } : await orError(readBarrier(connection, id ?? 'voter'));
   if (source instanceof RaftctlError) {
     const needsQuorum = ['E_NO_LEADER', 'E_CONN_TIMEOUT'].includes(source.code);
     throw needsQuorum ? source.with({ hint: 'without a quorum, add --stale; recent writes may be missing' }) : source;
   }
   const hint = 'find a sound member with raftctl cluster verify, then add --stale --from NAME';
   if (!stale) await alarmsUnlessCorrupt(connection, hint);
+  return source.id ?? 'voter';
+}
+
+/** Streams the size of a snapshot, and then the file that etcdctl would save: the database and its SHA-256. */
+export async function* snapshotParts(
+  connection: EtcdConnection,
+  source: Receiver,
+): AsyncGenerator<SaveSnapshotResponse> {
   let isFirst = true;
-  for await (const response of connection.stream(source.id ?? 'voter', MaintenanceService.snapshot, {})) {
+  for await (const response of connection.stream(source, MaintenanceService.snapshot, {})) {
     const bytes = response.blob.length + response.remainingBytes + sha256Bytes;
     if (isFirst) yield { part: { $case: 'snapshot', value: SnapshotInfo.create({ bytes }) } };
     isFirst = false;
