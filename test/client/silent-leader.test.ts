@@ -78,3 +78,15 @@ test('a clock that is set back does not make a call wait longer', async () => {
   });
   expect((await errorOf(client.kv.put('key', '1'))).code).toBe('E_NO_LEADER');
 });
+
+test('a client that has seen a new leader does not return to the old one, which answers sooner', async () => {
+  for (const { status } of nodes.slice(1))
+    Object.assign(status, { leader: 2, hardState: { term: 2, vote: 2, commit: 0 } });
+  await client.view();
+  const asked = nodes[0].requests('getStatus').length;
+  const polledAgain = () => nodes[0].requests('getStatus').length > asked + 1;
+  for (const node of nodes) node.on('listMembers', () => ListMembersResponse.create({ configIndex: node.status.id }));
+  for (const node of nodes.slice(1))
+    node.on('getStatus', () => vi.waitUntil(polledAgain).then(() => ({ status: node.status })));
+  expect((await client.listMembers()).configIndex).toBe(2);
+});

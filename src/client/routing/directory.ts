@@ -27,6 +27,8 @@ const addressesMax = 1024;
 /** A cache of the cluster's identity, leader and node addresses. Every status response updates it. */
 export class Directory {
   leader: KnownLeader | undefined;
+  /** The latest term that is known to have had a leader. */
+  ledTerm = 0;
   nearest: NearestNode | undefined;
   /** When a node was last asked for the members, on the clock of `performance.now()`. */
   askedMs = 0;
@@ -147,9 +149,11 @@ export class Directory {
     if (status.leader !== 0 && status.incarnation > this.#incarnation) {
       this.#incarnation = status.incarnation;
       this.leader = undefined;
-      // A restore sets the indexes back.
+      // A restore sets indexes and terms back.
       this.#listed.index = -1;
+      this.ledTerm = 0;
     }
+    if (status.leader !== 0) this.ledTerm = Math.max(this.ledTerm, status.hardState?.term ?? 0);
     this.askedMs = performance.now();
     this.#confirmed.add(address);
     if (this.settings.discover) {

@@ -228,10 +228,10 @@ export function namedLeader(probes: readonly Probe[], directory: Directory): Kno
   return leader && address !== undefined ? { ...leader, address } : undefined;
 }
 
-/** Whether a survey has found the leader's address. */
+/** Whether a survey has found the leader's address. A deposed leader does not count, although it may answer first. */
 export function locatesLeader(probes: readonly Probe[], directory: Directory): boolean {
   const leader = leaderIn(probes);
-  return leader !== undefined && locates(leader.id, probes, directory);
+  return leader !== undefined && leader.term >= directory.ledTerm && locates(leader.id, probes, directory);
 }
 
 /** Whether a survey has found a node's address. An endpoint that has not answered yet may be the only way to it. */
