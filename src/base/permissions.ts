@@ -126,6 +126,9 @@ export const originKeys = { user: 'raftctl-user-bin', command: 'raftctl-command-
 /** Metadata key under which a client names the only cluster that may serve its call, in UTF-8. */
 export const clusterIdKey = 'raftctl-cluster-bin';
 
+/** Metadata key of a watch that should end as soon as its node has neither a leader nor a quorum. */
+export const needsQuorumKey = 'raftctl-needs-quorum';
+
 const unverifiedMark = ' (not verified)';
 const claimCharactersMax = 64;
 

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RaftctlError } from '../base/errors.js';
+import { needsQuorumKey } from '../base/permissions.js';
 import { RenewedMap } from '../base/renewed-map.js';
 import type { Call } from '../control/server/call.js';
 import type { Effect } from '../control/server/handler.js';
@@ -18,12 +19,14 @@ export type Need = 'nothing' | 'membership' | 'entries';
 /**
  * Sends clients to another node. A node that gets no entries refuses calls and ends its streams. A node that is cut
  * off does that to calls with the metadata `hasleader: true`. An ordinary election is only a pause for them too.
+ * raftctl's own watches can resume anywhere, so they ask to be ended sooner.
  */
 export class Availability {
   /** The open reads and streams. */
   readonly #calls = new RenewedMap<Call, Need>();
   #absence: Absence | undefined;
   #isCutOff = false;
+  #lacksQuorum = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(private readonly context: EtcdContext) {
@@ -38,7 +41,7 @@ export class Availability {
     if (refusal && call.hasOneResponse) return Promise.reject(refusal);
     if (refusal) return pause(streamRefusalMs).then(() => Promise.reject(refusal));
     // "No leader" comes last, because etcd's Go client then ends its watches and tries no other node.
-    if (this.#isCutOff && needsLeader(call)) return Promise.reject(noLeader());
+    if (this.#missesLeader(call)) return Promise.reject(noLeader());
     // A client may repeat a write after these errors, so a write that has begun must not get them.
     if (call.hasOneResponse && effect === 'changes') return undefined;
     this.#calls.set(call, need);
@@ -51,6 +54,9 @@ export class Availability {
     const before = this.#absence;
     this.#absence = node.absence();
     if (this.#absence !== before) this.#endCalls((_, need) => refusalOf(need, this.#absence));
+    const hadQuorum = !this.#lacksQuorum;
+    this.#lacksQuorum = node.lacksQuorum();
+    if (hadQuorum && this.#lacksQuorum) this.#endLeaderless();
     if (node.leader() === undefined) {
       const patienceMs = leaderlessElections * config.electionTicks * config.tickMs;
       this.#timer ??= setTimeout(() => this.#cutOff(), patienceMs).unref();
@@ -63,7 +69,15 @@ export class Availability {
 
   #cutOff(): void {
     this.#isCutOff = true;
-    this.#endCalls((call) => (needsLeader(call) ? noLeader() : undefined));
+    this.#endLeaderless();
+  }
+
+  #endLeaderless(): void {
+    this.#endCalls((call) => (this.#missesLeader(call) ? noLeader() : undefined));
+  }
+
+  #missesLeader(call: Call): boolean {
+    return (this.#isCutOff && isSet(call, 'hasleader')) || (this.#lacksQuorum && isSet(call, needsQuorumKey));
   }
 
   #endCalls(errorOf: (call: Call, need: Need) => RaftctlError | undefined): void {
@@ -81,8 +95,8 @@ function refusalOf(need: Need, absence: Absence | undefined): RaftctlError | und
   return absence === 'stalled' && need === 'membership' ? undefined : absentError(absence);
 }
 
-function needsLeader(call: Call): boolean {
-  return call.stream.metadata.get('hasleader')[0] === 'true';
+function isSet(call: Call, key: string): boolean {
+  return call.stream.metadata.get(key)[0] === 'true';
 }
 
 function noLeader(): RaftctlError {

@@ -81,6 +81,12 @@ export class RaftNode implements NodeApi {
     return member && { id, address: member.address, term };
   }
 
+  /** Whether this member has no leader, and reaches too few voters for an election. */
+  lacksQuorum(): boolean {
+    const { core, isBootstrapped, quorum } = this.context;
+    return core.raft.leaderId === 0 && isBootstrapped && !quorum.isReachable;
+  }
+
   /** Why this node serves no data. Undefined if it does, or only waits for an election or a bootstrap. */
   absence(): Absence | undefined {
     return absenceOf(this.context);

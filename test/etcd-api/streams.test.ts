@@ -215,3 +215,19 @@ test('old revisions are compacted, although the leader keeps restarting', async 
   };
   expect(await waitUntil(readAndRestart, { interval: 600 })).toContain('required revision has been compacted');
 });
+
+test('a node without a quorum ends and refuses the watches that need one', async () => {
+  const { daemons, leader, follower } = await start([1, 2]);
+  const client = daemons.clientOf(WatchClient, leader);
+  const open = () =>
+    client
+      .watch(Metadata.fromHttp2Headers({ 'raftctl-needs-quorum': 'true' }))
+      .toArray()
+      .catch(String);
+  const early = open();
+  await watch(client, 'other');
+  await follower.stop();
+  expect(await early).toContain('no leader');
+  expect(await open()).toContain('no leader');
+  await watch(client, 'other');
+});

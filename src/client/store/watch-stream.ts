@@ -1,4 +1,5 @@
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
+import { needsQuorumKey } from '../../base/permissions.js';
 import {
   type WatchCreateRequest,
   type WatchRequest,
@@ -82,9 +83,9 @@ class WatchStream {
     }
   }
 
-  /** With `hasleader`, a node that is cut off ends the stream. The pings of the connection detect a silent node. */
+  /** With this metadata, a node that is cut off ends the stream. The pings of the connection detect a silent node. */
   #open() {
-    const call = this.node.duplex(WatchService.watch, { hasleader: 'true' });
+    const call = this.node.duplex(WatchService.watch, { hasleader: 'true', [needsQuorumKey]: 'true' });
     call.on('data', (response: WatchResponse) => this.#deliver(response));
     call.on('error', (error: ServiceError) => this.#end(this.node.failure(error, WatchService.watch.path)));
     call.on('end', () => this.#end());
