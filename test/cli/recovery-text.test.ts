@@ -17,5 +17,6 @@ test('a recovery plan is coloured, escaped and wrapped for the terminal', async 
   for (const line of text.split('\n')) expect(visibleLength(line)).toBeLessThanOrEqual(80);
   expect(text).toMatch(/\n {2}fence {13}nodes of incarnation 1 are refused by every node of\n {20}incarnation \d+\n/);
   expect(text).toContain('node 2 from the snapshot of node 1');
+  expect(text).toContain('! make sure that the lost nodes are stopped');
   expect(text).not.toMatch(/\bn\d\b/);
 });

@@ -147,7 +147,7 @@ export async function abortChange(client: Client, id: string, flags: AbortFlags,
   const { data, end } = settled ?? (await fetchChange(client, before.id));
   return {
     data: { ...data, notedBy },
-    error: data.result === 'aborted' ? undefined : (abortError(data, notedBy) ?? end),
+    error: data.result === 'aborted' ? undefined : (abortError(data, notedBy) ?? end?.with({ changed: 'yes' })),
   };
 }
 
@@ -172,9 +172,15 @@ async function waitUntilSettled(client: Client, id: string, flags: AbortFlags, l
 
 function abortError(data: ChangeStatusData, notedBy: readonly number[]): RaftctlError | undefined {
   if (notedBy.length > 0) {
-    const nodes = notedBy.map((id) => `node ${id}`).join(', ');
-    const message = `there is no leader: ${nodes} will abort change ${data.id} once one of them leads`;
-    const facts = [...abortObstacleFacts(data), ...data.advice];
+    const nodes = notedBy.map((id) => `node ${id}`).join(' or ');
+    const message = `no leader was reached, so change ${data.id} is not aborted yet`;
+    const noted = `the request is kept only if the next leader is ${nodes}`;
+    const facts = [
+      noted,
+      'under another leader the change continues: then abort it again',
+      ...abortObstacleFacts(data),
+      ...data.advice,
+    ];
     return new RaftctlError('E_PENDING', message, {
       facts,
       changed: 'unknown',

@@ -30,7 +30,7 @@ export function recoveryPlanText(plan: RecoveryPlan, file: string | null, style:
   const { clusterName, clusterId, incarnation } = plan;
   const parts = [
     `${style.bold('RECOVERY PLAN')} ${escapeControl(file ?? '')}`,
-    escapeControl(`cluster ${clusterName} ${clusterId}`),
+    escapeControl(['cluster', clusterName, clusterId].filter(Boolean).join(' ')),
     `incarnation ${incarnation.before} -> ${incarnation.after}`,
   ];
   const facts = factsText(planFacts(plan)).split('\n');
@@ -68,13 +68,17 @@ function planFacts(plan: RecoveryPlan): [string, string][] {
   return facts;
 }
 
-function planWarnings({ fromJoint, acceptedRisks, start }: RecoveryPlan): string[] {
+function planWarnings({ fromJoint, acceptedRisks, start, lost }: RecoveryPlan): string[] {
   const { voters } = start.confState;
   const warnings = acceptedRisks.map((risk) => `accepted risk: ${risk}`);
   if (fromJoint !== null) {
     const kept = `its ${fromJoint === 'survivors' ? 'surviving' : fromJoint} voters are kept`;
     warnings.unshift(`unsafe: the configuration was joint, and ${kept}; commits of the other voters may be undone`);
   }
+  if (lost.length > 0)
+    warnings.push(
+      'make sure that the lost nodes are stopped: if they are only cut off, they can go on as a second cluster',
+    );
   if (voters.length === 1) warnings.push('only one voter: add more as soon as writes resume');
   if (voters.length === 2)
     warnings.push('two voters: losing either stops writes; add a third as soon as writes resume');
@@ -95,7 +99,7 @@ function quorumText({ quorums }: RecoveryPlan): string {
     ({ voters, needed, surviving }) => `${surviving} of ${voters.length} voters left, ${needed} needed`,
   );
   const isGone = quorums.some(({ needed, surviving }) => surviving < needed);
-  return `${sets.join('; ')}: ${isGone ? 'the quorum is really gone' : 'the terms are too far apart to elect a leader'}`;
+  return `${sets.join('; ')}: ${isGone ? 'no quorum without them' : 'the terms are too far apart to elect a leader'}`;
 }
 
 function baseText({ survivors, base }: RecoveryPlan): string {

@@ -110,7 +110,7 @@ function adviceFor(context: NodeContext, record: ChangeRecord, quorums: QuorumAc
   }
   if (hasSplitTarget(context, record)) advice.push('let the new voters reach each other: raftctl check net');
   if (quorums.some(isBroken)) {
-    if (context.isJoint) advice.push('if they are lost for good, as a last resort: raftctl recover --help');
+    if (context.isJoint) advice.push('only if they are lost for good, and not cut off: raftctl recover --help');
     return advice;
   }
   if (!record.abortRequested) advice.push(`or abort it: raftctl member change abort ${record.id}`);

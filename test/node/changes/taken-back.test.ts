@@ -129,7 +129,7 @@ describe('a joint configuration without one of its majorities', () => {
       );
       expect(situation.advice).toEqual([
         'start or reconnect one of n4 at 127.0.0.1:7004, n5 at 127.0.0.1:7005: the incoming voters need 2 of {3,4,5}',
-        'if they are lost for good, as a last resort: raftctl recover --help',
+        'only if they are lost for good, and not cut off: raftctl recover --help',
       ]);
     }
   });
