@@ -75,6 +75,8 @@ describe('snapshot restore', () => {
     );
     expect(dry.stdout).toMatch(/^ {2}dropped {6}n1, n2, n3, n4, n5$/m);
     expect(dry.stdout).toMatch(/a single voter tolerates no failure\nNothing was written\.\n$/);
+    const zoned = await plan('--dry-run', '--node', '8=127.0.0.8:1@x', '--node', '9=127.0.0.9:1@x');
+    expect(zoned.stdout).toContain('! the loss of zone x stops writes');
 
     const out = join(temporaryFolder(), 'restore.json');
     expect((await plan('--out', out)).exitCode).toBe(11);

@@ -1,5 +1,6 @@
 import { hostOf } from '../../base/address.js';
 import { nameOrDefault } from '../../base/words.js';
+import { fatalZone } from '../../membership/placement/distances.js';
 import { type RestoredNode, type RestorePlan, replacesCluster, type SnapshotFacts } from '../../recovery/index.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
@@ -84,8 +85,10 @@ export async function restorePlanText(data: RestorePlanData, style: Style, optio
   const rows = members.map(({ id, name, role, address, zone = '-' }) => [String(id), name, role, address, zone]);
   const heads = ['ID', 'NAME', 'ROLE', 'ADDRESS', ...(members.some(({ zone }) => zone) ? ['ZONE'] : [])];
   const table = await renderTable(heads, rows, { ...options, indent: '  ' });
+  const fatal = fatalZone(data, start.confState.voters);
   const warnings = [
     ...(start.confState.voters.length === 1 ? ['a single voter tolerates no failure'] : []),
+    ...(fatal && fatal.ids.length > 1 ? [`the loss of zone ${escapeControl(fatal.zone)} stops writes`] : []),
     ...(isReplaced && snapshot.incarnation === null
       ? ['the file does not record its incarnation: name the latest one with --latest-incarnation']
       : []),

@@ -11,6 +11,10 @@ export interface Topology {
   readonly distances: ReadonlyMap<number, readonly PeerDistance[]>;
 }
 
+interface Zoned {
+  readonly members: readonly Pick<Member, 'id' | 'zone'>[];
+}
+
 /** A leader and its voters. */
 interface Led {
   readonly leader: number;
@@ -77,15 +81,12 @@ export function writeLatency(topology: Topology, before: Led, after: Led): PlanL
 }
 
 /** The members in a zone; none if the zone is empty. */
-export function idsIn({ members }: Pick<Topology, 'members'>, zone: string | undefined): number[] {
+export function idsIn({ members }: Zoned, zone: string | undefined): number[] {
   return zone ? members.filter((member) => member.zone === zone).map(({ id }) => id) : [];
 }
 
 /** A zone without which the voters have no majority, and its voters. */
-export function fatalZone(
-  topology: Pick<Topology, 'members'>,
-  voters: readonly number[],
-): { zone: string; ids: number[] } | undefined {
+export function fatalZone(topology: Zoned, voters: readonly number[]): { zone: string; ids: number[] } | undefined {
   return topology.members
     .flatMap(({ zone }) => zone || [])
     .map((zone) => ({ zone, ids: voters.filter((id) => idsIn(topology, zone).includes(id)) }))
