@@ -3,7 +3,7 @@ import { RaftctlError } from '../base/errors.js';
 import type { Method } from '../client/routing/connection.js';
 import { AuthService, KVService, RangeRequest } from '../gen/etcdserverpb/etcd.js';
 import { Channel, type EtcdOptions } from './channel.js';
-import { orError } from './errors.js';
+import { isEndedByElection, orError } from './errors.js';
 import { refuseStrangers, type Survey, type SurveyedMember, survey } from './survey.js';
 
 /** The receiver of a call: a member by the stand-in of its id, the leader, or a voter, which is the leader if possible. */
@@ -83,8 +83,7 @@ export class EtcdConnection {
     const read = this.#channel(url).unary(KVService.range, request, this.options.dialTimeoutMs);
     const result = await orError(read);
     if (!(result instanceof RaftctlError) || result.code !== 'E_CONN_TIMEOUT') return true;
-    // An election ends the reads of healthy members too.
-    return result.message.includes('leader changed');
+    return isEndedByElection(result);
   }
 
   close(): void {

@@ -55,3 +55,8 @@ export function fromEtcdStatus(error: ServiceError, url: string, path: string): 
 export function orError<Answer>(request: Promise<Answer>): Promise<Answer | RaftctlError> {
   return request.catch((thrown) => (thrown instanceof RaftctlError ? thrown : Promise.reject(thrown)));
 }
+
+/** Whether an election has ended a read. That also happens on healthy members. */
+export function isEndedByElection(result: unknown): boolean {
+  return result instanceof RaftctlError && result.message.includes('leader changed');
+}

@@ -46,6 +46,13 @@ describeWithEtcd('operations on etcd', () => {
     }
   });
 
+  test('a snapshot waits for an election', async () => {
+    const cluster = await startEtcd();
+    const followers = await cluster.followers();
+    await cluster.kill(['infra1', 'infra2', 'infra3'].find((name) => !followers.includes(name))!);
+    expect(await cluster.raftctl(['snapshot', 'save', 'new.db'])).toMatchObject(succeeded);
+  });
+
   test('without a quorum, a snapshot needs --stale', async () => {
     const cluster = await startEtcd({ members: 2 });
     await cluster.kill('infra1');

@@ -12,7 +12,7 @@ import {
 import { SnapshotInfo, StateHashPhase } from '../../gen/raftctl/v1/cluster.js';
 import type { SaveSnapshotResponse } from '../../gen/raftctl/v1/snapshot.js';
 import type { EtcdConnection, Receiver } from '../connection.js';
-import { orError } from '../errors.js';
+import { isEndedByElection, orError } from '../errors.js';
 import { newestVoter } from './transfer.js';
 
 const sha256Bytes = 32;
@@ -21,7 +21,9 @@ const pollMs = 200;
 /** A linearizable read. It proves that a voter has a quorum, and has applied every acknowledged write. */
 export async function readBarrier(connection: EtcdConnection, to: Receiver) {
   const request = RangeRequest.create({ key: Buffer.of(0), countOnly: true });
-  const response = await orError(connection.call(to, KVService.range, request));
+  const read = () => orError(connection.call(to, KVService.range, request));
+  const first = await read();
+  const response = isEndedByElection(first) ? await read() : first;
   if (response instanceof RaftctlError) throw response.with({ changed: 'no' });
   return { id: standInFor(response.header?.memberId ?? '0'), revision: response.header?.revision ?? 0 };
 }
@@ -39,7 +41,7 @@ export async function alarmsUnlessCorrupt(connection: EtcdConnection, hint: stri
  */
 export async function snapshotSource(connection: EtcdConnection, stale: boolean, id?: number): Promise<Receiver> {
   // The last survey may still name the source of a failed attempt.
-  const { members } = await connection.survey();
+  const members = id === undefined ? (await connection.survey()).members : [];
   const source = stale ? { id: id ?? newestVoter(members)?.id } : await orError(readBarrier(connection, id ?? 'voter'));
   if (source instanceof RaftctlError) {
     const needsQuorum = ['E_NO_LEADER', 'E_CONN_TIMEOUT'].includes(source.code);
