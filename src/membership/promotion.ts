@@ -16,7 +16,7 @@ export function waitsForPromotion(record: ChangeRecord): boolean {
 }
 
 /** The voters whose failure triggers the promotion: those that leave, or all if none leaves. */
-export function watchedVoters(from: TargetSets | undefined, to: TargetSets | undefined): readonly number[] {
+export function watchedVoters(from?: Pick<TargetSets, 'voters'>, to?: Pick<TargetSets, 'voters'>): readonly number[] {
   const voters = ascending(from?.voters ?? []);
   const leaving = except(voters, to?.voters ?? []);
   return leaving.length > 0 ? leaving : voters;

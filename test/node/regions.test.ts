@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { reversal } from '../../src/cli/member/target.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
-import { ChangePhase, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
+import { ChangePhase, PromoteWhen, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
 import { Consistency } from '../../src/gen/raftctl/v1/proposal.js';
 import { get, put } from './calls.js';
 import { begin, change, ended, lead, peers, sets, shape } from './changes/changes.js';
@@ -321,4 +321,16 @@ describe('a new voter whose first ping is slow', () => {
     await addVoter(rttMs);
     expect(shape(cluster.at(1))).toBe('12///');
   });
+});
+
+it('a spare that is too far to stand in for a voter fails before it is needed', async () => {
+  await inZones('aaa');
+  cluster.network.rttMs = (from, to) => ([from, to].includes(4) ? 600 : 1);
+  const promotion = { when: PromoteWhen.VOTER_DOWN, voterDownMs: 1000 };
+  const wanted = { voters: sets(1, 2, 3, 4), peers: peers(4), promotion };
+  const id = await begin(cluster.at(1), wanted, ChangePhase.CATCHING_UP);
+  await cluster.start(4);
+  expect((await ended(cluster, id)).text).toContain('elections could keep failing');
+  await expect(change(cluster.at(1), wanted)).rejects.toThrow('1 check failed: election-timeout');
+  await begin(cluster.at(1), { ...wanted, acceptRisks: ['election-timeout'] }, ChangePhase.READY);
 });

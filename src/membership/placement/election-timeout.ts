@@ -1,7 +1,9 @@
 /** The one judgement of an election timeout, for changes, `status`, `doctor` and `check net`. */
 
 import { formatDuration } from '../../base/words.js';
+import { PromoteWhen } from '../../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, ok, type Verdict, warn } from '../check-input.js';
+import { watchedVoters } from '../promotion.js';
 import { combinations, liveOf, type VoterSets } from '../tolerance.js';
 import { nodeName } from '../words.js';
 import { commitMs, roundTripMs, type Topology } from './distances.js';
@@ -39,26 +41,29 @@ export function tickAdvice(rttMs: number, { tickMs, electionTimeoutMs }: Timing)
   return `restart the nodes one at a time with ${flags}; ${price}`;
 }
 
-/** The voters before and after a change. */
+/** The cluster before and after a change. */
 interface Move {
   readonly before: Topology & { readonly voters: readonly number[] };
   readonly after: Move['before'];
   readonly joint: boolean;
+  readonly promoteWhen: PromoteWhen | undefined;
 }
 
 /** The check of a plan. */
 export function electionTimeout(input: CheckInput): Verdict {
-  const { facts, now, changes } = input;
-  return judgeMove({ before: { ...facts, voters: now.voters }, after: expected(input), joint: changes.joint }, facts);
+  const { facts, now, changes, request } = input;
+  const before = { ...facts, voters: now.voters };
+  return judgeMove(
+    { before, after: expected(input), joint: changes.joint, promoteWhen: request.promotion?.when },
+    facts,
+  );
 }
 
 /** Warns if the move takes a round trip between voters over a limit. Fails if every election would be too slow. */
-export function judgeMove({ before, after, joint }: Move, timing: Timing): Verdict {
+export function judgeMove(move: Move, timing: Timing): Verdict {
+  const { before, after } = move;
   const { shortMs, criticalMs } = roundTripLimits(timing.electionTimeoutMs);
-  // In a joint configuration, an election also needs a majority of the old voters.
-  const phases = joint ? [[before.voters, after.voters], [after.voters]] : [[after.voters]];
-  const isSlowNow = isQuorumBeyond(criticalMs, before, [before.voters]);
-  const slowPhase = isSlowNow ? undefined : phases.find((sets) => isQuorumBeyond(criticalMs, after, sets));
+  const slowPhase = slowPhaseOf(move, criticalMs);
   const longest = longestLink(after, slowPhase?.flat() ?? after.voters);
   if (longest === undefined) return ok('no round trip between the new voters is known');
 
@@ -73,6 +78,19 @@ export function judgeMove({ before, after, joint }: Move, timing: Timing): Verdi
   const beforeMs = longestLink(before, before.voters)?.ms ?? 0;
   const getsWorse = [shortMs, criticalMs].some((limitMs) => beforeMs <= limitMs && longest.ms > limitMs);
   return getsWorse ? warn(`${short}; ${advice}`) : ok(`${short}, as it is now`);
+}
+
+/** The voters of a phase in which every election would be too slow, unless elections are too slow before the move. */
+function slowPhaseOf({ before, after, joint, promoteWhen }: Move, limitMs: number): VoterSets | undefined {
+  // In a joint configuration, an election also needs a majority of the old voters.
+  const phases = joint ? [[before.voters, after.voters], [after.voters]] : [[after.voters]];
+  // A spare is promoted while a watched voter is down.
+  const watched = promoteWhen === PromoteWhen.VOTER_DOWN ? watchedVoters(before, after) : [];
+  const mayFail = watched.every((id) => before.live.has(id)) ? watched : [];
+  const isSlow = (topology: Topology, sets: VoterSets, down?: number) =>
+    isQuorumBeyond(limitMs, { ...topology, live: new Set([...topology.live].filter((id) => id !== down)) }, sets);
+  const cases = [undefined, ...mayFail].filter((down) => !isSlow(before, [before.voters], down));
+  return phases.find((sets) => cases.some((down) => isSlow(after, sets, down)));
 }
 
 function longestLink(topology: Topology, voters: readonly number[]) {

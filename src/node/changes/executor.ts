@@ -134,13 +134,18 @@ class ChangeRun {
    * Returns false while they are measured, or after ending the change.
    */
   private passesTimeoutCheck(record: ChangeRecord, step: NextStep): boolean {
-    if (!isPromotion(record, step) || record.request?.acceptRisks.includes('election-timeout')) {
+    if (!approvesVoters(record, step) || record.request?.acceptRisks.includes('election-timeout')) {
       this.caughtUpAtMs = undefined;
       return true;
     }
     const { context } = this;
     const { electionTimeoutMs, options } = context;
-    const move = { before: successionOf(context), after: successionOf(context, record.to), joint: wayOf(record).joint };
+    const move = {
+      before: successionOf(context),
+      after: successionOf(context, record.to),
+      joint: wayOf(record).joint,
+      promoteWhen: record.request?.promotion?.when,
+    };
     const { status, message } = judgeMove(move, { electionTimeoutMs, tickMs: options.config.tickMs });
     if (status === CheckStatus.FAIL) {
       this.end(ChangeResult.FAILED, 'E_CHANGE_FAILED', `no learner was promoted: ${message}`);
@@ -298,7 +303,9 @@ class ChangeRun {
   }
 }
 
-function isPromotion(record: ChangeRecord, step: NextStep): boolean {
+/** Whether a step promotes learners, or first reports them as ready for that. */
+function approvesVoters(record: ChangeRecord, step: NextStep): boolean {
+  if (step.kind === 'wait') return step.for === 'promotion' && record.phase !== ChangePhase.READY;
   const changesVoters =
     step.kind === 'propose' && [ChangePhase.ENTERING_JOINT, ChangePhase.CHANGING].includes(step.phase);
   return changesVoters && wayOf(record).catchUp.length > 0;
