@@ -68,7 +68,7 @@ export async function withRestarts<Saved>(restartsMax: number, { open, save, rep
       if (!(thrown instanceof RaftctlError && thrown.retryable && thrown.exitCode === ExitCode.unreachable))
         throw thrown;
       if (restarts === restartsMax) {
-        const hint = thrown.hint ?? 'check the nodes with raftctl status, then run the command again';
+        const hint = thrown.hint ?? 'run the command again, or check the nodes: raftctl status';
         throw thrown.with({ facts: [...thrown.facts, 'no complete backup was saved'], hint });
       }
       report(`${escapeControl(thrown.message)}; starting again`);

@@ -134,10 +134,7 @@ class ChangeRun {
    * Returns false while they are measured, or after ending the change.
    */
   private passesTimeoutCheck(record: ChangeRecord, step: NextStep): boolean {
-    if (!approvesVoters(record, step) || record.request?.acceptRisks.includes('election-timeout')) {
-      this.caughtUpAtMs = undefined;
-      return true;
-    }
+    if (!approvesVoters(record, step) || record.request?.acceptRisks.includes('election-timeout')) return true;
     const { context } = this;
     const { electionTimeoutMs, options } = context;
     const move = {
