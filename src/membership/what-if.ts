@@ -131,7 +131,7 @@ export function smallLosses(situation: Situation): number[][] {
 }
 
 /** The same situation with these nodes down. */
-export function without(situation: Situation, lost: readonly number[]): Situation {
+export function without<T extends Pick<Situation, 'live'>>(situation: T, lost: readonly number[]): T {
   const live = new Set([...situation.live].filter((id) => !lost.includes(id)));
   return { ...situation, live };
 }

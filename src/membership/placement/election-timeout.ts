@@ -5,6 +5,7 @@ import { PromoteWhen } from '../../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, ok, type Verdict, warn } from '../check-input.js';
 import { watchedVoters } from '../promotion.js';
 import { combinations, liveOf, type VoterSets } from '../tolerance.js';
+import { without } from '../what-if.js';
 import { nodeName } from '../words.js';
 import { commitMs, roundTripMs, type Topology } from './distances.js';
 import { expected } from './successors.js';
@@ -87,10 +88,9 @@ function slowPhaseOf({ before, after, joint, promoteWhen }: Move, limitMs: numbe
   // A spare is promoted while a watched voter is down.
   const watched = promoteWhen === PromoteWhen.VOTER_DOWN ? watchedVoters(before, after) : [];
   const mayFail = watched.every((id) => before.live.has(id)) ? watched : [];
-  const isSlow = (topology: Topology, sets: VoterSets, down?: number) =>
-    isQuorumBeyond(limitMs, { ...topology, live: new Set([...topology.live].filter((id) => id !== down)) }, sets);
-  const cases = [undefined, ...mayFail].filter((down) => !isSlow(before, [before.voters], down));
-  return phases.find((sets) => cases.some((down) => isSlow(after, sets, down)));
+  const losses = [[], ...mayFail.map((id) => [id])];
+  const tolerated = losses.filter((lost) => !isQuorumBeyond(limitMs, without(before, lost), [before.voters]));
+  return phases.find((sets) => tolerated.some((lost) => isQuorumBeyond(limitMs, without(after, lost), sets)));
 }
 
 function longestLink(topology: Topology, voters: readonly number[]) {

@@ -314,7 +314,8 @@ function mayBeTooFar(context: NodeContext, voters: readonly number[]): boolean {
   const far = voters
     .flatMap((id) => context.linkTo(id) ?? [])
     .filter(({ baseRttMs, rttMs = 0 }) => (baseRttMs ?? rttMs) > criticalMs / 2);
-  return far.some(({ baseRttMs }) => baseRttMs === undefined || lacksRoundTrips(successionOf(context), voters));
+  if (far.length === 0) return false;
+  return far.some(({ baseRttMs }) => baseRttMs === undefined) || lacksRoundTrips(successionOf(context), voters);
 }
 
 function goalOf({ abortRequested, from, to }: ChangeRecord) {
