@@ -32,7 +32,8 @@ type OpenEvents = (node: Connection, signal: AbortSignal) => ChangeEvents;
 
 const statusHint = 'raftctl member change status';
 const leaderlessCodes = new Set(['E_NO_LEADER', 'E_NO_QUORUM', 'E_NOT_LEADER', 'E_OUTCOME_UNKNOWN']);
-const finalPhases = new Set<ChangePhase>([ChangePhase.DONE, ChangePhase.FAILED, ChangePhase.ABORTED]);
+/** Nothing follows these events, so the stream may break after them. FAILED is followed by its error. */
+const finalPhases = new Set<ChangePhase>([ChangePhase.DONE, ChangePhase.ABORTED]);
 /** How often a stream is opened if the caller has no signal to stop it. */
 const opensMax = 10;
 
@@ -199,8 +200,8 @@ async function* followLeader(
       return;
     } catch (thrown) {
       if (phase === undefined) throw thrown;
-      if (signal?.aborted) return;
-      const isLast = finalPhases.has(phase) || (signal === undefined && opens === opensMax);
+      if (signal?.aborted || finalPhases.has(phase)) return;
+      const isLast = phase === ChangePhase.FAILED || (signal === undefined && opens === opensMax);
       if (isLast || !(thrown instanceof RaftctlError) || !isTransient(thrown)) throw thrown;
       if (context.directory.leader === leader) context.directory.leader = undefined;
       context.settings.onRetry?.(thrown);

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
 import { PeerLink } from '../../src/gen/raftctl/v1/cluster.js';
-import { ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
+import { ChangeMembersResponse, ChangePhase, ListMembersResponse } from '../../src/gen/raftctl/v1/member.js';
 import { errorOf, type FakeNode, startTrio, withoutLeader } from './fake-node.js';
 
 const unknownToken = new RaftctlError('E_PERMISSION', 'the token is not one that this node knows');
@@ -90,3 +90,17 @@ test('a client that has seen a new leader does not return to the old one, which 
     node.on('getStatus', () => vi.waitUntil(polledAgain).then(() => ({ status: node.status })));
   expect((await client.listMembers()).configIndex).toBe(2);
 });
+
+test.each([ChangePhase.DONE, ChangePhase.ABORTED])(
+  'a change keeps its result %i if the leader is lost just after it',
+  async (phase) => {
+    nodes[0].onStream('watchChange', async function* () {
+      yield { event: ChangeMembersResponse.create({ phase }) };
+      await new Promise(() => {});
+    });
+    const events = client.changes.watch('change');
+    expect((await events.next()).value).toMatchObject({ phase });
+    nodes[0].stop();
+    expect((await events.next()).done).toBe(true);
+  },
+);
