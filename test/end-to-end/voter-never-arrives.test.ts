@@ -155,7 +155,8 @@ describe('a new voter that never arrives', () => {
     const { json } = await cluster.until(
       'stuck',
       () => run<ChangeStatus>('member', 'change', 'status'),
-      ({ exitCode }) => exitCode === 5,
+      // The link to the frozen node closes later than that to the killed one.
+      ({ exitCode, json }) => exitCode === 5 && json.data?.quorums[0]?.missing.length === 2,
     );
     expect(json.errors[0]).toMatchObject({
       code: 'E_CHANGE_STUCK',

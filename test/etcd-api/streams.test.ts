@@ -126,6 +126,8 @@ test('a node that was removed while it was down sends watches elsewhere, until i
   const { id, address } = await daemons.until(follower, () => true);
   const admin = createClient({ endpoints: [leader.address] });
   afterThisTest(() => admin.close());
+  // A voter can return only if its data directory was recorded.
+  await daemons.until(leader, ({ members }) => members.every(({ instance }) => instance));
   await follower.stop();
   await admin.changeMembers({ voters: [1, 2, 3].filter((other) => other !== id) });
 

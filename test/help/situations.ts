@@ -136,6 +136,7 @@ export const preparations: readonly (readonly [RegExp, string])[] = [
   [/ @|--batch/, 'printf old | tee {old,new,state,payload}.bin; echo {} | tee settings.json proposals.ndjson'],
   [/member apply/, 'raftctl member plan --voters 1,3,4 --out plan.json'],
   [/^raftctl (watch|node (drain|election pause))/, 'raftctl node undrain 2; raftctl node election resume 3'],
+  [/transfer 3 --max-lag 0/, 'raftctl wait node=3:caught-up'],
   [/member diff/, 'raftctl member export members.yaml'],
   [/member show/, 'raftctl member update 3 --zone b'],
   [/node\.yaml/, 'mkdir -p /etc/raftctl; echo "{id: 1, data-dir: d, listen: 10.0.0.1:7400}" > /etc/raftctl/node.yaml'],
