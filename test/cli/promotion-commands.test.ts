@@ -8,6 +8,7 @@ import {
   ChangePhase,
   ChangePlan,
   GetChangeResponse,
+  Member,
   type PromoteChangeRequest,
   PromoteWhen,
 } from '../../src/gen/raftctl/v1/member.js';
@@ -106,7 +107,7 @@ describe('member promote', () => {
       event(ChangePhase.DONE, 'done', { configIndex: 121 }),
     ];
     nodes[0].onStream('watchChange', () => telling(...goesOn.map((told) => ({ event: told }))));
-    const run = await promote('4', '--reason', 'OPS-9');
+    const run = await promote('4', '--reason', 'OPS-9', '--max-rounds=10', '--promote-when=ready');
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^change 01J8Z3P2QK4T .* done @121\n$/) });
     expect(nodes[0].requests<PromoteChangeRequest>('promoteChange')).toEqual([
       { id: changeId, reason: 'OPS-9', by: expect.stringMatching(/^.+@.+$/) },
@@ -122,9 +123,26 @@ describe('member promote', () => {
     expect(documentOf(run).errors).toMatchObject([{ code: 'E_CONFLICT', hint: 'raftctl member promote 4 5' }]);
   });
 
-  test.each(['--if-config-index=9', '--leader-after=2'])('resumes nothing against %s', async (flag) => {
+  test.each([
+    '--if-config-index=9',
+    '--leader-after=2',
+    '--max-lag=1',
+    '--max-rounds=3',
+    '--stall=5s',
+    '--accept-risk=learner-ready',
+  ])('resumes nothing against %s', async (flag) => {
     nodes[0].on('listChanges', () => ({ changes: [waiting()] }));
     expect((await promote('4', flag)).exitCode).toBe(10);
+    expect(nodes[0].requests('promoteChange')).toEqual([]);
+  });
+
+  test.each(['manual', 'voter-down>30s'])('keeps waiting if it is repeated with --promote-when %s', async (when) => {
+    const members = [1, 2, 3, 4].map((id) => Member.create({ id }));
+    nodes[0].on('listChanges', () => ({ changes: [{ ...waiting(), from: { ...confState, learners: [4] }, members }] }));
+    nodes[0].onStream('changeMembers', () =>
+      telling(event(ChangePhase.PLANNED, 'planned', { plan: fourth }), event(ChangePhase.READY, waits)),
+    );
+    expect(documentOf(await promote('4', '--promote-when', when, '--json')).data).toMatchObject({ phase: 'ready' });
     expect(nodes[0].requests('promoteChange')).toEqual([]);
   });
 

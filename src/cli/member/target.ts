@@ -261,10 +261,12 @@ function setsWords({ voters, learners }: SetsData): string {
 }
 
 /**
- * The running change that is waiting to promote these nodes, if there is one.
+ * The waiting change that `member promote` releases, if there is one.
  * @throws RaftctlError E_CONFLICT if it promotes a different set, or if it contradicts the flags
  */
 export async function waitingChange(client: Client, ids: readonly number[], flags: PlanFlagValues) {
+  // A command that asks to wait may be a repeat of the one that began the change.
+  if ((flags['promote-when']?.when ?? 'ready') !== 'ready') return undefined;
   const [newest] = await client.changes.list(1);
   if (newest === undefined || resultNames[newest.result] !== 'running') return undefined;
   if (phaseNames[newest.phase] !== 'ready' && newest.promotionRequested !== true) return undefined;
@@ -276,10 +278,9 @@ export async function waitingChange(client: Client, ids: readonly number[], flag
   if (newVoters.length !== ids.length || !newVoters.every((id) => ids.includes(id))) {
     throw conflict(`change ${newest.id} promotes ${newVoters.join(', ')}, all at once`);
   }
-  const { 'leader-after': leaderAfter, 'if-config-index': wantedIndex } = flags;
-  if (leaderAfter !== undefined && leaderAfter !== newest.request?.leaderAfter) {
-    throw conflict(`change ${newest.id} promotes them, and has begun without --leader-after ${leaderAfter}`);
-  }
+  const differing = differingFlags(newest, flags).join(', ');
+  if (differing !== '') throw conflict(`change ${newest.id} has already begun, so ${differing} cannot be changed`);
+  const wantedIndex = flags['if-config-index'];
   if (wantedIndex === undefined) return newest;
   const { configIndex } = await client.listMembers();
   if (wantedIndex !== configIndex) {
@@ -287,4 +288,16 @@ export async function waitingChange(client: Client, ids: readonly number[], flag
     throw new RaftctlError('E_CONFLICT', message, { hint: 'raftctl member list' });
   }
   return newest;
+}
+
+/** The given flags that a change did not begin with. It would ignore them. */
+function differingFlags({ request }: ChangeRecord, flags: PlanFlagValues): string[] {
+  const differs = (given?: number, recorded?: number) => given !== undefined && given !== recorded;
+  return Object.entries({
+    '--accept-risk': flags['accept-risk']?.some((risk) => !request?.acceptRisks.includes(risk)),
+    '--leader-after': differs(flags['leader-after'], request?.leaderAfter),
+    '--max-lag': differs(flags['max-lag'], request?.maxLag),
+    '--max-rounds': differs(flags['max-rounds'], request?.maxRounds),
+    '--stall': differs(flags.stall, request?.stallMs),
+  }).flatMap(([flag, isDifferent]) => (isDifferent ? [flag] : []));
 }
