@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { rethrowAfterChanges } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { durationFlag, numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
 import { maintenanceText, planMaintenance, runMaintenance, sizesText, toSizes } from '../../src/cli/health/maintain.js';
@@ -50,7 +51,7 @@ export default class ClusterMaintain extends ClusterCommand<typeof ClusterMainta
     else process.stderr.write(`${text}\n\n`);
     if (!yes) await confirm('Run these steps?');
     await runMaintenance(steps, { cluster, databases, timeoutMs, progress: this.progress });
-    const members = toSizes(view, await this.view());
+    const members = toSizes(view, await this.view().catch(rethrowAfterChanges));
     return { data: { result: 'done', steps, members }, text: () => sizesText(members, this.tableOptions) };
   }
 }

@@ -1,3 +1,4 @@
+import { rethrowAfterChanges } from '../../src/base/errors.js';
 import { localUser } from '../../src/cli/command/connection.js';
 import { idArg } from '../../src/cli/command/flags.js';
 import { ChangeCommand } from '../../src/cli/member/change-command.js';
@@ -8,7 +9,7 @@ import { promotion, waitingChange } from '../../src/cli/member/target.js';
 export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override summary = 'turn learners into voters';
   static override description =
-    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue. On etcd, the command always waits for the learner.';
+    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue, with the limits and risks that it began with. On etcd, the command always waits for the learner.';
   static override examples = [
     'raftctl member promote 4',
     'raftctl member promote 4 5 --dry-run',
@@ -28,6 +29,6 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
     if (waiting === undefined) return this.changeFrom((members) => promotion(members, ids));
     if (this.flags['dry-run']) return this.output({ ...recordedChange(waiting), dryRun: true });
     await client.changes.promote({ id: waiting.id, by: localUser(), reason: this.flags.reason ?? '' });
-    return this.resume(waiting);
+    return this.resume(waiting).catch(rethrowAfterChanges);
   }
 }

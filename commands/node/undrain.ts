@@ -1,3 +1,4 @@
+import { rethrowAfterChanges } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { idArg, wholeClusterFlags } from '../../src/cli/command/flags.js';
 
@@ -18,7 +19,7 @@ export default class NodeUndrain extends ClusterCommand<typeof NodeUndrain> {
     const { id } = this.args;
     const client = await this.connect();
     const { unchanged } = await client.undrain(id);
-    const { leader } = await client.nodeStatus(id);
+    const { leader } = await client.nodeStatus(id).catch(rethrowAfterChanges);
     const data = { id, drained: false, unchanged, wasLeader: false, leader: leader || null, ms: null };
     return { data, text: `node ${id} ${unchanged ? 'was not drained' : 'may lead again'}`, names: [`node/${id}`] };
   }

@@ -120,3 +120,8 @@ export function isDiskFault(thrown: unknown): boolean {
 export function reasonOf(thrown: unknown): string {
   return fileReasons[codeOf(thrown) ?? ''] ?? messageOf(thrown);
 }
+
+/** Rethrows the error of a step that follows durable changes, so that it does not claim that nothing was changed. */
+export function rethrowAfterChanges(thrown: unknown): never {
+  throw thrown instanceof RaftctlError && thrown.changed === 'no' ? thrown.with({ changed: 'unknown' }) : thrown;
+}

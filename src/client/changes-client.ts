@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RaftctlError } from '../base/errors.js';
+import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { noKnownAddress } from '../base/peer-facts.js';
 import type * as member from '../gen/raftctl/v1/member.js';
 import {
@@ -201,8 +201,11 @@ async function* followLeader(
     } catch (thrown) {
       if (phase === undefined) throw thrown;
       if (signal?.aborted || finalPhases.has(phase)) return;
-      const isLast = phase === ChangePhase.FAILED || (signal === undefined && opens === opensMax);
-      if (isLast || !(thrown instanceof RaftctlError) || !isTransient(thrown)) throw thrown;
+      if (phase === ChangePhase.FAILED || !(thrown instanceof RaftctlError)) throw thrown;
+      if (!isTransient(thrown) || (signal === undefined && opens === opensMax)) {
+        if (write !== undefined && phase !== ChangePhase.PLANNED) rethrowAfterChanges(thrown);
+        throw thrown;
+      }
       if (context.directory.leader === leader) context.directory.leader = undefined;
       context.settings.onRetry?.(thrown);
     }

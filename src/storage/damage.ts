@@ -67,8 +67,3 @@ export function diskError(what: string, cause: unknown, details: ErrorDetails = 
 export function storeClosed(): RaftctlError {
   return new RaftctlError('E_STOPPED', 'the store is closed');
 }
-
-/** Rethrows the error of a step that follows durable changes, so that it does not claim that nothing was changed. */
-export function rethrowAfterChanges(thrown: unknown): never {
-  throw thrown instanceof RaftctlError ? thrown.with({ changed: 'unknown' }) : thrown;
-}

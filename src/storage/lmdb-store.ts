@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.js';
-import { RaftctlError } from '../base/errors.js';
+import { RaftctlError, rethrowAfterChanges } from '../base/errors.js';
 import { FIRST_INCARNATION } from '../base/peer-facts.js';
 import type { Entry, HardState, Snapshot, SnapshotMetadata } from '../gen/raft/v1/raft.js';
 import type { BootstrapSpec, StorageStatus } from '../gen/raftctl/v1/cluster.js';
@@ -18,7 +18,7 @@ import { configuredIds } from '../raft/conf-change.js';
 import { SnapshotTemporarilyUnavailableError } from '../raft/errors.js';
 import { emptyConfState } from '../raft/messages.js';
 import type { GetEntriesContext, RaftState } from '../raft/storage.js';
-import { rethrowAfterChanges, storeClosed } from './damage.js';
+import { storeClosed } from './damage.js';
 import { type DatabaseStats, idleKeyspace, type KeyspaceNumber, type WriteBatch } from './database/environment.js';
 import {
   appliedRecord,

@@ -1,5 +1,5 @@
 import type { Command } from '@oclif/core';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
 import type {
   ChangeMembersRequest,
   ChangePlan,
@@ -146,7 +146,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Uses the cluster's record, if the events had no plan or the change did not succeed. */
   async #fromRecord(id: string, detached: boolean): Promise<Output> {
-    const { record } = await fetchChange(await this.connect(), id);
+    const { record } = await fetchChange(await this.connect(), id).catch(rethrowAfterChanges);
     const end = endOf(record);
     // A change that waits for the operator is not an error.
     if (detached || end?.code !== 'E_PENDING') this.fail(end);

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
 import { formatDuration } from '../../base/words.js';
 import type { ChangeRecord, Client } from '../../client/index.js';
 import { nodeName } from '../../membership/words.js';
@@ -143,8 +143,9 @@ export async function abortChange(client: Client, id: string, flags: AbortFlags,
     if (change !== undefined) return { data: { ...before, ...toRecordData(change), quorums: [], advice: [], notedBy } };
     throw new RaftctlError('E_NOT_FOUND', 'no change of the members is running', { hint: 'raftctl status' });
   }
-  const settled = notedBy.length > 0 ? undefined : await waitUntilSettled(client, before.id, flags, log);
-  const { data, end } = settled ?? (await fetchChange(client, before.id));
+  const settled =
+    notedBy.length > 0 ? undefined : await waitUntilSettled(client, before.id, flags, log).catch(rethrowAfterChanges);
+  const { data, end } = settled ?? (await fetchChange(client, before.id).catch(rethrowAfterChanges));
   return {
     data: { ...data, notedBy },
     error: data.result === 'aborted' ? undefined : (abortError(data, notedBy) ?? end?.with({ changed: 'yes' })),

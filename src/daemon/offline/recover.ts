@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { assert } from '../../base/assert.js';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
 import { silentLogger } from '../../base/logger.js';
 import { applyWholeLog } from '../../node/loop/applier.js';
 import { KeyspacePrefix, scopedTxn } from '../../node/state/keyspace.js';
@@ -22,7 +22,6 @@ import {
   OfflineDirectory,
   readRecoveryNote,
   readSettings,
-  rethrowAfterChanges,
   verifySnapshotFile,
   withStore,
   writeOfflineSnapshot,

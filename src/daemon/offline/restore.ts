@@ -1,13 +1,12 @@
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { RaftctlError } from '../../base/errors.js';
+import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
 import { type RestoredNode, type RestorePlan, type RestoreResult, replacesCluster } from '../../recovery/index.js';
 import {
   backUpDirectory,
   installSnapshotFile,
   RestoredDirectory,
   refuseRetiredId,
-  rethrowAfterChanges,
   withFile,
   withStore,
   writeRecoveryNote,

@@ -1,6 +1,5 @@
 /** Work on the data directory of a stopped node. It has its own entry point, so that a node loads none of it. */
 
-export { rethrowAfterChanges } from '../damage.js';
 export {
   readRecoveryNote,
   readRetiredIds,
