@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { isClusterNamed } from '../../src/cli/command/connection.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
@@ -26,6 +27,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
 
   async execute() {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
+    if (!backup && folder !== undefined) throw usageError('--backup-dir cannot be used with --no-backup');
     const isAsked = isClusterNamed(this.flags);
     const { resetNode } = await import('../../src/daemon/offline/index.js');
     const data = await resetNode({

@@ -35,6 +35,8 @@ test.each([
   ['a voter that was removed', outcome({}, view([1, 2])), 'permitted'],
   ['one of an earlier incarnation', outcome({}, view([1, 3], { incarnation: 2 })), 'permitted'],
   ['one that knows that it was removed', outcome({ membership: 'none' }), 'permitted'],
+  ['one that was added again after it stopped', outcome({ membership: 'none' }, view([1, 2, 3])), 'E_REFUSED'],
+  ['one that never joined', outcome({ membership: 'none', clusterId: '' }, view([1, 2])), 'permitted'],
   ['one that knows that it was given up', outcome({ isFenced: true }), 'permitted'],
   ['one whose reset was interrupted', outcome({ isBegun: true }), 'permitted'],
   ['a member, by the operator’s word', outcome({}, view([1, 2, 3]), ['still-member']), 'permitted'],

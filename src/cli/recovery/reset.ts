@@ -20,9 +20,10 @@ export async function checkRemoved(
 ): Promise<void> {
   const unknownRisk = accepted.find((risk) => risk !== STILL_MEMBER);
   if (unknownRisk !== undefined) throw usageError(`--accept-risk ${unknownRisk}: there is no such risk`);
-  const mayCount = !facts.isBegun && !facts.isFenced && facts.membership !== 'none';
-  if (!mayCount || accepted.includes(STILL_MEMBER)) return;
+  if (facts.isBegun || facts.isFenced || accepted.includes(STILL_MEMBER)) return;
   const { nodeId, membership } = facts;
+  // A removed node may have been added again since it stopped, so a named cluster is still asked.
+  if (membership === 'none' && (askCluster === undefined || facts.clusterId === '')) return;
   const last = membership === 'unknown' ? 'its last role cannot be read' : `it was a ${membership} when it last ran`;
   const view = await askCluster?.();
   if (view === undefined) {
