@@ -28,8 +28,8 @@ export default class MemberAdd extends ChangeCommand<typeof MemberAdd> {
   async execute() {
     const steps = await this.singleSteps();
     if (steps !== undefined) return this.changeInSteps(steps, 'add');
-    const { id = this.args.address.id, name, zone, voter, 'keep-spare': isSpare } = this.flags;
-    const joiner = await this.joiner({ address: this.args.address.address, id, name, zone });
+    const { voter, 'keep-spare': isSpare } = this.flags;
+    const joiner = await this.joiner(this.args.address, this.flags);
     return this.changeFrom((members) => addition(members, joiner, voter && !isSpare));
   }
 }

@@ -28,7 +28,7 @@ export default class MemberApply extends ChangeCommand<typeof MemberApply> {
     if (file.kind === 'StepPlanFile') return this.applyInSteps(file);
     const client = await this.connect();
     const { 'dry-run': dryRun, reason } = this.flags;
-    const before = dryRun ? undefined : await earlierResult(client, file.request.requestId);
+    const before = dryRun ? undefined : await earlierResult(client, file);
     if (before !== undefined) {
       this.progress(`change ${before.id} was already applied`);
       return this.output(before);

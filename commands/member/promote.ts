@@ -9,7 +9,7 @@ import { promotion, waitingChange } from '../../src/cli/member/target.js';
 export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
   static override summary = 'turn learners into voters';
   static override description =
-    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue, with the limits and risks that it began with. On etcd, the command always waits for the learner.';
+    'Exits with 9 if a learner is down, is not replicating, or lags by more than --max-lag entries. --promote-when ready waits for it instead. --accept-risk learner-ready promotes it anyway, if it has received part of the log. If a running change is waiting to promote these learners, this command lets it continue, with the options that it began with. On etcd, the command always waits for the learner.';
   static override examples = [
     'raftctl member promote 4',
     'raftctl member promote 4 5 --dry-run',
@@ -28,7 +28,9 @@ export default class MemberPromote extends ChangeCommand<typeof MemberPromote> {
     const waiting = await waitingChange(client, ids, this.flags);
     if (waiting === undefined) return this.changeFrom((members) => promotion(members, ids));
     if (this.flags['dry-run']) return this.output({ ...recordedChange(waiting), dryRun: true });
-    await client.changes.promote({ id: waiting.id, by: localUser(), reason: this.flags.reason ?? '' });
+    const { reason = '' } = this.flags;
+    this.requireReason(reason);
+    await client.changes.promote({ id: waiting.id, by: localUser(), reason });
     return this.resume(waiting).catch(rethrowAfterChanges);
   }
 }

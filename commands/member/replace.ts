@@ -24,14 +24,8 @@ export default class MemberReplace extends ChangeCommand<typeof MemberReplace> {
   async execute() {
     const steps = await this.singleSteps();
     if (steps !== undefined) return this.changeInSteps(steps, 'replace');
-    const { with: joiner, id, name, zone, 'keep-old-as-learner': keepOld } = this.flags;
-    const member = await this.joiner({
-      address: joiner.address,
-      id: id ?? joiner.id,
-      name,
-      zone,
-      replaces: this.args.id,
-    });
+    const { with: joiner, 'keep-old-as-learner': keepOld } = this.flags;
+    const member = await this.joiner({ ...joiner, replaces: this.args.id }, this.flags);
     return this.changeFrom((members) => replacement(members, this.args.id, member, keepOld));
   }
 }

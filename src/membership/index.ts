@@ -27,6 +27,6 @@ export { judgeMove, roundTripLimits } from './placement/election-timeout.js';
 export { countCutOff, dialFailures, isDialUntested, rankSuccessors, type Succession } from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
-export { sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
+export { differingOptions, sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';
 export { addressConflict, describeTransition, sameSets, settledSets, type TargetSets, wantedSets } from './target.js';
 export { minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets, voterSets } from './tolerance.js';

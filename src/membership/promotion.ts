@@ -58,3 +58,15 @@ export function checkPromotion(request: ChangeMembersRequest, now: TargetSets, t
     throw new RaftctlError('E_USAGE', 'the change adds no learner: there is no spare to keep');
   }
 }
+
+/** The options that a later request gives, but that a running change did not begin with. Returns their flags. */
+export function differingOptions({ request: first }: ChangeRecord, later: ChangeMembersRequest): string[] {
+  const differs = (given?: number, recorded?: number) => given !== undefined && given !== recorded;
+  return Object.entries({
+    '--accept-risk': later.acceptRisks.some((risk) => !first?.acceptRisks.includes(risk)),
+    '--leader-after': differs(later.leaderAfter, first?.leaderAfter),
+    '--max-lag': differs(later.maxLag || undefined, first?.maxLag),
+    '--max-rounds': differs(later.maxRounds, first?.maxRounds),
+    '--stall': differs(later.stallMs, first?.stallMs),
+  }).flatMap(([flag, isDifferent]) => (isDifferent ? [flag] : []));
+}

@@ -82,8 +82,14 @@ describe('a plan in a file', () => {
     });
   });
 
-  test('changes nothing when it is applied again', async () => {
+  test('is refused with exit 10 if another request has used its id', async () => {
     nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ change: doneRecord() }));
+    expect(await apply()).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('another request') });
+  });
+
+  test('changes nothing when it is applied again', async () => {
+    const change = { ...doneRecord(), request: { planHash: plan.hash } };
+    nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ change }));
     const run = await apply('--json');
     expect(documentOf(run)).toMatchObject({ exitCode: 0, data: { id: changeId, unchanged: true, phase: 'done' } });
     expect(nodes[0].requests('changeMembers')).toEqual([]);
@@ -141,6 +147,13 @@ describe('member plan', () => {
   test('requires exactly one change', async () => {
     expect((await make()).exitCode).toBe(2);
     expect((await make('--remove', '2', '--demote', '3')).exitCode).toBe(2);
+  });
+
+  test.each(['--explicit-leave', '--peer=5=h:1'])('refuses %s without complete lists', async (flag) => {
+    expect(await make('--remove', '2', flag)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('need --voters'),
+    });
   });
 
   test('exits with 13 with --detailed-exitcode if something would change', async () => {

@@ -81,6 +81,11 @@ describe('a new voter', () => {
     expect(await add('--voter', '--promote-when', 'voter-down')).toMatchObject({ exitCode: 2 });
   });
 
+  test('cannot have two ids', async () => {
+    const run = await runCommand(MemberAdd, 'member:add', ['5=127.0.0.1:1', '--id', '4', ...at]);
+    expect(run).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--id 4 contradicts 5=127.0.0.1:1') });
+  });
+
   test('stays a learner with --keep-spare, even with --voter', async () => {
     nodes[0].onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan, unchanged: true })));
     for (const flags of [['--keep-spare'], ['--voter', '--keep-spare']]) {
@@ -129,6 +134,7 @@ describe('member promote', () => {
     '--max-lag=1',
     '--max-rounds=3',
     '--stall=5s',
+    '--request-id=go',
     '--accept-risk=learner-ready',
   ])('resumes nothing against %s', async (flag) => {
     nodes[0].on('listChanges', () => ({ changes: [waiting()] }));

@@ -3,12 +3,12 @@ import { ChangeCommand } from '../../../src/cli/member/change-command.js';
 import { recordedChange, toSets } from '../../../src/cli/member/change-data.js';
 import { setsText } from '../../../src/cli/member/change-progress.js';
 import { fetchChange } from '../../../src/cli/member/change-status.js';
-import { begunReversal, reversal } from '../../../src/cli/member/target.js';
+import { begunReversal, requireSameOptions, reversal } from '../../../src/cli/member/target.js';
 
 export default class MemberChangeRevert extends ChangeCommand<typeof MemberChangeRevert> {
   static override summary = 'undo a finished membership change';
   static override description =
-    'Starts a new change back to the old voters and learners. Without an id, it undoes the last change. A removed voter can only return with its old data directory. Names, zones and priorities stay as they are.';
+    'Starts a new change back to the old voters and learners. Without an id, it undoes the last change, even if that was a revert. So scripts should give the id. A removed voter can only return with its old data directory. Names, zones and priorities stay as they are.';
   static override examples = [
     'raftctl member change revert --dry-run',
     'raftctl member change revert 01HZX3P2QK7V',
@@ -20,6 +20,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
     const client = await this.connect();
     const begun = await begunReversal(client, this.flags['request-id'], this.args.id);
     if (begun !== undefined) {
+      requireSameOptions(begun, this.flags);
       return this.flags['dry-run'] ? this.output({ ...recordedChange(begun), dryRun: true }) : this.resume(begun);
     }
     const { record } = await fetchChange(client, this.args.id ?? '');

@@ -110,7 +110,7 @@ const contexts = `A context is a name for a cluster and your credentials. Define
       clusterId: 4a5ca9bb8a5fd9bb8f8a6bf9b8d25a02   # refuse any other cluster
       tls: { mode: required, ca: ca.pem, cert: ops.pem, key: ops-key.pem }
       auth: { tokenFile: ops.token }                # instead of cert and key
-      protected: true              # a membership change needs a --reason
+      protected: true              # a new membership change needs a --reason
     lab: { endpoints: [127.0.0.1:7401] }
     kube: { endpoints: [https://10.0.1.1:2379], kind: etcd }  # default: detect
 

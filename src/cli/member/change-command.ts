@@ -1,5 +1,5 @@
 import type { Command } from '@oclif/core';
-import { RaftctlError, rethrowAfterChanges } from '../../base/errors.js';
+import { RaftctlError, rethrowAfterChanges, usageError } from '../../base/errors.js';
 import type {
   ChangeMembersRequest,
   ChangePlan,
@@ -45,8 +45,10 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   /** How to start a new node. These lines wait for a plan that can run. */
   readonly #startHint: string[] = [];
 
-  /** Fills in the id and the name of a new node. */
-  protected async joiner(given: Joiner): Promise<Member> {
+  /** A new node, from its address and `joinerFlags`. Fills in a missing id and name. */
+  protected async joiner(node: Joiner, { id = node.id, name, zone }: Omit<Joiner, 'address'>): Promise<Member> {
+    if (id !== (node.id ?? id)) throw usageError(`--id ${id} contradicts ${node.id}=${node.address}`);
+    const given = { ...node, id, name, zone };
     return resolveJoiner(await this.connect(), given, await this.#currentMembers(), (line) =>
       this.#startHint.push(line),
     );

@@ -178,12 +178,16 @@ export async function requireCluster(cluster: Adapter, file: PlanFile | StepPlan
 
 /**
  * The result of a plan that was already applied. Undefined if it is new or still running.
- * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED; E_CONFLICT if the members have changed again
+ * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED; E_CONFLICT if its id is taken, or the members have changed again
  */
-export async function earlierResult(client: Client, requestId: string): Promise<ChangeData | undefined> {
+export async function earlierResult(client: Client, { request, planHash }: PlanFile): Promise<ChangeData | undefined> {
   try {
-    const { record } = await fetchChange(client, requestId);
+    const { record } = await fetchChange(client, request.requestId);
     if (record.endedMs === 0) return undefined;
+    if (record.request?.planHash !== planHash) {
+      const hint = 'make a new plan with another --request-id';
+      throw new RaftctlError('E_CONFLICT', `another request has used the id of this plan, ${record.id}`, { hint });
+    }
     const end = endOf(record);
     if (end !== undefined) throw end;
     const { configIndex } = await client.listMembers();

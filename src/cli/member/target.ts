@@ -2,11 +2,11 @@ import { Flags, type Interfaces } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeRecord, Client, ListMembersResponse, Member } from '../../client/index.js';
 import { phaseNames, resultNames } from '../../client/wire-names.js';
-import { addressConflict, sameSets, settledSets, wantedSets } from '../../membership/index.js';
+import { addressConflict, differingOptions, sameSets, settledSets, wantedSets } from '../../membership/index.js';
 import { findDuplicate } from '../command/flag-values.js';
 import { idFlag, idSetFlag, joinerFlag, zonedAddressFlag } from '../command/flags.js';
 import { type SetsData, toSets } from './change-data.js';
-import type { ChangeTarget, PlanFlagValues, spareFlag } from './change-flags.js';
+import { type ChangeTarget, type PlanFlagValues, type spareFlag, toRequest } from './change-flags.js';
 import { resolveJoiner } from './joiner.js';
 
 /** Flags of `member change`. A list that is not given stays the same. */
@@ -188,6 +188,9 @@ export function plannedVerb(flags: TargetFlagValues) {
     const choices = '--voters and --learners, --add, --promote, --demote, --remove, or --replace with --with';
     throw usageError(`name one change: ${choices}`, 'raftctl member plan --help');
   }
+  if (!(voters ?? learners) && (flags.peer || flags['explicit-leave'])) {
+    throw usageError('--peer and --explicit-leave need --voters or --learners', 'raftctl member plan --help');
+  }
   return (['add', 'promote', 'remove', 'replace'] as const).find((verb) => flags[verb] !== undefined) ?? 'change';
 }
 
@@ -273,13 +276,11 @@ export async function waitingChange(client: Client, ids: readonly number[], flag
   const { voters } = toSets(newest.from);
   const newVoters = toSets(newest.to).voters.filter((id) => !voters.includes(id));
   if (!newVoters.some((id) => ids.includes(id))) return undefined;
-  const conflict = (message: string) =>
-    new RaftctlError('E_CONFLICT', message, { hint: `raftctl member promote ${newVoters.join(' ')}` });
   if (newVoters.length !== ids.length || !newVoters.every((id) => ids.includes(id))) {
-    throw conflict(`change ${newest.id} promotes ${newVoters.join(', ')}, all at once`);
+    const hint = `raftctl member promote ${newVoters.join(' ')}`;
+    throw new RaftctlError('E_CONFLICT', `change ${newest.id} promotes ${newVoters.join(', ')}, all at once`, { hint });
   }
-  const differing = differingFlags(newest, flags).join(', ');
-  if (differing !== '') throw conflict(`change ${newest.id} has already begun, so ${differing} cannot be changed`);
+  requireSameOptions(newest, flags);
   const wantedIndex = flags['if-config-index'];
   if (wantedIndex === undefined) return newest;
   const { configIndex } = await client.listMembers();
@@ -290,14 +291,12 @@ export async function waitingChange(client: Client, ids: readonly number[], flag
   return newest;
 }
 
-/** The given flags that a change did not begin with. It would ignore them. */
-function differingFlags({ request }: ChangeRecord, flags: PlanFlagValues): string[] {
-  const differs = (given?: number, recorded?: number) => given !== undefined && given !== recorded;
-  return Object.entries({
-    '--accept-risk': flags['accept-risk']?.some((risk) => !request?.acceptRisks.includes(risk)),
-    '--leader-after': differs(flags['leader-after'], request?.leaderAfter),
-    '--max-lag': differs(flags['max-lag'], request?.maxLag),
-    '--max-rounds': differs(flags['max-rounds'], request?.maxRounds),
-    '--stall': differs(flags.stall, request?.stallMs),
-  }).flatMap(([flag, isDifferent]) => (isDifferent ? [flag] : []));
+/** For a command that continues a change. @throws RaftctlError E_CONFLICT if the change would ignore a flag */
+export function requireSameOptions(record: ChangeRecord, flags: PlanFlagValues): void {
+  const differing = differingOptions(record, toRequest({ voters: undefined, learners: undefined }, flags, false));
+  if ((flags['request-id'] ?? record.id) !== record.id) differing.push('--request-id');
+  if (differing.length === 0) return;
+  throw new RaftctlError('E_CONFLICT', `change ${record.id} keeps the options that it began with`, {
+    hint: `run the command without ${differing.join(' and ')}`,
+  });
 }

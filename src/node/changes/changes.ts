@@ -22,6 +22,7 @@ import {
   planningFacts,
   planOf,
   requirePlan,
+  requireSameChange,
   sameChange,
 } from './planning.js';
 import { isPaused, requireNoChange, waitLimits } from './refusals.js';
@@ -65,8 +66,9 @@ export class MembershipChanges {
     const id = request.requestId || Math.floor(context.options.random() * 2 ** 52).toString(16);
     // Any node can answer the retry of a change that has ended.
     if (request.dryRun || !records.hasEnded(id)) await context.untilLeaderReady(waitLimits(call));
-    const known = request.dryRun ? undefined : records.find(id);
-    if (known !== undefined) return yield* events.answerRetry(known, request, call);
+    const known = records.find(id);
+    requireSameChange(known, request);
+    if (known !== undefined && !request.dryRun) return yield* events.answerRetry(known, call);
     const other = this.equivalentChange(request);
     if (other !== undefined) {
       if (request.dryRun) yield events.planned(planOf(other));

@@ -1,7 +1,6 @@
 import { type ErrorCode, errorCodes } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
 import {
-  type ChangeMembersRequest,
   ChangeMembersResponse,
   ChangePhase,
   type ChangePlan,
@@ -12,7 +11,7 @@ import type { CallOptions } from '../api.js';
 import type { NodeContext } from '../context.js';
 import { isRunning, isUnchanged } from '../state/change-records.js';
 import type { AppliedChanges } from './applied-changes.js';
-import { planOf, sameChange } from './planning.js';
+import { planOf } from './planning.js';
 import { isPaused, leadershipLost, waitLimits } from './refusals.js';
 
 /** The events of one change, as a caller receives them. */
@@ -42,12 +41,8 @@ export class ChangeEvents {
     yield* this.follow(this.subscribe(record.id, this.event(record, { plan: planOf(record) })), call);
   }
 
-  /** Answers a request whose id is already recorded. @throws RaftctlError E_CONFLICT if the request differs */
-  async *answerRetry(record: ChangeRecord, request: ChangeMembersRequest, call: CallOptions): ChangeStream {
-    if (!sameChange(record.request, request)) {
-      const message = `request ${record.id} was a different change: use a new request id`;
-      throw new RaftctlError('E_CONFLICT', message);
-    }
+  /** Answers the retry of a recorded request. */
+  async *answerRetry(record: ChangeRecord, call: CallOptions): ChangeStream {
     if (isUnchanged(record)) yield this.planned(planOf(record), true);
     else yield* this.resume(record, call);
   }

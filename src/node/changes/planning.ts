@@ -12,6 +12,7 @@ import {
   SpaceLevel,
 } from '../../gen/raftctl/v1/member.js';
 import {
+  differingOptions,
   type PlannedChange,
   type PlanningFacts,
   type SaidFacts,
@@ -114,6 +115,12 @@ export function sameChange(first: ChangeMembersRequest | undefined, retry: Chang
   return first !== undefined && Buffer.compare(bytes(first), bytes(retry)) === 0;
 }
 
+/** @throws RaftctlError E_CONFLICT if the id of the request is recorded for a different change */
+export function requireSameChange(known: ChangeRecord | undefined, request: ChangeMembersRequest): void {
+  if (known === undefined || sameChange(known.request, { ...request, dryRun: false })) return;
+  throw new RaftctlError('E_CONFLICT', `request ${known.id} was a different change: use a new request id`);
+}
+
 /** @throws RaftctlError E_CONFLICT if the request names a different plan */
 export function requirePlan(request: ChangeMembersRequest, { hash, configIndex }: ChangePlan): void {
   if (!request.planHash || request.planHash === hash) return;
@@ -169,7 +176,7 @@ export function answersRequest(record: ChangeRecord, request: ChangeMembersReque
   const { ifConfigIndex } = request;
   // All configurations in this range belong to this change.
   const isConcurrent = ifConfigIndex >= record.fromIndex && ifConfigIndex <= now.configIndex;
-  if (isRunning(record)) return ifConfigIndex === 0 || isConcurrent;
+  if (isRunning(record)) return (ifConfigIndex === 0 || isConcurrent) && differingOptions(record, request).length === 0;
   const isInForce = record.result === ChangeResult.DONE && record.configIndex === now.configIndex;
   return isInForce && isConcurrent && ifConfigIndex !== now.configIndex;
 }

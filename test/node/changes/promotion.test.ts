@@ -34,6 +34,18 @@ async function follow(wanted: Partial<ChangeMembersRequest>): Promise<ChangeMemb
 const phase = () => cluster.leader().then(({ node }) => node.getChange('').change?.phase);
 
 describe('a change that waits to be promoted', () => {
+  it('is joined only by requests that set no other limits, and keeps its id to itself', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    await cluster.start(4);
+    const waiting = { ...fourth, promotion: manual };
+    await follow({ ...waiting, requestId: 'first', maxLag: 7 });
+    for (const same of [{}, { maxLag: 7 }, { maxLag: 7, requestId: 'first', dryRun: true }])
+      expect((await follow({ ...waiting, ...same })).at(-1)?.changeId).toBe('first');
+    for (const other of [{ maxLag: 8 }, { stallMs: 1 }, { maxRounds: 1 }])
+      await expect(follow({ ...waiting, ...other })).rejects.toMatchObject({ code: 'E_CHANGE_RUNNING' });
+    await expect(follow({ voters: sets(1), requestId: 'first', dryRun: true })).rejects.toThrow('a different change');
+  });
+
   it('keeps its learner ready, survives a leader change, and continues on request', async () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     await cluster.start(4);
@@ -175,6 +187,15 @@ describe('a change that keeps a spare', () => {
     // It is promoted without another wait.
     await follow({ voters: sets(1, 2, 3, 4) });
     expect(shape(await cluster.leader())).toBe('1234///');
+  });
+
+  it('succeeds after a failure only when the spare is ready', async () => {
+    cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+    const spare = { learners: sets(4), peers: peers(4), keepSpare: true, stallMs: 1 };
+    await expect(follow(spare)).rejects.toMatchObject({ code: 'E_CHANGE_FAILED' });
+    await expect(follow(spare)).rejects.toMatchObject({ code: 'E_REFUSED', hint: 'raftctl wait node=4:caught-up' });
+    await cluster.start(4);
+    await expect.poll(() => follow(spare), { timeout: 30_000 }).toMatchObject([{ unchanged: true }]);
   });
 
   it('can be aborted while the spare is not ready', async () => {
