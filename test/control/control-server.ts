@@ -37,8 +37,13 @@ export class RecordingLogger implements Logger {
   }
 }
 
-/** Without this, a new client inherits the reconnect backoff of any earlier client of the same address. */
-export const ownConnection: ClientOptions = { 'grpc.use_local_subchannel_pool': 1 };
+/** Options for a gRPC client of a local test server. */
+export const ownConnection: ClientOptions = {
+  // Without this, a new client inherits the reconnect backoff of any earlier client of the same address.
+  'grpc.use_local_subchannel_pool': 1,
+  // grpc-js would send the IP address as the TLS server name, which Node 26 refuses.
+  'grpc.ssl_target_name_override': 'localhost',
+};
 
 type ClientConstructor<C extends Client> = new (
   address: string,

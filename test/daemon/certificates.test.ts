@@ -16,7 +16,7 @@ import {
   MemberServiceClient,
   MemberServiceService,
 } from '../../src/gen/raftctl/v1/member.js';
-import { unary } from '../control/control-server.js';
+import { ownConnection, unary } from '../control/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 let folder: string;
@@ -71,7 +71,7 @@ describe('the certificate of a node', () => {
     const client = createClient({ endpoints: [daemon.address], tls });
     const { cert, key } = authority.certify({ kind: 'node', clusterId: testClusterId, nodeId: 4 });
     const shown = ChannelCredentials.createSsl(ca, Buffer.from(key), Buffer.from(cert));
-    const members = new MemberServiceClient(daemon.address, shown);
+    const members = new MemberServiceClient(daemon.address, shown, ownConnection);
     try {
       await client.bootstrap({
         clusterId: testClusterId,

@@ -17,7 +17,7 @@ import { type ClientRole, clientRoles, isAllowed, permissionOf, permissions } fr
 import { Admission, Callers, Dispatcher, TokenTable } from '../../src/control/index.js';
 import { newToken, tokenLine } from '../../src/credentials/index.js';
 import { Listener } from '../../src/daemon/connections/listener.js';
-import { RecordingLogger, unloaded } from '../control/control-server.js';
+import { ownConnection, RecordingLogger, unloaded } from '../control/control-server.js';
 import { TestAuthority, testClusterId } from './test-certificates.js';
 
 /** All raftctl services in the proto files. */
@@ -119,7 +119,7 @@ describe('a server enforces the table of permissions', () => {
       shown === undefined
         ? ChannelCredentials.createSsl(ca)
         : ChannelCredentials.createSsl(ca, Buffer.from(shown.key), Buffer.from(shown.cert));
-    const client = new Client(`127.0.0.1:${port}`, credentials);
+    const client = new Client(`127.0.0.1:${port}`, credentials, ownConnection);
     clients.push(client);
     return client;
   }

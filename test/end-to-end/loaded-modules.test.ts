@@ -24,7 +24,11 @@ async function heavyParts(...args: readonly string[]): Promise<string[]> {
   await ending(startBinary(args, home.path, '', `export NODE_OPTIONS='--import=${listing}'`));
   const loaded: string[] = JSON.parse(readFileSync(list, 'utf8'));
   expect(loaded).toContainEqual(expect.stringMatching(/dist\/bundle\/src\/cli\/program\.cjs$/));
-  const heavy = { 'HTTP/2': /^NativeModule http2$/, TLS: /^NativeModule _tls_wrap$/, LMDB: /node_modules\/lmdb\// };
+  const heavy = {
+    'HTTP/2': /^NativeModule http2$/,
+    TLS: /^NativeModule (_tls_wrap|internal\/tls\/wrap)$/,
+    LMDB: /node_modules\/lmdb\//,
+  };
   return Object.entries(heavy).flatMap(([name, pattern]) => (loaded.some((one) => pattern.test(one)) ? [name] : []));
 }
 
