@@ -101,25 +101,11 @@ function isEmpty(facts: PlanningFacts, id: number): boolean {
 
 /** Whether the learners to promote have caught up. With a promotion policy, the change waits for them instead. */
 export function learnerReady(input: CheckInput): Verdict {
-  const { request, now, changes, awaited } = input;
+  const { facts, request, now, changes, awaited } = input;
   const maxLag = maxLagOf(input);
   const learners = except(changes.catchUp, awaited).filter((id) => now.learners.includes(id));
   if (learners.length === 0) return ok('no learner has to be ready now');
-  const problems = learnerProblems(input, learners);
-  if (problems.length > 0 && request.promotion !== undefined) {
-    return ok(`${problems.join('; ')}: the change waits until ${learners.length === 1 ? 'it is' : 'they are'} ready`);
-  }
-  if (problems.length > 0) return fail(problems.join('; '));
-  return ok(
-    `${nounWithIds('learner', learners)} replicating, within ${counted(maxLag, 'entry', 'entries')} of the leader`,
-  );
-}
-
-/** One sentence for each of these learners that is not ready to vote. */
-export function learnerProblems(input: CheckInput, learners: readonly number[]): string[] {
-  const { facts } = input;
-  const maxLag = maxLagOf(input);
-  return learners.flatMap((id) => {
+  const problems = learners.flatMap((id) => {
     const peer = facts.progress.get(id);
     const name = nodeName(facts, id);
     if (!facts.live.has(id) && isEmpty(facts, id)) return `${name} has an empty log and cannot become a voter`;
@@ -131,6 +117,13 @@ export function learnerProblems(input: CheckInput, learners: readonly number[]):
     const lag = lagOf(facts, id) ?? 0;
     return lag > maxLag ? `${name} is ${lag} entries behind, ${maxLag} are allowed` : [];
   });
+  if (problems.length > 0 && request.promotion !== undefined) {
+    return ok(`${problems.join('; ')}: the change waits until ${learners.length === 1 ? 'it is' : 'they are'} ready`);
+  }
+  if (problems.length > 0) return fail(problems.join('; '));
+  return ok(
+    `${nounWithIds('learner', learners)} replicating, within ${counted(maxLag, 'entry', 'entries')} of the leader`,
+  );
 }
 
 /** A new leader may soon be replaced. That only delays the change, so it is a warning. */

@@ -6,9 +6,7 @@ import {
   type PlanSafety,
   SpaceLevel,
 } from '../gen/raftctl/v1/member.js';
-import type { CheckInput } from './check-input.js';
 import { checkAcceptedRisks, refusalOf, runChecks } from './checks.js';
-import { learnerProblems } from './cluster-checks.js';
 import { brokenLinksOf } from './placement/distances.js';
 import { plannedLatency } from './placement/successors.js';
 import type { PlanningFacts } from './planning-facts.js';
@@ -42,7 +40,7 @@ export interface PlannedChange extends Transition {
 /**
  * Plans a membership change: its steps, the failure tolerance of each phase, and the checks.
  * @throws RaftctlError E_USAGE for an invalid target or accepted risk; E_CONFLICT if the target was made for another
- * configuration and does not fit this one; E_REFUSED for a spare that is a learner already, but not ready
+ * configuration and does not fit this one
  */
 export function planChange(facts: PlanningFacts, request: ChangeMembersRequest): PlannedChange {
   const target = targetOf(facts, request);
@@ -55,7 +53,6 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
   const awaited = awaitedVoters(request, now, target);
   const safety = [currentPhase(facts), ...phasesAhead(facts, request, now, target, changes.joint)].map(safetyOf);
   const input = { facts, request, now, target, changes, awaited, safety };
-  if (unchanged) requireReadySpares(input);
   const checks = runChecks(input);
   checkAcceptedRisks(request.acceptRisks, checks, unchanged);
   // If there is nothing to do, only a wrong configuration index can refuse the request.
@@ -80,16 +77,6 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
     latency: unchanged ? undefined : plannedLatency(input),
   };
   return { ...changes, plan, target, unchanged, refusal: refusalOf(input, decisive) };
-}
-
-/** A change waits only for the spares that it adds. So the repeat of a failed one must check them itself. */
-function requireReadySpares(input: CheckInput): void {
-  const { request, now } = input;
-  const spares = now.learners.filter((id) => request.keepSpare && request.peers.some((peer) => peer.id === id));
-  const facts = learnerProblems(input, spares);
-  if (facts.length === 0) return;
-  const hint = `raftctl wait ${spares.map((id) => `node=${id}:caught-up`).join(' ')}`;
-  throw new RaftctlError('E_REFUSED', 'the spare is already a learner, but it is not ready', { facts, hint });
 }
 
 /**

@@ -77,7 +77,8 @@ export class DialledCall {
   hangUp(): void {
     if (this.session.connecting && !this.socket.connecting) {
       // If the handshake were interrupted, the peer would conclude that its certificate is not trusted.
-      this.session.once('connect', () => this.destroy());
+      // At `connect`, Node 24 and later have not sent its last message yet.
+      this.session.once('connect', () => setImmediate(() => this.destroy()));
       setTimeout(() => this.destroy(), handshakeGraceMs).unref();
     } else {
       this.destroy();

@@ -127,8 +127,7 @@ describe('with TLS', () => {
     const kv = clientOf(KvServiceClient, leading, viewer);
     expect((await unary(kv, KvServiceService.get, { key: 'b', consistency: 0 })).pair).toBeUndefined();
     const reasons = logger.warnings.filter(({ message }) => message === 'connection refused');
-    // A node may also have given up a dial to its peer.
-    expect(reasons.map(({ fields }) => String(fields['reason'])).filter((text) => !text.includes('hung up'))).toEqual([
+    expect(reasons.map(({ fields }) => fields['reason'])).toEqual([
       'wrong version number',
       'it has shown no certificate',
       expect.stringContaining('its certificate is not one of our authority'),
