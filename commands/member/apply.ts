@@ -28,12 +28,12 @@ export default class MemberApply extends ChangeCommand<typeof MemberApply> {
     if (file.kind === 'StepPlanFile') return this.applyInSteps(file);
     const client = await this.connect();
     const { 'dry-run': dryRun, reason } = this.flags;
-    const before = dryRun ? undefined : await earlierResult(client, file);
+    const request = plannedRequest(file, localUser());
+    const before = dryRun ? undefined : await earlierResult(client, request);
     if (before !== undefined) {
       this.progress(`change ${before.id} was already applied`);
       return this.output(before);
     }
-    const request = plannedRequest(file, localUser());
     return this.send({ ...request, dryRun, reason: reason ?? request.reason });
   }
 }

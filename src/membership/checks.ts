@@ -90,7 +90,9 @@ export function refusalOf(input: CheckInput, verdicts: readonly PlanCheck[]): Ra
     if (code !== undefined) return new RaftctlError(code, message, { facts, hint: hintFor(id, input) });
   }
   const ids = failed.map(({ id }) => id);
-  const wait = ids.join() === 'learner-ready' ? '; to wait for the node, add --promote-when ready' : '';
+  const [spare] = cluster.oldSpares(input);
+  const how = spare === undefined ? ', add --promote-when ready' : `: raftctl wait node=${spare}:caught-up`;
+  const wait = ids.join() === 'learner-ready' ? `; to wait for the node${how}` : '';
   const hint = ids.some((id) => isFinal(id, input))
     ? `fix the cause: this cannot be accepted${wait}`
     : `fix the cause, or accept the risk: --accept-risk ${ids.join()}${wait}`;

@@ -103,7 +103,7 @@ function isEmpty(facts: PlanningFacts, id: number): boolean {
 export function learnerReady(input: CheckInput): Verdict {
   const { facts, request, now, changes, awaited } = input;
   const maxLag = maxLagOf(input);
-  const learners = except(changes.catchUp, awaited).filter((id) => now.learners.includes(id));
+  const learners = [...except(changes.catchUp, awaited).filter((id) => now.learners.includes(id)), ...oldSpares(input)];
   if (learners.length === 0) return ok('no learner has to be ready now');
   const problems = learners.flatMap((id) => {
     const peer = facts.progress.get(id);
@@ -124,6 +124,11 @@ export function learnerReady(input: CheckInput): Verdict {
   return ok(
     `${nounWithIds('learner', learners)} replicating, within ${counted(maxLag, 'entry', 'entries')} of the leader`,
   );
+}
+
+/** Spares that are learners already, as in the repeat of a failed change. A change waits only for those it adds. */
+export function oldSpares({ request, now }: CheckInput): number[] {
+  return request.keepSpare ? request.peers.map(({ id }) => id).filter((id) => now.learners.includes(id)) : [];
 }
 
 /** A new leader may soon be replaced. That only delays the change, so it is a warning. */

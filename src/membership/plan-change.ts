@@ -55,8 +55,8 @@ export function planChange(facts: PlanningFacts, request: ChangeMembersRequest):
   const input = { facts, request, now, target, changes, awaited, safety };
   const checks = runChecks(input);
   checkAcceptedRisks(request.acceptRisks, checks, unchanged);
-  // If there is nothing to do, only a wrong configuration index can refuse the request.
-  const decisive = unchanged ? checks.filter(({ id }) => id === 'config-index') : checks;
+  // If there is nothing to do, only a wrong configuration index or a spare that is not ready can refuse the request.
+  const decisive = unchanged ? checks.filter(({ id }) => id === 'config-index' || id === 'learner-ready') : checks;
   const plan: ChangePlan = {
     changeId: '',
     configIndex: facts.configIndex,

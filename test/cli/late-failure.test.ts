@@ -32,7 +32,9 @@ afterEach(() => {
 describe('a failure after an accepted request does not claim that nothing was changed', () => {
   test('member change', async () => {
     nodes[0].on('listMembers', () => ListMembersResponse.create({ confState: change.from }));
-    nodes[0].onStream('changeMembers', () => telling(event(ChangePhase.PLANNED, 'planned', { plan }), event(ChangePhase.JOINT, 'joint'), revoked()));
+    nodes[0].onStream('changeMembers', () =>
+      telling(event(ChangePhase.PLANNED, 'planned', { plan }), event(ChangePhase.JOINT, 'joint'), revoked()),
+    );
     expect((await runCommand(MemberChange, 'member:change', ['--voters=1', '-y', ...at])).stderr).toMatch(honestError);
   });
 

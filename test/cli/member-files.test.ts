@@ -83,13 +83,12 @@ describe('a plan in a file', () => {
   });
 
   test('is refused with exit 10 if another request has used its id', async () => {
-    nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ change: doneRecord() }));
+    nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ change: { ...doneRecord(), to: { voters: [1] } } }));
     expect(await apply()).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('another request') });
   });
 
   test('changes nothing when it is applied again', async () => {
-    const change = { ...doneRecord(), request: { planHash: plan.hash } };
-    nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ change }));
+    nodes[0].on('getChange', () => GetChangeResponse.fromPartial({ change: doneRecord() }));
     const run = await apply('--json');
     expect(documentOf(run)).toMatchObject({ exitCode: 0, data: { id: changeId, unchanged: true, phase: 'done' } });
     expect(nodes[0].requests('changeMembers')).toEqual([]);

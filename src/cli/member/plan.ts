@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
 import type { ChangeMembersRequest, Client } from '../../client/index.js';
+import { sameSets, wantedSets } from '../../membership/index.js';
 import type { Adapter } from '../command/adapter.js';
 import { isDeeperThan, isMapping } from '../files/yaml-file.js';
-import { type ChangeData, endOf, recordedChange, toChangeData } from './change-data.js';
+import { type ChangeData, endOf, recordedChange, toChangeData, toSets } from './change-data.js';
 import { planFlags } from './change-flags.js';
 import { fetchChange } from './change-status.js';
 import { isStepPlanFile, type StepPlanFile } from './single-steps/plan-file.js';
@@ -180,11 +181,12 @@ export async function requireCluster(cluster: Adapter, file: PlanFile | StepPlan
  * The result of a plan that was already applied. Undefined if it is new or still running.
  * @throws RaftctlError E_ABORTED, E_CHANGE_FAILED; E_CONFLICT if its id is taken, or the members have changed again
  */
-export async function earlierResult(client: Client, { request, planHash }: PlanFile): Promise<ChangeData | undefined> {
+export async function earlierResult(client: Client, request: ChangeMembersRequest): Promise<ChangeData | undefined> {
   try {
     const { record } = await fetchChange(client, request.requestId);
     if (record.endedMs === 0) return undefined;
-    if (record.request?.planHash !== planHash) {
+    const reached = toSets(record.to);
+    if (!sameSets(wantedSets(reached, request), reached)) {
       const hint = 'make a new plan with another --request-id';
       throw new RaftctlError('E_CONFLICT', `another request has used the id of this plan, ${record.id}`, { hint });
     }

@@ -2,7 +2,7 @@ import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
 import type { FencedNode } from '../../recovery/index.js';
-import { isMember } from '../cluster/configuration.js';
+import { configText, isMember, toConfigData } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import type { Answering } from './old-members.js';
 
@@ -25,7 +25,10 @@ export async function checkRemoved(
   // A removed node may have been added again since it stopped, so a named cluster is still asked.
   if (membership === 'none' && (askCluster === undefined || facts.clusterId === '')) return;
   const last = membership === 'unknown' ? 'its last role cannot be read' : `it was a ${membership} when it last ran`;
-  const view = await askCluster?.();
+  const view = await askCluster?.().catch((thrown: unknown) => {
+    if (!(thrown instanceof RaftctlError) || !['E_CONN_REFUSED', 'E_CONN_TIMEOUT'].includes(thrown.code)) throw thrown;
+    throw thrown.with({ hint: `check the endpoints; if the cluster is gone, add --accept-risk ${STILL_MEMBER}` });
+  });
   if (view === undefined) {
     throw new RaftctlError('E_REFUSED', `node ${nodeId} may still be a member of its cluster`, {
       facts: [last],
@@ -38,7 +41,7 @@ export async function checkRemoved(
   }
   if (view.incarnation > facts.incarnation || !isMember(nodeId, view.confState)) return;
   throw new RaftctlError('E_REFUSED', `node ${nodeId} is still a member of its cluster`, {
-    facts: [`configuration @${view.configIndex}: voters ${view.confState.voters.join(',')}`],
+    facts: [configText(toConfigData(view.configIndex, view.confState))],
     hint: `remove it first: raftctl member remove ${nodeId}, or add --accept-risk ${STILL_MEMBER}`,
   });
 }

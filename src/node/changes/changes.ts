@@ -21,6 +21,7 @@ import {
   planHash,
   planningFacts,
   planOf,
+  requireJoinable,
   requirePlan,
   requireSameChange,
   sameChange,
@@ -129,7 +130,9 @@ export class MembershipChanges {
   }
 
   private equivalentChange(request: ChangeMembersRequest): ChangeRecord | undefined {
-    return this.records.list(1).find((newest) => answersRequest(newest, request, this.context.applied));
+    const found = this.records.list(1).find((newest) => answersRequest(newest, request, this.context.applied));
+    if (found !== undefined) requireJoinable(found, request);
+    return found;
   }
 
   /** Follows another caller's change. Then records the request, so that a late retry cannot undo a later change. */

@@ -117,8 +117,20 @@ export function sameChange(first: ChangeMembersRequest | undefined, retry: Chang
 
 /** @throws RaftctlError E_CONFLICT if the id of the request is recorded for a different change */
 export function requireSameChange(known: ChangeRecord | undefined, request: ChangeMembersRequest): void {
-  if (known === undefined || sameChange(known.request, { ...request, dryRun: false })) return;
+  if (known === undefined) return;
+  // A dry run often leaves out details, such as the reason.
+  if (request.dryRun ? hasSameTarget(known, { ...request, planHash: undefined }) : sameChange(known.request, request))
+    return;
   throw new RaftctlError('E_CONFLICT', `request ${known.id} was a different change: use a new request id`);
+}
+
+/** For a request that joins a change. @throws RaftctlError E_CHANGE_RUNNING if the change would ignore an option */
+export function requireJoinable(record: ChangeRecord, request: ChangeMembersRequest): void {
+  const flags = differingOptions(record, request).join(' and ');
+  if (flags === '' || !isRunning(record)) return;
+  throw new RaftctlError('E_CHANGE_RUNNING', `membership change ${record.id} is running with a different ${flags}`, {
+    hint: `raftctl member change watch ${record.id}, or undo it: raftctl member change abort ${record.id}`,
+  });
 }
 
 /** @throws RaftctlError E_CONFLICT if the request names a different plan */
@@ -176,7 +188,7 @@ export function answersRequest(record: ChangeRecord, request: ChangeMembersReque
   const { ifConfigIndex } = request;
   // All configurations in this range belong to this change.
   const isConcurrent = ifConfigIndex >= record.fromIndex && ifConfigIndex <= now.configIndex;
-  if (isRunning(record)) return (ifConfigIndex === 0 || isConcurrent) && differingOptions(record, request).length === 0;
+  if (isRunning(record)) return ifConfigIndex === 0 || isConcurrent;
   const isInForce = record.result === ChangeResult.DONE && record.configIndex === now.configIndex;
   return isInForce && isConcurrent && ifConfigIndex !== now.configIndex;
 }

@@ -39,10 +39,10 @@ describe('a change that waits to be promoted', () => {
     await cluster.start(4);
     const waiting = { ...fourth, promotion: manual };
     await follow({ ...waiting, requestId: 'first', maxLag: 7 });
-    for (const same of [{}, { maxLag: 7 }, { maxLag: 7, requestId: 'first', dryRun: true }])
+    for (const same of [{}, { maxLag: 7 }, { reason: 'look', requestId: 'first', dryRun: true }])
       expect((await follow({ ...waiting, ...same })).at(-1)?.changeId).toBe('first');
     for (const other of [{ maxLag: 8 }, { stallMs: 1 }, { maxRounds: 1 }])
-      await expect(follow({ ...waiting, ...other })).rejects.toMatchObject({ code: 'E_CHANGE_RUNNING' });
+      await expect(follow({ ...waiting, ...other })).rejects.toThrow(/first is running with a different --/);
     await expect(follow({ voters: sets(1), requestId: 'first', dryRun: true })).rejects.toThrow('a different change');
   });
 
@@ -193,7 +193,10 @@ describe('a change that keeps a spare', () => {
     cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
     const spare = { learners: sets(4), peers: peers(4), keepSpare: true, stallMs: 1 };
     await expect(follow(spare)).rejects.toMatchObject({ code: 'E_CHANGE_FAILED' });
-    await expect(follow(spare)).rejects.toMatchObject({ code: 'E_REFUSED', hint: 'raftctl wait node=4:caught-up' });
+    await expect(follow(spare)).rejects.toMatchObject({
+      code: 'E_REFUSED',
+      hint: expect.stringContaining('node=4:caught-up'),
+    });
     await cluster.start(4);
     await expect.poll(() => follow(spare), { timeout: 30_000 }).toMatchObject([{ unchanged: true }]);
   });
