@@ -260,8 +260,11 @@ describe('members of a cluster', () => {
     expect(again[0]?.plan).toMatchObject({ hash: done[0]?.plan?.hash, steps: done[0]?.plan?.steps });
     expect(again[1]).toEqual(done.at(-1));
     const other = { learners: sets([2, 3]), peers: [three] };
-    await expect(change(leader, { requestId: 'mine', ...other })).rejects.toMatchObject({ code: 'E_CONFLICT' });
-    expect(await change(leader, { requestId: 'mine', dryRun: true, ...other })).toHaveLength(1);
+    for (const dryRun of [false, true]) {
+      const reused = change(leader, { requestId: 'mine', dryRun, ...other });
+      await expect(reused).rejects.toMatchObject({ code: 'E_CONFLICT' });
+    }
+    expect(await change(leader, { requestId: 'mine', dryRun: true, learners: sets([2]) })).toHaveLength(1);
     // Without an id, each request is a new one.
     await change(leader, { requestId: '', learners: sets([]) });
     await change(leader, { requestId: '', ...other, peers: [two, three] });
