@@ -17,9 +17,10 @@ afterEach(() => {
 async function start(limits: Partial<typeof defaultListenerLimits>, security?: ListenerSecurity) {
   const taken: Socket[] = [];
   const refused: string[] = [];
+  const chunks: string[] = [];
   const listener = new Listener(
     security,
-    (socket) => taken.push(socket.resume()),
+    (socket) => taken.push(socket.on('data', (chunk) => chunks.push(String(chunk))).resume()),
     (from, reason) => refused.push(`${from} ${reason}`),
     {
       ...defaultListenerLimits,
@@ -37,7 +38,7 @@ async function start(limits: Partial<typeof defaultListenerLimits>, security?: L
     await once(socket, 'connect');
     return socket;
   };
-  return { listener, port, dial, taken, refused };
+  return { listener, port, dial, taken, refused, chunks };
 }
 
 test('a connection is closed if its preface does not arrive in time', async () => {
@@ -50,6 +51,12 @@ test('a connection is closed if its preface does not arrive in time', async () =
   const late = await dial();
   await once(late, 'close');
   expect(greeting.closed).toBe(false);
+});
+
+test('the peeked bytes are handed over in one chunk with the rest of their packet', async () => {
+  const { dial, chunks } = await start({});
+  await once((await dial()).end('not a preface'), 'close');
+  expect(chunks).toEqual(['not a preface']);
 });
 
 test('a connection over the limit evicts the oldest unauthenticated one, which is reported', async () => {

@@ -169,7 +169,10 @@ export class Listener {
 
   #handOver(socket: Socket, protocol: Protocol): void {
     if (this.#isClosed) socket.destroy();
-    if (!socket.destroyed) this.onConnection(socket, protocol);
+    if (socket.destroyed) return;
+    // Join the buffered chunks. Node 26 feeds them to HTTP/2 one by one, and crashes if one follows a protocol error.
+    if (socket.readableLength > 0) socket.unshift(socket.read(socket.readableLength));
+    this.onConnection(socket, protocol);
   }
 
   /** A connection that sent nothing was only a port probe. */
