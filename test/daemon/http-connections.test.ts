@@ -1,5 +1,5 @@
 import { EventEmitter, once } from 'node:events';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { defaultHttpLimits, HttpConnections } from '../../src/daemon/connections/http-connections.js';
 import { listenOn } from '../../src/daemon/connections/listener.js';
@@ -26,12 +26,26 @@ test.each([
   ['never ends its second headers', { idleMs: 20 }, `${get('/')}GET /`],
   ['never ends its body', { bodyMs: 20 }, 'POST / HTTP/1.1\r\nContent-Length: 9\r\n\r\n1'],
   ['has large headers', {}, `GET / HTTP/1.1\r\nA: ${'b'.repeat(9000)}\r\n\r\n`],
-  ['sends tiny chunks', {}, `POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n${'1\r\na\r\n'.repeat(20_000)}`],
   ['pipelines after an open call', {}, get('/open') + get('/')],
   ['pipelines many requests', {}, get('/').repeat(100)],
 ])('a connection is closed if it %s', async (_, limits, sent) => {
   const received = await untilClosed((await start(limits)).address, sent);
   expect(received.split('200 OK').length - 1).toBeLessThanOrEqual(2);
+});
+
+test('a connection is closed if it sends tiny chunks', async () => {
+  const { address, requests } = await start({ bodyBytesMax: 2048 });
+  const socket = connect(Number(address.split(':')[1]), '127.0.0.1').on('error', () => {});
+  onTestFinished(() => void socket.destroy());
+  socket.write('POST /open HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n');
+  const [{ req: request }] = await once(requests, '/open');
+  let chunks = 0;
+  // One at a time, because Node 26 joins the chunks of a packet.
+  for (; !request.socket.destroyed; chunks++) {
+    socket.write('1\r\na\r\n');
+    await once(request, 'data');
+  }
+  expect(chunks).toBe(5);
 });
 
 test('an open call outlasts the timeouts, and is still answered at shutdown', async () => {

@@ -10,6 +10,7 @@ import {
   SendSnapshotRequest,
   TransportServiceService,
 } from '../../src/gen/raftctl/v1/transport.js';
+import { ownConnection } from '../control/control-server.js';
 import { testClusterId } from './test-certificates.js';
 
 const hello = (fields: Partial<PeerHello>) =>
@@ -36,7 +37,7 @@ export class SpeakingPeer {
     credentials: ChannelCredentials,
     private readonly said: Partial<PeerHello> & { readonly from: number; readonly to: number },
   ) {
-    this.#client = new Client(address, credentials);
+    this.#client = new Client(address, credentials, ownConnection);
     const { path, requestSerialize, responseDeserialize } = TransportServiceService.connect;
     this.#stream = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     this.#stream.on('error', () => {});
@@ -80,7 +81,7 @@ export function offerSnapshot(
   said: Partial<PeerHello> & { readonly from: number; readonly to: number },
   message: Partial<Message>,
 ): Promise<StatusObject> {
-  const client = new Client(address, credentials);
+  const client = new Client(address, credentials, ownConnection);
   const { path, responseDeserialize } = TransportServiceService.sendSnapshot;
   const serialize = (request: SendSnapshotRequest) => Buffer.from(SendSnapshotRequest.encode(request).finish());
   const call = client.makeClientStreamRequest(path, serialize, responseDeserialize, () => {});
