@@ -55,7 +55,8 @@ export class DialledCall {
     };
     const onEnd = () => {
       onEnded(ended ?? { code: status.UNAVAILABLE, details: 'ECONNRESET' });
-      this.session.destroy();
+      // Node 20 can abort if a session is destroyed in the middle of a packet.
+      setImmediate(() => this.destroy());
     };
     this.session.on('error', onError);
     // A refused call has its status in the response headers, other calls in the trailers.
