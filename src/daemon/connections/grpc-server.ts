@@ -15,6 +15,7 @@ import { memoryUsage, monotonicClock, openFilesMax } from '../host.js';
 import type { CallMetrics } from '../monitoring/call-metrics.js';
 import { fitToFiles } from './connection-table.js';
 import { HttpConnections } from './http-connections.js';
+import { superviseSessions } from './http2-sessions.js';
 import { http2ServersOf, superviseStreams } from './http2-streams.js';
 import { defaultListenerLimits, Listener } from './listener.js';
 import { ReadPacer } from './read-pacer.js';
@@ -62,7 +63,10 @@ export class GrpcServer {
     { isMember, clusterId }: Membership,
     { etcdRole, allowTls12 }: Pick<DaemonOptions, 'etcdRole' | 'allowTls12'>,
   ) {
-    for (const server of this.#http2Servers) superviseStreams(server);
+    for (const server of this.#http2Servers) {
+      superviseSessions(server);
+      superviseStreams(server);
+    }
     const { tls } = credentials;
     this.#isPlain = tls === undefined;
     const log = new QuietLog(logger, monotonicClock);

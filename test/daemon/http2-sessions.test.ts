@@ -1,0 +1,66 @@
+import { once } from 'node:events';
+import { connect as connectHttp2, createServer, type ServerHttp2Session } from 'node:http2';
+import { connect } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { expect, onTestFinished, test } from 'vitest';
+import { superviseSessions } from '../../src/daemon/connections/http2-sessions.js';
+import { listenOn } from '../../src/daemon/connections/listener.js';
+
+const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n').toString('hex');
+const settings = '000000040000000000';
+const goaway = (code: number) => `000008070000000000000000000000000${code}`;
+const post = (stream: number) => `00000601040000000${stream}838684010161`;
+const reset = (stream: number) => `00000403000000000${stream}00000007`;
+const data = (stream: number) => `00000500010000000${stream}0000000000`;
+const malformedReset = '0000080303000000000000000000000000';
+
+async function start(lingerMs?: number) {
+  const server = createServer().on('stream', (stream) => stream.on('error', () => {}));
+  superviseSessions(server, lingerMs);
+  onTestFinished(() => void server.close());
+  return { server, port: await listenOn(server, '127.0.0.1:0') };
+}
+
+/** Sends frames in one packet, from a client that never closes. */
+async function send(...frames: string[]) {
+  const { server, port } = await start(20);
+  const client = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).on('error', () => {});
+  onTestFinished(() => void client.destroy());
+  const [[socket], [session]] = await Promise.all([once(server, 'connection'), once(server, 'session')]);
+  client.write([preface, settings, ...frames].join(''), 'hex');
+  const closed = new Promise((resolve) => socket.once('close', resolve));
+  return { client, session: session as ServerHttp2Session, closed };
+}
+
+test.each([
+  ['stays connected after its GOAWAY', [goaway(0)]],
+  ['sends a call after a GOAWAY with an error', [goaway(2), post(1), data(1)]],
+  ['sends a malformed frame after a GOAWAY', [post(1), goaway(0), reset(1), post(3), malformedReset]],
+])('the connection is closed if a client %s', async (_, frames) => {
+  const { session, closed } = await send(...frames);
+  await closed;
+  expect(session.destroyed).toBe(true);
+});
+
+test('a session outlives the packet that ends it', async () => {
+  const { session } = await send(post(1), goaway(2));
+  await once(session, 'goaway');
+  expect(session.destroyed).toBe(false);
+});
+
+test('the reply to a GOAWAY names the highest stream id, so that it closes no stream', async () => {
+  const { client } = await send(goaway(0));
+  const received = (await buffer(client)).toString('hex');
+  expect(/000008070000000000(.{8})/.exec(received)?.[1]).toBe('7fffffff');
+});
+
+test('a client that has sent GOAWAY still gets all of a large response', async () => {
+  const { server, port } = await start();
+  const client = connectHttp2(`http://127.0.0.1:${port}`);
+  const response = buffer(client.request());
+  const [stream] = await once(server, 'stream');
+  client.close();
+  await once(stream.session, 'goaway');
+  stream.end(Buffer.alloc(1_000_000));
+  expect(await response).toHaveLength(1_000_000);
+});
