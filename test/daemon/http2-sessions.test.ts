@@ -4,12 +4,14 @@ import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { superviseSessions } from '../../src/daemon/connections/http2-sessions.js';
+import { superviseStreams } from '../../src/daemon/connections/http2-streams.js';
 import { listenOn } from '../../src/daemon/connections/listener.js';
 
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n').toString('hex');
 const settings = '000000040000000000';
 const goaway = (code: number) => `000008070000000000000000000000000${code}`;
 const post = (stream: number) => `00000601040000000${stream}838684010161`;
+const get = (stream: number) => `00000601050000000${stream}828684010161`;
 const reset = (stream: number) => `00000403000000000${stream}00000007`;
 const data = (stream: number) => `00000500010000000${stream}0000000000`;
 const malformedReset = '0000080303000000000000000000000000';
@@ -17,6 +19,7 @@ const malformedReset = '0000080303000000000000000000000000';
 async function start(lingerMs?: number) {
   const server = createServer().on('stream', (stream) => stream.on('error', () => {}));
   superviseSessions(server, lingerMs);
+  superviseStreams(server);
   onTestFinished(() => void server.close());
   return { server, port: await listenOn(server, '127.0.0.1:0') };
 }
@@ -35,7 +38,7 @@ async function send(...frames: string[]) {
 test.each([
   ['stays connected after its GOAWAY', [goaway(0)]],
   ['sends a call after a GOAWAY with an error', [goaway(2), post(1), data(1)]],
-  ['sends a malformed frame after a GOAWAY', [post(1), goaway(0), reset(1), post(3), malformedReset]],
+  ['sends a malformed frame after a GOAWAY', [post(1), goaway(0), reset(1), post(3), reset(3), malformedReset]],
 ])('the connection is closed if a client %s', async (_, frames) => {
   const { session, closed } = await send(...frames);
   await closed;
@@ -48,16 +51,24 @@ test('a session outlives the packet that ends it', async () => {
   expect(session.destroyed).toBe(false);
 });
 
-test('the reply to a GOAWAY names the highest stream id, so that it closes no stream', async () => {
-  const { client } = await send(goaway(0));
+test('a stream that meets the first GOAWAY is accepted, and the second GOAWAY says so', async () => {
+  const { client } = await send(goaway(0), post(1), reset(1));
   const received = (await buffer(client)).toString('hex');
-  expect(/000008070000000000(.{8})/.exec(received)?.[1]).toBe('7fffffff');
+  const lastStreams = [...received.matchAll(/000008070000000000(.{8})/g)].map(([, id]) => id);
+  expect(lastStreams.slice(0, 2)).toEqual(['7fffffff', '00000001']);
+});
+
+test('a stream with a wrong method is reset only after its packet', async () => {
+  const { session } = await send(get(1));
+  const [stream] = await once(session, 'stream');
+  expect(stream.destroyed).toBe(false);
+  expect(await once(stream, 'error')).toEqual([new Error('the method is not POST')]);
 });
 
 test('a client that has sent GOAWAY still gets all of a large response', async () => {
   const { server, port } = await start();
   const client = connectHttp2(`http://127.0.0.1:${port}`);
-  const response = buffer(client.request());
+  const response = buffer(client.request({ ':method': 'POST' }).end());
   const [stream] = await once(server, 'stream');
   client.close();
   await once(stream.session, 'goaway');

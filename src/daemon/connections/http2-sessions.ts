@@ -1,4 +1,4 @@
-import type { Http2Server, ServerHttp2Session } from 'node:http2';
+import { constants, type Http2Server, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 
 /*
@@ -21,20 +21,27 @@ export function superviseSessions(server: Http2Server, lingerMs = defaultLingerM
   });
   server.on('session', (session) => {
     const socket = newest;
-    softenGoawayReply(session);
+    closeAfterGoaway(session);
     destroyOutsideParser(session, () => closeAfter(lingerMs, socket));
   });
 }
 
 /**
- * Makes the reply to a client's GOAWAY close no streams. Otherwise, if a new stream follows in the same packet, Node 20
- * frees it while the parser uses it.
+ * A closed session resets new streams inside the parser, which corrupts the heap of Node 20 while a GOAWAY is unsent.
+ * So a first GOAWAY is sent before the session closes. It refuses no stream, because streams are still served until it
+ * has left (RFC 9113 §6.8).
  */
-function softenGoawayReply(session: ServerHttp2Session): void {
-  session.once('goaway', () => {
-    const goaway = session.goaway.bind(session);
-    session.goaway = (code) => goaway(code, streamIdMax);
-  });
+function closeAfterGoaway(session: ServerHttp2Session): void {
+  const close = session.close.bind(session);
+  let isClosing = false;
+  session.close = (onClosed) => {
+    if (onClosed !== undefined) session.once('close', onClosed);
+    if (isClosing || session.destroyed) return;
+    isClosing = true;
+    session.goaway(constants.NGHTTP2_NO_ERROR, streamIdMax);
+    // Node writes its frames before it runs immediates.
+    setImmediate(close);
+  };
 }
 
 /** Node 20 and 22 destroy a session in the middle of a packet, and then abort on its next frames. */

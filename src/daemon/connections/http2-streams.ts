@@ -13,7 +13,7 @@ export function http2ServersOf(server: Server): Http2Server[] {
 
 /** Adds the checks that grpc-js omits for the HTTP/2 streams under its calls. */
 export function superviseStreams(server: Http2Server): void {
-  skipClosedStreams(server);
+  skipUnusableStreams(server);
   server.prependListener('stream', (_, headers) => {
     const timeout = headers['grpc-timeout'];
     if (typeof timeout === 'string') headers['grpc-timeout'] = limitTimeout(timeout);
@@ -25,32 +25,38 @@ export function superviseStreams(server: Http2Server): void {
  * Node parses the bytes that the listener has peeked at all at once. So a stream may be reset before it is announced,
  * and grpc-js would end the process by answering it.
  */
-function skipClosedStreams(server: Http2Server): void {
+function skipUnusableStreams(server: Http2Server): void {
   const listeners = server.listeners('stream');
   server.removeAllListeners('stream').on('stream', (stream, headers) => {
     if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
+    else if (headers[':method'] !== 'POST') reset(stream, 'the method is not POST');
     else for (const listener of listeners) listener(stream, headers);
   });
 }
 
-/**
- * Runs after grpc-js has taken the stream.
- *
- * The gRPC specification ("gRPC over HTTP2") requires POST, and forbids the compressed flag if the call names no
- * encoding. A stream that breaks either rule is reset, which clients report as INTERNAL.
- */
+/** Runs after grpc-js has taken the stream. */
 function superviseStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
   stream.on('close', releaseCall);
-  if (headers[':method'] !== 'POST') {
-    stream.destroy(new Error('the method is not POST'));
-  } else if ((headers['grpc-encoding'] ?? 'identity') === 'identity') {
+  if ((headers['grpc-encoding'] ?? 'identity') === 'identity') {
     stream.prependOnceListener('data', refuseCompressed);
   }
 }
 
 /** The first byte of a stream is the compressed flag of its first message. */
 function refuseCompressed(this: ServerHttp2Stream, chunk: Buffer): void {
-  if (chunk[0] !== 0) this.destroy(new Error('the message is compressed, but the call names no encoding'));
+  if (chunk[0] === 0) return;
+  // Cancels the call in grpc-js, before its handler gets the message.
+  this.emit('close');
+  reset(this, 'the message is compressed, but the call names no encoding');
+}
+
+/**
+ * Resets a stream that breaks the specification "gRPC over HTTP2". Clients report INTERNAL. The reset waits until the
+ * packet is parsed, because Node 20 could otherwise free the stream while the parser uses it.
+ */
+function reset(stream: ServerHttp2Stream, reason: string): void {
+  stream.on('error', () => {});
+  setImmediate(() => stream.destroy(new Error(reason)));
 }
 
 /**
