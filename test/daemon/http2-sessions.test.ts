@@ -75,3 +75,14 @@ test('a client that has sent GOAWAY still gets all of a large response', async (
   stream.end(Buffer.alloc(1_000_000));
   expect(await response).toHaveLength(1_000_000);
 });
+
+test('grpc-js never sees an illegal header, which it would print', async () => {
+  const { server, port } = await start();
+  const client = connectHttp2(`http://127.0.0.1:${port}`);
+  onTestFinished(() => client.destroy());
+  const legal = { ':method': 'POST', 'trace_id.v1': 'a b~' };
+  client.request({ ...legal, authorization: 'Bearer secret\xa0', 'a!': 'b', 'set-cookie': ['a', 'b\tc'] });
+  const [, headers] = await once(server, 'stream');
+  expect(headers).toMatchObject(legal);
+  expect(Object.keys(headers).filter((name) => !name.startsWith(':'))).toEqual(['trace_id.v1']);
+});

@@ -15,6 +15,7 @@ export function http2ServersOf(server: Server): Http2Server[] {
 export function superviseStreams(server: Http2Server): void {
   skipUnusableStreams(server);
   server.prependListener('stream', (_, headers) => {
+    dropIllegalHeaders(headers);
     const timeout = headers['grpc-timeout'];
     if (typeof timeout === 'string') headers['grpc-timeout'] = limitTimeout(timeout);
   });
@@ -32,6 +33,14 @@ function skipUnusableStreams(server: Http2Server): void {
     else if (headers[':method'] !== 'POST') reset(stream, 'the method is not POST');
     else for (const listener of listeners) listener(stream, headers);
   });
+}
+
+/** grpc-js ignores them too, but prints each to stderr. That would let a stranger flood the log, and reveal tokens. */
+function dropIllegalHeaders(headers: IncomingHttpHeaders): void {
+  for (const name of Object.keys(headers)) {
+    if (name.startsWith(':')) continue;
+    if (/[^\w.-]/.test(name) || /[^ -~]/.test(String(headers[name]))) delete headers[name];
+  }
 }
 
 /** Runs after grpc-js has taken the stream. */
