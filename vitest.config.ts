@@ -56,7 +56,7 @@ const long = [
   'test/maelstrom/maelstrom-node.test.ts',
   'test/daemon/{crowds,newcomers,offline-recovery,offline-restore,strangers}.test.ts',
   'test/node/changes/{leaders-die,same-everywhere,taken-back}.test.ts',
-  'test/end-to-end/{all-killed,clean-stop,minority,new-addresses,simulator,snapshot}.test.ts',
+  'test/end-to-end/{all-killed,clean-stop,minority,missed-change,new-addresses,simulator,snapshot}.test.ts',
   'test/end-to-end/{bad-input,command-environment,data-directory,node-environment}.test.ts',
   'test/end-to-end/{leader-killed,playground,security}.test.ts',
   'test/end-to-end/{changes-under-load,membership-plans,membership-spares}.test.ts',

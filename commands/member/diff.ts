@@ -28,9 +28,8 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
 
   async execute() {
     const spec = await readSpec(this.flags.file);
-    const client = await this.adapter();
-    const members = await client.listMembers();
-    const list = toMemberListData(members, await client.view());
+    const { members, view } = await this.membersAndView();
+    const list = toMemberListData(members, view);
     const diff = diffMembers(list, spec, members.clusterId);
     if (list.phase === 'joint') {
       this.caution({ code: 'W_JOINT', message: 'the configuration is joint: the file is compared with its target' });

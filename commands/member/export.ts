@@ -22,9 +22,8 @@ export default class MemberExport extends ClusterCommand<typeof MemberExport> {
   async execute() {
     const file = this.args.file === standardOutput ? undefined : this.args.file;
     if (file !== undefined) await refuseToOverwrite(file, this.flags.overwrite);
-    const client = await this.adapter();
-    const members = await client.listMembers();
-    const data = specOf(toMemberListData(members, await client.view()), members.clusterId);
+    const { members, view } = await this.membersAndView();
+    const data = specOf(toMemberListData(members, view), members.clusterId);
     const { voters, learners } = data;
     const names = [...voters, ...learners].map(({ id }) => `member/${id}`);
     const yaml = await specText(data);

@@ -19,9 +19,8 @@ export default class MemberList extends ClusterCommand<typeof MemberList> {
   static override kind = 'MemberList';
 
   async execute() {
-    const client = await this.adapter();
-    const view = await client.view();
-    const list = toMemberListData(await client.listMembers(), view);
+    const { members, view } = await this.membersAndView();
+    const list = toMemberListData(members, view);
     const data = { ...list, members: [...sortRows(list.members, this.flags['sort-by'], view)] };
     const text = () =>
       memberListText(this.flags.removed ? data : { ...data, removed: [] }, this.wide, this.tableOptions);

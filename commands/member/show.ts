@@ -14,7 +14,7 @@ export default class MemberShow extends ClusterCommand<typeof MemberShow> {
   static override kind = 'Member';
 
   async execute() {
-    const client = await this.adapter();
-    return memberOutput(toMemberListData(await client.listMembers(), await client.view()), this.args.id);
+    const { members, view } = await this.membersAndView();
+    return memberOutput(toMemberListData(members, view), this.args.id);
   }
 }

@@ -51,6 +51,11 @@ export class ChangesClient {
     return callAny(this.context, unary(Members.getChange, { id }));
   }
 
+  /** Like `get`, but needs a leader. */
+  getFromLeader(id: string): Promise<member.GetChangeResponse> {
+    return callLeader(this.context, unary(Members.getChange, { id }));
+  }
+
   /** Yields the state of a change and then its events, until it ends or the signal is aborted. */
   watch(id = '', signal?: AbortSignal): AsyncGenerator<member.ChangeMembersResponse> {
     async function* open(node: Connection, stop: AbortSignal): ChangeEvents {

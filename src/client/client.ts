@@ -132,6 +132,11 @@ export class Client {
     return callAny(this.#context, unary(member.MemberServiceService.listMembers, {}));
   }
 
+  /** The member list to base a change on. Without a leader it fails, because another node may have missed a change. */
+  listMembersOfLeader(): Promise<member.ListMembersResponse> {
+    return callLeader(this.#context, unary(member.MemberServiceService.listMembers, {}));
+  }
+
   /** Refuses new or moved nodes that could never take part. @returns those that do not answer */
   checkJoiners(joiners: readonly Joiner[]): Promise<readonly Joiner[]> {
     return checkJoiners(this.#context, joiners);

@@ -5,14 +5,14 @@ import type { ClusterView } from '../../src/client/index.js';
 import type { ResetFacts } from '../../src/daemon/offline/reset.js';
 
 const facts: ResetFacts = {
-  ...{ nodeId: 3, clusterId: 'c1', clusterName: 'prod', incarnation: 1, membership: 'voter' },
+  ...{ nodeId: 3, clusterId: 'c1', clusterName: 'prod', incarnation: 1, membership: 'voter', configIndex: 7 },
   ...{ isBegun: false, isHalfEmpty: false, isFenced: false },
 };
 
 /** A view of the running cluster. */
 function view(voters: readonly number[], more: Partial<ClusterView> = {}): ClusterView {
   const confState = { voters: [...voters], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
-  const rest = { ledBy: undefined, leader: undefined, nodes: [], absence: undefined, strangers: [] };
+  const rest = { ledBy: { id: 1, term: 2 }, leader: undefined, nodes: [], absence: undefined, strangers: [] };
   return { clusterId: 'c1', name: 'prod', incarnation: 1, configIndex: 9, confState, ...rest, ...more };
 }
 
@@ -33,6 +33,9 @@ test.each([
   ['endpoints of another cluster', outcome({}, view([1], { clusterId: 'c2' })), 'E_WRONG_CLUSTER'],
   ['a risk that there is not', outcome({}, undefined, ['anything']), 'E_USAGE'],
   ['a voter that was removed', outcome({}, view([1, 2])), 'permitted'],
+  ['a voter that was added after the list of the endpoints', outcome({ configIndex: 12 }, view([1, 2])), 'E_REFUSED'],
+  ['a voter of a later incarnation than the endpoints', outcome({ incarnation: 2 }, view([1, 2])), 'E_REFUSED'],
+  ['one that only nodes without a leader omit', outcome({}, view([1, 2], { ledBy: undefined })), 'E_REFUSED'],
   ['one of an earlier incarnation', outcome({}, view([1, 3], { incarnation: 2 })), 'permitted'],
   ['one that knows that it was removed', outcome({ membership: 'none' }), 'permitted'],
   ['one that was added again after it stopped', outcome({ membership: 'none' }, view([1, 2, 3])), 'E_REFUSED'],

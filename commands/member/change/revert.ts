@@ -24,7 +24,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
       return this.flags['dry-run'] ? this.output({ ...recordedChange(begun), dryRun: true }) : this.resume(begun);
     }
     const { record } = await fetchChange(client, this.args.id ?? '');
-    const target = reversal(record, await client.listMembers());
+    const target = reversal(record, await client.listMembersOfLeader());
     this.progress(`back from change ${record.id}: ${setsText(toSets(record.to), toSets(record.from))}`);
     return this.change(target);
   }

@@ -31,6 +31,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     ...connectionFlags,
   };
 
+  /** Whether only the leader may say which node has a name. */
+  protected readonly needsLeaderForNames: boolean = false;
   #cluster: ChosenCluster | undefined;
   #client: Client | undefined;
   #etcd: Adapter | undefined;
@@ -175,7 +177,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const client = await openClient(options);
     this.#cleanUps.push(() => client.close());
     try {
-      const { members, announced, removed } = await client.listMembers();
+      const list = this.needsLeaderForNames ? client.listMembersOfLeader() : client.listMembers();
+      const { members, announced, removed } = await list;
       return { members, others: [...announced, ...removed.flatMap(({ member }) => member ?? [])] };
     } catch (thrown) {
       if (thrown instanceof RaftctlError && thrown.code === 'E_NOT_BOOTSTRAPPED') return { members: [] };
@@ -223,6 +226,17 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     this.source = sourceOf(view);
     this.cluster = identityOf(view);
     return view;
+  }
+
+  /** The member list, and a view of the cluster. Warns if the list may be outdated. */
+  protected async membersAndView() {
+    const cluster = await this.adapter();
+    const view = await cluster.view();
+    const members = await cluster.listMembers();
+    if (view.ledBy === undefined) {
+      this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so the member list may be outdated' });
+    }
+    return { members, view };
   }
 
   /** If the endpoints belong to several clusters, the first to answer is used. The others get a warning. */

@@ -113,9 +113,11 @@ function isHealthy({ health, findings }: Assessment): State {
   return { met: false, detail: findings.find(degrades)?.what ?? health };
 }
 
-function isStable({ data: { config, change, changeState } }: Assessment): State {
+function isStable({ data: { config, change, changeState, leader } }: Assessment): State {
   const step = changeState?.text ? `: ${changeState.text}` : '';
   if (change !== null) return { met: false, detail: `change ${change} is running${step}` };
+  // The nodes that answer may have missed the start of a change.
+  if (leader === null) return noLeader;
   return { met: !config.joint, detail: phaseText(config) };
 }
 
@@ -205,6 +207,7 @@ function changeDone(id: string): Check {
       return { met: false, detail: `${result}${change.text && `: ${change.text}`}`, impossible: true };
     } catch (thrown) {
       if (!(thrown instanceof RaftctlError)) throw thrown;
+      if (data.leader === null) return noLeader;
       return { met: false, detail: thrown.message, impossible: thrown.code === 'E_NOT_FOUND' };
     }
   };

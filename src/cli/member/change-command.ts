@@ -134,7 +134,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
 
   /** Fetched once, so that a new id and the target are based on the same configuration. */
   async #currentMembers(): Promise<ListMembersResponse> {
-    this.#members ??= await (await this.connect()).listMembers();
+    this.#members ??= await (await this.connect()).listMembersOfLeader();
     return this.#members;
   }
 

@@ -21,7 +21,11 @@ import { catchUpNumbers, quorumText, setsText } from './change-progress.js';
  * @throws RaftctlError E_NOT_FOUND
  */
 export async function fetchChange(client: Client, id: string) {
-  const answer = await client.changes.get(id);
+  const answer = await client.changes.get(id).catch((thrown: unknown) => {
+    if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_NOT_FOUND') throw thrown;
+    // The node may have missed the change.
+    return client.changes.getFromLeader(id);
+  });
   const record = answer.change;
   if (record === undefined) {
     throw new RaftctlError('E_NOT_FOUND', id === '' ? 'there was no change yet' : `no node remembers a change ${id}`);

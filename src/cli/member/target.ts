@@ -198,7 +198,7 @@ export function plannedVerb(flags: TargetFlagValues) {
 export async function plannedTarget(client: Client, flags: TargetFlagValues, log: (line: string) => void) {
   const { voters, learners, add, promote, demote, remove, replace } = flags;
   if (voters ?? learners) return targetOf(flags);
-  const current = await client.listMembers();
+  const current = await client.listMembersOfLeader();
   if (promote !== undefined) return promotion(current, promote);
   if (demote !== undefined) return demotion(current, demote);
   if (remove !== undefined) return removal(current, remove);

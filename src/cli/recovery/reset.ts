@@ -39,11 +39,27 @@ export async function checkRemoved(
     const message = `the endpoints belong to cluster ${view.clusterId}, but node ${nodeId} to ${facts.clusterId}`;
     throw new RaftctlError('E_WRONG_CLUSTER', message);
   }
-  if (view.incarnation > facts.incarnation || !isMember(nodeId, view.confState)) return;
+  if (view.incarnation > facts.incarnation) return;
+  const doubt = whyOutdated(view, facts);
+  if (doubt !== undefined) {
+    throw new RaftctlError('E_REFUSED', `node ${nodeId} may still be a member of its cluster`, {
+      facts: [doubt],
+      hint: `check the cluster first: raftctl status; or add --accept-risk ${STILL_MEMBER}`,
+    });
+  }
+  if (!isMember(nodeId, view.confState)) return;
   throw new RaftctlError('E_REFUSED', `node ${nodeId} is still a member of its cluster`, {
     facts: [configText(toConfigData(view.configIndex, view.confState))],
     hint: `remove it first: raftctl member remove ${nodeId}, or add --accept-risk ${STILL_MEMBER}`,
   });
+}
+
+/** A node that is missing from an outdated member list may have been added later. */
+function whyOutdated(view: ClusterView, { nodeId, incarnation, configIndex }: ResetFacts): string | undefined {
+  if (view.incarnation < incarnation || view.configIndex < configIndex) {
+    return `the nodes that answered have an older member list than node ${nodeId}`;
+  }
+  return view.ledBy === undefined ? 'there is no leader, so the member list may be outdated' : undefined;
 }
 
 /** The result of `node reset`, and the next step. */

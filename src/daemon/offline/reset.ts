@@ -13,6 +13,8 @@ export interface ResetFacts {
   readonly incarnation: number;
   /** Its last role; `unknown` if the directory is damaged, or its disk is full. */
   readonly membership: 'voter' | 'learner' | 'none' | 'unknown';
+  /** The index of the configuration that gave it this role; 0 if there is none, or it cannot be read. */
+  readonly configIndex: number;
   /** A reset of this directory was interrupted. */
   readonly isBegun: boolean;
   /** That reset has removed the database. It was confirmed, and has made the backup. */
@@ -54,17 +56,18 @@ async function factsOf(directory: OfflineDirectory): Promise<ResetFacts> {
   const isBegun = (await readRetiredIds(directory.path)).includes(nodeId);
   const isHalfEmpty = isBegun && !(await directory.hasDatabase());
   const identity = { nodeId, clusterId, incarnation, isBegun, isHalfEmpty, isFenced: supersededBy !== undefined };
-  if (clusterId === '') return { ...identity, clusterName: '', membership: 'none' };
+  if (clusterId === '') return { ...identity, clusterName: '', membership: 'none', configIndex: 0 };
   try {
     return await directory.read(({ stored }) => {
-      const { voters, votersOutgoing, learners, learnersNext } = stored.applied.confState;
+      const { confState, configIndex } = stored.applied;
+      const { voters, votersOutgoing, learners, learnersNext } = confState;
       const isIn = (...sets: (readonly number[])[]) => sets.some((set) => set.includes(nodeId));
       const membership = isIn(voters, votersOutgoing) ? 'voter' : isIn(learners, learnersNext) ? 'learner' : 'none';
-      return { ...identity, clusterName: stored.bootstrapSpec?.name ?? '', membership };
+      return { ...identity, clusterName: stored.bootstrapSpec?.name ?? '', membership, configIndex };
     });
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError) || !['E_CORRUPT', 'E_DISK'].includes(thrown.code)) throw thrown;
-    return { ...identity, clusterName: '', membership: 'unknown' };
+    return { ...identity, clusterName: '', membership: 'unknown', configIndex: 0 };
   }
 }
 

@@ -27,6 +27,8 @@ import { resultText, startText, stepPlanText } from './text.js';
 
 /** Base class of commands that plan or make changes of members. It serves the clusters that change in single steps. */
 export abstract class MemberCommand<C extends typeof Command> extends ClusterCommand<C> {
+  protected override readonly needsLeaderForNames = true;
+
   /** Undefined if the cluster runs changes itself. */
   protected async singleSteps(): Promise<SingleSteps | undefined> {
     return (await this.adapter()).singleSteps;
