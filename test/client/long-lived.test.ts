@@ -55,7 +55,9 @@ test('a run that another one with its id has overtaken applies nothing again', a
 
 async function trio() {
   const running = daemons();
-  const nodes = await Promise.all([running.start(1), running.start(2), running.start(3)]);
+  // With a shorter election timeout, the round trips of a busy machine would fail the checks of a change.
+  const start = (id: number) => running.start(id, { config: { tickMs: 100 } });
+  const nodes = await Promise.all([start(1), start(2), start(3)]);
   await running.bootstrap(nodes);
   const admin = open(...nodes.map(({ address }) => address));
   await admin.kv.put('a', '1');

@@ -83,11 +83,15 @@ test('a client that has seen a new leader does not return to the old one, which 
   for (const { status } of nodes.slice(1))
     Object.assign(status, { leader: 2, hardState: { term: 2, vote: 2, commit: 0 } });
   await client.view();
-  const asked = nodes[0].requests('getStatus').length;
-  const polledAgain = () => nodes[0].requests('getStatus').length > asked + 1;
+  const polledAgain = new Promise<void>((resolve) => {
+    let polls = 0;
+    nodes[0].on('getStatus', () => {
+      if (++polls === 2) resolve();
+      return { status: nodes[0].status };
+    });
+  });
   for (const node of nodes) node.on('listMembers', () => ListMembersResponse.create({ configIndex: node.status.id }));
-  for (const node of nodes.slice(1))
-    node.on('getStatus', () => vi.waitUntil(polledAgain).then(() => ({ status: node.status })));
+  for (const node of nodes.slice(1)) node.on('getStatus', () => polledAgain.then(() => ({ status: node.status })));
   expect((await client.listMembers()).configIndex).toBe(2);
 });
 
