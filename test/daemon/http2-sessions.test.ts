@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { connect as connectHttp2, createServer, type ServerHttp2Session } from 'node:http2';
 import { connect } from 'node:net';
+import { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { superviseSessions } from '../../src/daemon/connections/http2-sessions.js';
 import { superviseStreams } from '../../src/daemon/connections/http2-streams.js';
@@ -56,6 +58,22 @@ test('a stream that meets the first GOAWAY is accepted, and the second GOAWAY sa
   const received = (await buffer(client)).toString('hex');
   const lastStreams = [...received.matchAll(/000008070000000000(.{8})/g)].map(([, id]) => id);
   expect(lastStreams.slice(0, 2)).toEqual(['7fffffff', '00000001']);
+});
+
+test('a session stays open until its GOAWAY can be sent to a client that did not read', async () => {
+  const { server } = await start(20);
+  const socket: Duplex = new Duplex({ read() {}, write: (_bytes, _encoding, done) => socket.emit('write', done) });
+  const started = Promise.all([once(server, 'session'), once(socket, 'write')]);
+  server.emit('connection', socket);
+  const [[session], [unblock]] = await started;
+
+  const closed = new Promise((resolve) => session.close(resolve));
+  await nextTurn();
+  expect(session.closed).toBe(false);
+
+  socket.on('write', (done) => done());
+  unblock();
+  await closed;
 });
 
 test('a stream with a wrong method is reset only after its packet', async () => {

@@ -10,6 +10,7 @@ import type { Socket } from 'node:net';
 const defaultLingerMs = 30_000;
 /** `NGHTTP2_ERR_FATAL`. After a lower error number the parser has returned, and must get no more bytes. */
 const fatalErrno = -900;
+const queuePollMs = 100;
 const streamIdMax = 2 ** 31 - 1;
 
 /** @param lingerMs how long a socket may outlive its session */
@@ -33,14 +34,18 @@ export function superviseSessions(server: Http2Server, lingerMs = defaultLingerM
  */
 function closeAfterGoaway(session: ServerHttp2Session): void {
   const close = session.close.bind(session);
+  const closeOnceSent = () => {
+    // The GOAWAY stays queued while the client does not read. Node has no event for its departure.
+    if (session.state.outboundQueueSize) setTimeout(closeOnceSent, queuePollMs).unref();
+    else close();
+  };
   let isClosing = false;
   session.close = (onClosed) => {
     if (onClosed !== undefined) session.once('close', onClosed);
     if (isClosing || session.destroyed) return;
     isClosing = true;
     session.goaway(constants.NGHTTP2_NO_ERROR, streamIdMax);
-    // Node writes its frames before it runs immediates.
-    setImmediate(close);
+    setImmediate(closeOnceSent);
   };
 }
 
