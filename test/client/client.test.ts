@@ -309,6 +309,21 @@ describe('a client of three nodes', () => {
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
   });
 
+  test('writes to a recovered cluster that it finds only while it checks the endpoints', async () => {
+    const [old, , recovered] = nodes;
+    Object.assign(old.status, { incarnation: 1, members: old.status.members.slice(0, 1) });
+    Object.assign(recovered.status, { incarnation: 2, leader: 3, members: recovered.status.members.slice(2) });
+    for (const node of nodes) node.on('put', () => written);
+    let isSlow = true;
+    recovered.on('getStatus', () => (isSlow ? new Promise(() => {}) : { status: recovered.status }));
+    const writer = connect({ endpoints: [old.address, recovered.address] });
+    expect((await writer.leader()).leader.id).toBe(1);
+
+    isSlow = false;
+    await Promise.all([writer.kv.put('a', '1'), writer.kv.put('b', '1')]);
+    expect([old.requests('put').length, recovered.requests('put').length]).toEqual([0, 2]);
+  });
+
   test('ignores the leader of an old incarnation', async () => {
     for (const { status } of nodes) Object.assign(status, { clusterId: 'a'.repeat(32), incarnation: 2, leader: 1 });
     Object.assign(nodes[2].status, { incarnation: 1, leader: 3, role: Role.LEADER, hardState: { term: 9 } });

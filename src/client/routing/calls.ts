@@ -52,6 +52,12 @@ export function callLeader<Result>(context: ClientContext, attempt: Attempt<Resu
   return call.retry(() => (node === undefined ? call.tryLeader() : call.tryNode(node)));
 }
 
+/** Reads from the leader, even if the settings name a node. */
+export function readLeader<Result>(context: ClientContext, attempt: Attempt<Result>): Promise<Result> {
+  const call = new Call(context, attempt, undefined);
+  return call.retry(() => call.tryLeader());
+}
+
 /** Calls one node. @throws RaftctlError E_NOT_FOUND for an unknown id */
 export function callNode<T>(context: ClientContext, id: number, attempt: Attempt<T>, write?: Write): Promise<T> {
   const call = new Call(context, attempt, write);
@@ -107,11 +113,14 @@ class Call<Result> implements UnansweredChange {
     const { directory } = this.context;
     const cached = directory.leader;
     let leader = cached ?? (await this.#findLeader());
+    const { incarnation } = directory;
     if (this.write) await requireOneCluster(this.context, this.#deadlineMs - roundMinMs);
+    // The check may have found that the cluster was recovered without this leader.
+    if (directory.incarnation > incarnation) return this.tryLeader();
     for (let hop = 0; ; hop++) {
       try {
         const result = await awaitLeader(this.context, leader, this.#send(leader.address));
-        directory.leader = leader;
+        if (directory.incarnation === incarnation) directory.leader = leader;
         refreshMembers(this.context, leader.address);
         return result;
       } catch (thrown) {

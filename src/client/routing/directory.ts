@@ -68,6 +68,10 @@ export class Directory {
     return this.#clusterId;
   }
 
+  get incarnation(): number {
+    return this.#incarnation;
+  }
+
   /** The endpoints, and the members' addresses if discovery is on. */
   addresses(): string[] {
     const members = this.settings.discover ? this.#addressOf.values() : [];

@@ -221,16 +221,21 @@ export function leaderIn(probes: readonly Probe[]): LedBy | undefined {
   return leader;
 }
 
+/** Another call may have found a later incarnation since these probes were made. */
+function currentLeaderIn(probes: readonly Probe[], { incarnation }: Directory): LedBy | undefined {
+  return answersOf(probes).some(({ status }) => status.incarnation < incarnation) ? undefined : leaderIn(probes);
+}
+
 /** The leader, if this client knows an address of it. */
 export function namedLeader(probes: readonly Probe[], directory: Directory): KnownLeader | undefined {
-  const leader = leaderIn(probes);
+  const leader = currentLeaderIn(probes, directory);
   const address = leader && directory.addressOf(leader.id);
   return leader && address !== undefined ? { ...leader, address } : undefined;
 }
 
 /** Whether a survey has found the leader's address. A deposed leader does not count, although it may answer first. */
 export function locatesLeader(probes: readonly Probe[], directory: Directory): boolean {
-  const leader = leaderIn(probes);
+  const leader = currentLeaderIn(probes, directory);
   return leader !== undefined && leader.term >= directory.ledTerm && locates(leader.id, probes, directory);
 }
 
