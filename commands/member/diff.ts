@@ -22,13 +22,14 @@ export default class MemberDiff extends ClusterCommand<typeof MemberDiff> {
   ];
   static override flags = {
     file: fileFlag({ char: 'f', description: 'the member file', required: true }),
-    'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if there are differences' }),
+    'detailed-exitcode': Flags.boolean({ description: 'exit with 13 if there are differences; needs a leader' }),
   };
   static override kind = 'MemberDiff';
 
   async execute() {
     const spec = await readSpec(this.flags.file);
     const { members, view } = await this.membersAndView();
+    if (this.flags['detailed-exitcode'] && view.ledBy === undefined) throw view.absence;
     const list = toMemberListData(members, view);
     const diff = diffMembers(list, spec, members.clusterId);
     if (list.phase === 'joint') {

@@ -7,7 +7,7 @@ import { confirmName } from '../../src/cli/terminal/confirm.js';
 export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
   static override summary = 'lift the fence of a stopped node';
   static override description =
-    'A node fences itself off when a member reports that the cluster was recovered or restored without it. If that member was only a copy, stop the copy, and run this on every fenced node. Exits with 9 while a node of the later incarnation answers at a member’s address. If the cluster really was recovered, use raftctl node reset.';
+    'A node fences itself off when a member reports that the cluster was recovered or restored without it. If that member was only a copy, stop the copy, and run this on every fenced node. Exits with 9 while a node of the later incarnation answers at a member’s address, or at an endpoint. If the cluster really was recovered, use raftctl node reset.';
   static override examples = [
     'raftctl node unfence --data-dir data/3',
     'raftctl node unfence --data-dir data/3 --confirm prod',

@@ -1,6 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../src/cli/command/connection.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { checkQuorumLost, probeAddresses, probeFlags } from '../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { shellWord } from '../../src/cli/terminal/shell.js';
@@ -9,7 +10,7 @@ import { planRecovery, sealDocument } from '../../src/recovery/index.js';
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';
   static override description =
-    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if the survivors can elect a leader, or if a node is neither collected nor in --lost. Make one plan, and apply that same plan everywhere.';
+    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader is found, if the survivors can elect one, or if a node is neither collected nor in --lost. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --dry-run',
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --out rec.json',
@@ -18,6 +19,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override args = {
     files: Args.string({ description: 'files from recover collect', required: true, multiple: true }),
   };
+  static override baseFlags = probeFlags;
   static override flags = {
     lost: idSetFlag({ description: 'permanently lost nodes; they must never start again', required: true }),
     ...planFileFlags,
@@ -42,6 +44,8 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     const nodes = await this.#survivors();
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
     const plan = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
+    const { members } = await this.knownNodes();
+    checkQuorumLost(plan, await probeAddresses(members, this.flags));
     const text = recoveryPlanText(plan, out, this.style, this.tableOptions);
     const next = `next: copy the plan to node ${plan.base}, the base, and there:\n  raftctl recover apply ${shellWord(out ?? '')} --data-dir DIR`;
     const output = { data: { ...plan, file: out }, text, next, names: plan.survivors.map(({ id }) => `node/${id}`) };

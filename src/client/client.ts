@@ -15,7 +15,7 @@ import { listEvents, type WatchOptions, watchEvents } from './events.js';
 import { checkJoiners, type Joiner, statusIfUp } from './joiners.js';
 import { KvClient, proposeOnce, type ReadConsistency, RegisterClient, read } from './kv-client.js';
 import { type BatchItem, type BatchOutcome, proposeStream } from './propose-stream.js';
-import { backOff, callAny, callLeader, callNode, unary } from './routing/calls.js';
+import { backOff, callAny, callLeader, callNode, readLeader, unary } from './routing/calls.js';
 import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
@@ -134,7 +134,7 @@ export class Client {
 
   /** The member list to base a change on. Without a leader it fails, because another node may have missed a change. */
   listMembersOfLeader(): Promise<member.ListMembersResponse> {
-    return callLeader(this.#context, unary(member.MemberServiceService.listMembers, {}));
+    return readLeader(this.#context, unary(member.MemberServiceService.listMembers, {}));
   }
 
   /** Refuses new or moved nodes that could never take part. @returns those that do not answer */

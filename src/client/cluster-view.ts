@@ -39,6 +39,8 @@ export interface Stranger {
   /** Empty on a node that belongs to no cluster. */
   readonly clusterId: string;
   readonly incarnation: number;
+  /** Whether it knows a leader of its own cluster. Not reported for etcd. */
+  readonly hasLeader?: boolean;
 }
 
 /** A whole cluster as this client sees it, whether there is a leader or not. */
@@ -182,8 +184,8 @@ function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSig
   };
 }
 
-function toStranger({ address, status: { id, clusterId, incarnation } }: Answer): Stranger {
-  return { address, id, clusterId, incarnation };
+function toStranger({ address, status: { id, clusterId, incarnation, leader } }: Answer): Stranger {
+  return { address, id, clusterId, incarnation, hasLeader: leader !== 0 };
 }
 
 function nodeView(id: number, member: Member | undefined, probes: readonly Probe[], answers: Answer[]): NodeView {

@@ -41,6 +41,17 @@ test.each([
   ['one that was added again after it stopped', outcome({ membership: 'none' }, view([1, 2, 3])), 'E_REFUSED'],
   ['one that never joined', outcome({ membership: 'none', clusterId: '' }, view([1, 2])), 'permitted'],
   ['one that knows that it was given up', outcome({ isFenced: true }), 'permitted'],
+  ['a member that a copy has fenced off', outcome({ isFenced: true }, view([1, 2, 3])), 'E_REFUSED'],
+  [
+    'a voter, if a copy without a leader answers',
+    outcome({}, view([1], { incarnation: 2, ledBy: undefined })),
+    'E_REFUSED',
+  ],
+  [
+    'one whose cluster was restored to an earlier index',
+    outcome({ configIndex: 12 }, view([1], { incarnation: 2 })),
+    'permitted',
+  ],
   ['one whose reset was interrupted', outcome({ isBegun: true }), 'permitted'],
   ['a member, by the operator’s word', outcome({}, view([1, 2, 3]), ['still-member']), 'permitted'],
   [

@@ -1,10 +1,16 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ProcessCluster } from './process-cluster.js';
+import { raftctl } from './raftctl.js';
 
 describe('node 4 is added while node 3 is down, and after an outage only node 3 runs', () => {
   let cluster: ProcessCluster;
   beforeAll(async () => {
     cluster = await ProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    await cluster.succeed(['member', 'update', '1', '--zone', 'a', '--yes']);
+    await cluster.succeed(['wait', 'node=3:caught-up']);
+    await cluster.succeed(['member', 'export', 'members.yaml']);
     await cluster.node(3).stop();
     await cluster.succeed(['member', 'add', cluster.address(4), '--request-id', 'add-4', '--yes'], [1, 2]);
     await cluster.succeed(['wait', 'node=4:caught-up'], [1, 2]);
@@ -23,6 +29,9 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
     ['member remove n4 --yes', 'E_NO_QUORUM'],
     ['member plan --promote 4', 'E_NO_QUORUM'],
     ['member change status add-4', 'E_NO_QUORUM'],
+    ['member change status', 'E_NO_QUORUM'],
+    ['member remove 4 --yes --node 3', 'E_NO_QUORUM'],
+    ['member diff -f members.yaml --detailed-exitcode', 'E_NO_QUORUM'],
     ['wait change=add-4 --timeout 0', 'E_PENDING'],
     ['wait config=stable --timeout 0', 'E_PENDING'],
   ])('`%s` ends with %s', async (command, code) => {
@@ -33,5 +42,46 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
   test.each(['member list', 'member show 1', 'member export'])('`%s` answers with a warning', async (command) => {
     const result = await cluster.run(command.split(' '), [3]);
     expect(result).toMatchObject({ exitCode: 0, json: { warnings: [{ code: 'W_NO_LEADER' }] } });
+  });
+});
+
+describe('the cluster moves to node 4 while node 3 is down', () => {
+  let cluster: ProcessCluster;
+  beforeAll(async () => {
+    cluster = await ProcessCluster.start({ ids: [1, 2, 3, 4], voters: [1, 2, 3] });
+    await cluster.succeed(['snapshot', 'save', 'old.snap']);
+    await cluster.node(3).stop();
+    await cluster.succeed(['member', 'change', '--voters', '4', '--peer', `4=${cluster.address(4)}`, '--yes'], [1, 2]);
+    await cluster.kill(1, 2);
+    await cluster.succeed(['wait', 'leader'], [4]);
+    await offline(`recover collect --data-dir ${cluster.dataDir(3)} --out n3.json`);
+    await mkdir(join(cluster.folder, 'raftctl'));
+    const contexts = { moved: { endpoints: [cluster.address(4)] } };
+    await writeFile(join(cluster.folder, 'raftctl/config.yaml'), JSON.stringify({ contexts }), { mode: 0o600 });
+  });
+  afterAll(() => cluster.close());
+
+  const offline = (command: string) =>
+    raftctl<{ clusterId: string }>([...command.split(' '), '--json'], cluster.folder);
+  const plan = 'recover plan n3.json --lost 1,2';
+
+  test.each([plan, 'snapshot restore plan old.snap --same-cluster'])(
+    '`%s` finds it by the endpoints',
+    async (command) => {
+      const { json } = await offline(`${command} --dry-run --context moved`);
+      expect(json.errors).toMatchObject([{ code: 'E_REFUSED', message: expect.stringContaining('node 4 leads it') }]);
+    },
+  );
+
+  test('if node 3 is recovered anyway, `recover verify` names the second cluster', async () => {
+    const { clusterId } = (await offline(`${plan} --dry-run`)).data;
+    await offline(`${plan} --out rec.json --confirm ${clusterId}`);
+    await offline(`recover apply rec.json --data-dir ${cluster.dataDir(3)} --confirm ${clusterId}`);
+    await cluster.startNode(3);
+    await cluster.succeed(['wait', 'leader'], [3]);
+
+    const { json } = await cluster.run<{ checks: unknown[] }>(['recover', 'verify', 'rec.json'], [3, 4]);
+    const message = `a second cluster with a leader runs at ${cluster.address(4)}`;
+    expect(json.data?.checks).toContainEqual({ id: 'lost-absent', ok: false, message });
   });
 });

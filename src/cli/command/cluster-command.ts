@@ -235,6 +235,8 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const members = await cluster.listMembers();
     if (view.ledBy === undefined) {
       this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so the member list may be outdated' });
+    } else if (members.configIndex < view.configIndex) {
+      this.caution({ code: 'W_OLD_MEMBERS', message: 'the node that answered has an outdated member list' });
     }
     return { members, view };
   }

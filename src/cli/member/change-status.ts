@@ -21,17 +21,24 @@ import { catchUpNumbers, quorumText, setsText } from './change-progress.js';
  * @throws RaftctlError E_NOT_FOUND
  */
 export async function fetchChange(client: Client, id: string) {
-  const answer = await client.changes.get(id).catch((thrown: unknown) => {
-    if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_NOT_FOUND') throw thrown;
-    // The node may have missed the change.
-    return client.changes.getFromLeader(id);
-  });
+  const answer = await askForChange(client, id);
   const record = answer.change;
   if (record === undefined) {
     throw new RaftctlError('E_NOT_FOUND', id === '' ? 'there was no change yet' : `no node remembers a change ${id}`);
   }
   const data = toChangeStatusData(record, answer);
   return { record, data, end: data.stuck ? stuckError(record, data) : endOf(record) };
+}
+
+/** Any node can show a change. Only the leader can say that it does not exist, or that no later one is running. */
+async function askForChange({ changes }: Client, id: string) {
+  try {
+    const answer = await changes.get(id);
+    if (id !== '' || answer.fromLeader || answer.change?.endedMs === 0) return answer;
+  } catch (thrown) {
+    if (!(thrown instanceof RaftctlError) || thrown.code !== 'E_NOT_FOUND') throw thrown;
+  }
+  return changes.getFromLeader(id);
 }
 
 function stuckError(record: ChangeRecord, data: ChangeStatusData): RaftctlError {

@@ -192,7 +192,7 @@ export async function earlierResult(client: Client, request: ChangeMembersReques
     }
     const end = endOf(record);
     if (end !== undefined) throw end;
-    const { configIndex } = await client.listMembers();
+    const { configIndex } = await client.listMembersOfLeader();
     if (configIndex <= (record.configIndex || record.fromIndex)) return recordedChange(record);
     const message = `the plan is stale: it was applied as change ${record.id}, and the members have changed since`;
     throw new RaftctlError('E_CONFLICT', message, { hint: 'make a new plan: raftctl member plan --help' });

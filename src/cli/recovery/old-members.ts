@@ -2,9 +2,9 @@ import type { Interfaces } from '@oclif/core';
 import { RaftctlError } from '../../base/errors.js';
 import type { Client } from '../../client/index.js';
 import { newClusterId } from '../../credentials/index.js';
-import { type NewCluster, type RestorePlan, replacesCluster } from '../../recovery/index.js';
+import { type NewCluster, type RecoveryPlan, type RestorePlan, replacesCluster } from '../../recovery/index.js';
 import { openClient } from '../command/cluster-command.js';
-import { chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
+import { type ChosenCluster, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
 import type { Warning } from '../command/documents.js';
 import { wholeClusterFlags } from '../command/flags.js';
 
@@ -32,18 +32,36 @@ export function newCluster(name: string | undefined): NewCluster {
 }
 
 /**
- * Finds out what is running at these addresses, within `--dial-timeout`. It sends no token, because an old address may
- * now belong to another cluster.
+ * Finds out what is running at these addresses, within `--dial-timeout`. It also asks the endpoints of the variables or
+ * the context, because the cluster may have moved.
  */
 export async function probeAddresses(nodes: readonly { address: string }[], flags: ProbeFlags): Promise<Answering[]> {
-  const addresses = [...new Set(nodes.map(({ address }) => address))].filter((address) => address !== '');
-  if (addresses.length === 0) return [];
-  const connection = { ...flags, endpoints: addresses, timeout: flags['dial-timeout'], 'no-discover': true };
+  const endpoints = [...new Set(nodes.map(({ address }) => address))].filter((address) => address !== '');
+  if (endpoints.length === 0) return [];
   // The certificates of a context apply, even if the old addresses are not among its endpoints.
-  const cluster = { ...(await chooseCluster(isClusterNamed(flags) ? flags : connection)), endpoints: addresses };
+  const old = { ...(await chooseCluster(isClusterNamed(flags) ? flags : { ...flags, endpoints })), endpoints };
+  const [atOld, atUsual] = await Promise.all([probeAll(old, flags), probeUsualEndpoints(flags)]);
+  return [...new Map([...atOld, ...atUsual].map((one) => [one.address, one])).values()];
+}
+
+/** These endpoints may be unset, or meant for something else. So only nodes that identify themselves count. */
+async function probeUsualEndpoints(flags: ProbeFlags): Promise<Answering[]> {
+  try {
+    const found = await probeAll(await chooseCluster(flags), flags);
+    return found.filter(({ reason }) => reason === null);
+  } catch (thrown) {
+    if (thrown instanceof RaftctlError) return [];
+    throw thrown;
+  }
+}
+
+/** Sends no token, because an old address may now belong to another cluster. */
+async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Answering[]> {
+  const { endpoints } = cluster;
+  const connection = { ...flags, endpoints, timeout: flags['dial-timeout'], 'no-discover': true };
   const { token: _, clusterId: __, ...options } = await toClientOptions(connection, cluster);
   const client = await openClient(options);
-  const answers = await Promise.all(addresses.map((address) => probe(client, address))).finally(() => client.close());
+  const answers = await Promise.all(endpoints.map((address) => probe(client, address))).finally(() => client.close());
   return answers.flat();
 }
 
@@ -74,13 +92,8 @@ function checkReplaced(
   accepted: readonly string[],
 ): Warning[] {
   const running = found.filter((one) => one.clusterId === clusterId);
-  const leader = running.find((one) => one.leader !== null)?.leader;
-  if (leader !== undefined) {
-    throw new RaftctlError('E_REFUSED', `cluster ${clusterName || clusterId} runs: node ${leader} leads it`, {
-      facts: running.map(({ node, address }) => `node ${node} runs at ${address}`),
-      hint: 'stop all its nodes, then plan; or, to make a separate copy, omit --same-cluster',
-    });
-  }
+  const hint = 'stop all its nodes, then plan; or, to make a separate copy, omit --same-cluster';
+  refuseLeader(clusterName || clusterId, running, hint);
   const silent = found.filter(({ reason }) => reason !== null);
   if (silent.length > 0 && !accepted.includes('unidentified-node')) {
     throw new RaftctlError('E_REFUSED', `cluster ${clusterName || clusterId} may still be running`, {
@@ -95,6 +108,23 @@ function checkReplaced(
       message: `a program runs at ${address}, and does not say whether it is a node of this cluster: make sure that all its nodes are stopped (${reason})`,
     })),
   ];
+}
+
+/**
+ * The survivors' files cannot show that the other nodes have carried on without them.
+ * @throws RaftctlError E_REFUSED if the cluster has a leader
+ */
+export function checkQuorumLost({ clusterId, clusterName, incarnation }: RecoveryPlan, found: readonly Answering[]) {
+  const running = found.filter((one) => one.clusterId === clusterId && one.incarnation >= incarnation.before);
+  const hint = 'it needs no recovery; to give up these nodes and their writes, stop them first';
+  refuseLeader(clusterName || clusterId, running, hint);
+}
+
+function refuseLeader(cluster: string, running: readonly Answering[], hint: string): void {
+  const leader = running.find((one) => one.leader !== null)?.leader;
+  if (leader === undefined) return;
+  const facts = running.map(({ node, address }) => `node ${node} runs at ${address}`);
+  throw new RaftctlError('E_REFUSED', `cluster ${cluster} runs: node ${leader} leads it`, { facts, hint });
 }
 
 /** The old cluster may need no restore at all. */

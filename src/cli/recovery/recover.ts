@@ -214,8 +214,12 @@ function lost(plan: RecoveryPlan, { confState, strangers }: ClusterView): Recove
   const up = plan.lost.filter(({ id }) => strangers.some((node) => node.id === id)).map(({ id }) => id);
   const gone = formatIds(plan.lost.map(({ id }) => id));
   if (back.length > 0) return { id: 'lost-absent', ok: false, message: `node ${back.join(',')} is a member again` };
-  const running =
-    up.length === 0 ? '' : `; ${up.join(',')} ${up.length === 1 ? 'runs, and is' : 'run, and are'} fenced off`;
+  const rivals = strangers.filter(({ clusterId, hasLeader }) => clusterId === plan.clusterId && hasLeader);
+  if (rivals.length > 0) {
+    const message = `a second cluster with a leader runs at ${rivals.map(({ address }) => address).join(', ')}`;
+    return { id: 'lost-absent', ok: false, message };
+  }
+  const running = up.length === 0 ? '' : `; still running: ${up.join(',')}`;
   return { id: 'lost-absent', ok: true, message: `${gone} not among the members${running}` };
 }
 

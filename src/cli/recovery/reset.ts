@@ -20,10 +20,11 @@ export async function checkRemoved(
 ): Promise<void> {
   const unknownRisk = accepted.find((risk) => risk !== STILL_MEMBER);
   if (unknownRisk !== undefined) throw usageError(`--accept-risk ${unknownRisk}: there is no such risk`);
-  if (facts.isBegun || facts.isFenced || accepted.includes(STILL_MEMBER)) return;
+  if (facts.isBegun || accepted.includes(STILL_MEMBER)) return;
   const { nodeId, membership } = facts;
-  // A removed node may have been added again since it stopped, so a named cluster is still asked.
-  if (membership === 'none' && (askCluster === undefined || facts.clusterId === '')) return;
+  // A node may be fenced by mistake, or may have been added again since it stopped. So a named cluster is still asked.
+  const hasLeft = membership === 'none' || facts.isFenced;
+  if (hasLeft && (askCluster === undefined || facts.clusterId === '')) return;
   const last = membership === 'unknown' ? 'its last role cannot be read' : `it was a ${membership} when it last ran`;
   const view = await askCluster?.().catch((thrown: unknown) => {
     if (!(thrown instanceof RaftctlError) || !['E_CONN_REFUSED', 'E_CONN_TIMEOUT'].includes(thrown.code)) throw thrown;
@@ -39,7 +40,6 @@ export async function checkRemoved(
     const message = `the endpoints belong to cluster ${view.clusterId}, but node ${nodeId} to ${facts.clusterId}`;
     throw new RaftctlError('E_WRONG_CLUSTER', message);
   }
-  if (view.incarnation > facts.incarnation) return;
   const doubt = whyOutdated(view, facts);
   if (doubt !== undefined) {
     throw new RaftctlError('E_REFUSED', `node ${nodeId} may still be a member of its cluster`, {
@@ -47,7 +47,7 @@ export async function checkRemoved(
       hint: `check the cluster first: raftctl status; or add --accept-risk ${STILL_MEMBER}`,
     });
   }
-  if (!isMember(nodeId, view.confState)) return;
+  if (view.incarnation > facts.incarnation || !isMember(nodeId, view.confState)) return;
   throw new RaftctlError('E_REFUSED', `node ${nodeId} is still a member of its cluster`, {
     facts: [configText(toConfigData(view.configIndex, view.confState))],
     hint: `remove it first: raftctl member remove ${nodeId}, or add --accept-risk ${STILL_MEMBER}`,
@@ -56,7 +56,7 @@ export async function checkRemoved(
 
 /** A node that is missing from an outdated member list may have been added later. */
 function whyOutdated(view: ClusterView, { nodeId, incarnation, configIndex }: ResetFacts): string | undefined {
-  if (view.incarnation < incarnation || view.configIndex < configIndex) {
+  if (view.incarnation < incarnation || (view.incarnation === incarnation && view.configIndex < configIndex)) {
     return `the nodes that answered have an older member list than node ${nodeId}`;
   }
   return view.ledBy === undefined ? 'there is no leader, so the member list may be outdated' : undefined;
@@ -74,7 +74,7 @@ export function resetText({ dataDir, nodeId, clusterId, backup, isHalfEmpty }: R
 /**
  * Refuses to unfence a node while the later incarnation is running. The node would be fenced off again, or two clusters
  * would run with the same id.
- * @param found the programs at the addresses of its members
+ * @param found the programs at the addresses of its members, and at the endpoints
  * @throws RaftctlError E_REFUSED
  */
 export function checkSuperseded({ nodeId, clusterId, incarnation }: FencedNode, found: readonly Answering[]): void {
