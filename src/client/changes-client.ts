@@ -51,7 +51,7 @@ export class ChangesClient {
     return callAny(this.context, unary(Members.getChange, { id }));
   }
 
-  /** Like `get`, but needs a leader. */
+  /** Like `get`, but needs a leader unless the settings name a node. */
   getFromLeader(id: string): Promise<member.GetChangeResponse> {
     return callLeader(this.context, unary(Members.getChange, { id }));
   }

@@ -31,7 +31,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     ...connectionFlags,
   };
 
-  /** Whether only the leader may say which node has a name. */
+  /** Whether node names must be resolved by the leader. */
   protected readonly needsLeaderForNames: boolean = false;
   #cluster: ChosenCluster | undefined;
   #client: Client | undefined;

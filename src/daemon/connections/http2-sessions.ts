@@ -35,7 +35,7 @@ export function superviseSessions(server: Http2Server, lingerMs = defaultLingerM
 function closeAfterGoaway(session: ServerHttp2Session): void {
   const close = session.close.bind(session);
   const closeOnceSent = () => {
-    // The GOAWAY stays queued while the client does not read. Node has no event for its departure.
+    // The GOAWAY stays queued while the client does not read. Node emits no event when it is sent.
     if (session.state.outboundQueueSize) setTimeout(closeOnceSent, queuePollMs).unref();
     else close();
   };

@@ -13,7 +13,7 @@ export interface ResetFacts {
   readonly incarnation: number;
   /** Its last role; `unknown` if the directory is damaged, or its disk is full. */
   readonly membership: 'voter' | 'learner' | 'none' | 'unknown';
-  /** The index of the configuration that gave it this role; 0 for a fresh or damaged directory. */
+  /** The index of its last applied configuration; 0 for a fresh or damaged directory. */
   readonly configIndex: number;
   /** A reset of this directory was interrupted. */
   readonly isBegun: boolean;
