@@ -60,7 +60,7 @@ const long = [
   'test/end-to-end/{bad-input,command-environment,data-directory,node-environment}.test.ts',
   'test/end-to-end/{leader-killed,playground,security}.test.ts',
   'test/end-to-end/{changes-under-load,membership-plans,membership-spares}.test.ts',
-  'test/end-to-end/{backup,older-disk,recover,restore-drill}.test.ts',
+  'test/end-to-end/{backup,older-disk,recover,recover-under-tls,restore-drill}.test.ts',
   'test/end-to-end/{benchmarks,check-commands,large-reads,overload,overload-burst}.test.ts',
   'test/end-to-end/{change-survives-kills,joint-phase,member-replace,membership-abort,voter-never-arrives}.test.ts',
   'test/end-to-end/{draining-rolling-restart,full-disk,kv-watch,recipes,support-bundle,watch}.test.ts',

@@ -1,28 +1,34 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
-import { confirmFlag, dataDirFlag } from '../../src/cli/command/flags.js';
-import { probeAddresses, probeFlags } from '../../src/cli/recovery/old-members.js';
+import { confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
+import { checkIdentified, probeAddresses, probeFlags, UNIDENTIFIED_NODE } from '../../src/cli/recovery/old-members.js';
 import { checkSuperseded, unfencedText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 
 export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
   static override summary = 'lift the fence of a stopped node';
   static override description =
-    'A node fences itself off when a member reports that the cluster was recovered or restored without it. If that member was only a copy, stop the copy, and run this on every fenced node. Exits with 9 while a node of the later incarnation answers at a member’s address, or at an endpoint. If the cluster really was recovered, use raftctl node reset.';
+    'A node fences itself off when a member reports that the cluster was recovered or restored without it. If that member was only a copy, stop the copy, and run this on every fenced node. Exits with 9 while a node of the later incarnation may be running at a member’s address, or at an endpoint. If the cluster really was recovered, use raftctl node reset.';
   static override examples = [
     'raftctl node unfence --data-dir data/3',
     'raftctl node unfence --data-dir data/3 --confirm prod',
   ];
   static override baseFlags = probeFlags;
-  static override flags = { 'data-dir': dataDirFlag, confirm: confirmFlag };
+  static override flags = {
+    'data-dir': dataDirFlag,
+    confirm: confirmFlag,
+    'accept-risk': riskFlag({ description: 'accept this risk', options: [UNIDENTIFIED_NODE] }),
+  };
   static override kind = 'NodeUnfence';
   static override mutating = true;
 
   async execute() {
-    const { 'data-dir': dataDir, confirm } = this.flags;
+    const { 'data-dir': dataDir, confirm, 'accept-risk': risks = [] } = this.flags;
     const { unfenceNode } = await import('../../src/daemon/offline/index.js');
     const data = await unfenceNode(dataDir, async (node) => {
       const { clusterName, clusterId, nodeId, incarnation } = node;
-      checkSuperseded(node, await probeAddresses(node.members, this.flags));
+      const found = await probeAddresses(node.members, this.flags);
+      checkSuperseded(node, found);
+      for (const warning of checkIdentified(clusterName || clusterId, found, risks)) this.caution(warning);
       await confirmName(clusterName || clusterId, `return node ${nodeId} to incarnation ${incarnation}`, confirm);
     });
     return { data, text: unfencedText(data), names: [`node/${data.nodeId}`] };

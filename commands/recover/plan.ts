@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../src/cli/command/connection.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { checkQuorumLost, probeAddresses, probeFlags } from '../../src/cli/recovery/old-members.js';
+import { checkQuorumLost, probeAddresses, probeFlags, UNIDENTIFIED_NODE } from '../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { shellWord } from '../../src/cli/terminal/shell.js';
@@ -10,7 +10,7 @@ import { planRecovery, sealDocument } from '../../src/recovery/index.js';
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';
   static override description =
-    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader is found, if the survivors can elect one, or if a node is neither collected nor in --lost. Make one plan, and apply that same plan everywhere.';
+    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader may be running, if the survivors can elect one, or if a node is neither collected nor in --lost. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --dry-run',
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --out rec.json',
@@ -28,7 +28,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     'from-joint': Flags.option({ options: ['incoming', 'outgoing', 'survivors'] as const })({
       description: 'which voters of a joint configuration to keep (unsafe)',
     }),
-    'accept-risk': riskFlag({ description: 'accept this risk: not-latest-base' }),
+    'accept-risk': riskFlag({ description: 'accept this risk: not-latest-base, unidentified-node' }),
   };
   static override kind = 'RecoveryPlan';
 
@@ -40,12 +40,14 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
 
   async execute() {
     const out = this.outFile(this.flags);
-    const { lost, base, voters, reason, 'from-joint': fromJoint, 'accept-risk': acceptedRisks = [] } = this.flags;
+    const { lost, base, voters, reason, 'from-joint': fromJoint, 'accept-risk': risks = [] } = this.flags;
+    const acceptedRisks = risks.filter((risk) => risk !== UNIDENTIFIED_NODE);
     const nodes = await this.#survivors();
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
     const plan = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
     const { members } = await this.knownNodes();
-    checkQuorumLost(plan, await probeAddresses(members, this.flags));
+    const found = await probeAddresses(members, this.flags);
+    for (const warning of checkQuorumLost(plan, found, risks)) this.caution(warning);
     const text = recoveryPlanText(plan, out, this.style, this.tableOptions);
     const next = `next: copy the plan to node ${plan.base}, the base, and there:\n  raftctl recover apply ${shellWord(out ?? '')} --data-dir DIR`;
     const output = { data: { ...plan, file: out }, text, next, names: plan.survivors.map(({ id }) => `node/${id}`) };

@@ -50,7 +50,7 @@ export { Client, createClient, type LeaderSight } from './client.js';
 export type { ClusterSight, ClusterView, NodeView, Stranger } from './cluster-view.js';
 export type { BatchItem, BatchOutcome } from './propose-stream.js';
 export type { ClientOptions, TlsOptions } from './routing/options.js';
-export { isTokenWithheld } from './routing/status-error.js';
+export { hasHungUp, isTokenWithheld, seemsDown } from './routing/status-error.js';
 export { isJoining } from './routing/survey.js';
 export type {
   KvComparison,

@@ -9,6 +9,7 @@ import { callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { foundersOf, mayShareBootstrap } from './routing/directory.js';
 import { defaultTimeoutMs } from './routing/options.js';
+import { seemsDown } from './routing/status-error.js';
 import { getStatus } from './routing/survey.js';
 
 /** Time for two announcements of a waiting node, which are 2 s apart. */
@@ -16,7 +17,6 @@ const announcementWaitMs = 5000;
 /** Time for a first announcement that meets three silent seeds. */
 const silentSeedsWaitMs = 15_000;
 const pollMs = 100;
-const notUpYet: ReadonlySet<string> = new Set(['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED']);
 
 /** A node that a request expects at an address. */
 export type Joiner = Pick<Member, 'id' | 'address'>;
@@ -32,7 +32,7 @@ export async function statusIfUp(
 ): Promise<NodeStatus | undefined> {
   if (id !== undefined) context.directory.expectJoiner(address, id);
   return getStatus(context.connect(address), context.dialDeadline(context.deadline())).catch((thrown: unknown) => {
-    if (thrown instanceof RaftctlError && notUpYet.has(thrown.code)) return undefined;
+    if (thrown instanceof RaftctlError && seemsDown(thrown)) return undefined;
     throw thrown;
   });
 }

@@ -54,7 +54,7 @@ describe('a restore that replaces a cluster', () => {
     );
     expect(warnings.map(({ nodes }) => nodes)).toEqual([[1], undefined]);
     expect(warnings[0]?.message).toContain('node 1 at 10.0.0.1:7400 still runs, without a leader');
-    expect(warnings[1]?.message).toContain('a program runs at 10.0.0.3:7400');
+    expect(warnings[1]?.message).toContain('a program at 10.0.0.3:7400');
   });
 
   test('needs certificates only for nodes on other hosts', () => {

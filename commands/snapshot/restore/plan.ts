@@ -1,7 +1,13 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../../src/cli/command/connection.js';
 import { nameFlag, numberFlag, riskFlag, zonedAddressFlag } from '../../../src/cli/command/flags.js';
-import { checkOldMembers, newCluster, probeAddresses, probeFlags } from '../../../src/cli/recovery/old-members.js';
+import {
+  checkOldMembers,
+  newCluster,
+  probeAddresses,
+  probeFlags,
+  UNIDENTIFIED_NODE,
+} from '../../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
 import {
   applySteps,
@@ -37,7 +43,7 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       min: 1,
       dependsOn: ['same-cluster'],
     }),
-    'accept-risk': riskFlag({ description: 'accept this risk', options: ['unidentified-node'] }),
+    'accept-risk': riskFlag({ description: 'accept this risk', options: [UNIDENTIFIED_NODE] }),
   };
   static override kind = 'RestorePlan';
 

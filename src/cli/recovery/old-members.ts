@@ -40,27 +40,34 @@ export async function probeAddresses(nodes: readonly { address: string }[], flag
   if (endpoints.length === 0) return [];
   // The certificates of a context apply, even if the old addresses are not among its endpoints.
   const old = { ...(await chooseCluster(isClusterNamed(flags) ? flags : { ...flags, endpoints })), endpoints };
-  const [atOld, atUsual] = await Promise.all([probeAll(old, flags), probeUsualEndpoints(flags)]);
-  return [...new Map([...atOld, ...atUsual].map((one) => [one.address, one])).values()];
+  // No token is sent, because an old address may now belong to another cluster.
+  const credentials = { ...old.credentials, 'token-file': undefined };
+  const found = await Promise.all([probeAll({ ...old, credentials }, flags), probeUsualEndpoints(flags)]);
+  const byAddress = new Map<string, Answering>();
+  // An address may have accepted only one of the two credentials.
+  for (const one of found.flat()) if (byAddress.get(one.address)?.reason !== null) byAddress.set(one.address, one);
+  return [...byAddress.values()];
 }
 
-/** These endpoints may be unset, or meant for something else. So only nodes that identify themselves count. */
+/** These endpoints may be unset, or meant for etcd. */
 async function probeUsualEndpoints(flags: ProbeFlags): Promise<Answering[]> {
   try {
-    const found = await probeAll(await chooseCluster(flags), flags);
-    return found.filter(({ reason }) => reason === null);
+    const cluster = await chooseCluster(flags);
+    const found = await probeAll(cluster, flags);
+    return cluster.kind === 'etcd' ? found.filter(({ reason }) => reason === null) : found;
   } catch (thrown) {
     if (thrown instanceof RaftctlError) return [];
     throw thrown;
   }
 }
 
-/** Sends no token, because an old address may now belong to another cluster. */
 async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Answering[]> {
   const { endpoints } = cluster;
   const connection = { ...flags, endpoints, timeout: flags['dial-timeout'], 'no-discover': true };
-  const { token: _, clusterId: __, ...options } = await toClientOptions(connection, cluster);
-  const client = await openClient(options);
+  const pinned = await toClientOptions(connection, cluster);
+  const { clusterId: _, ...unpinned } = pinned;
+  // Any cluster may answer, but a token goes only to the cluster of its context.
+  const client = await openClient(pinned.token === undefined ? unpinned : pinned);
   const answers = await Promise.all(endpoints.map((address) => probe(client, address))).finally(() => client.close());
   return answers.flat();
 }
@@ -68,12 +75,12 @@ async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Answ
 /** Empty if nothing listens at the address. */
 async function probe(client: Client, address: string): Promise<Answering[]> {
   try {
-    const status = await client.statusIfUp(address);
-    if (status === undefined) return [];
-    const { id, clusterId, incarnation, leader } = status;
+    const { id, clusterId, incarnation, leader } = await client.identify(address);
     return [{ address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null }];
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError)) throw thrown;
+    const { hasHungUp, seemsDown } = await import('../../client/index.js');
+    if (seemsDown(thrown) && !hasHungUp(thrown)) return [];
     return [{ address, node: null, clusterId: null, incarnation: 0, leader: null, reason: thrown.message }];
   }
 }
@@ -94,30 +101,43 @@ function checkReplaced(
   const running = found.filter((one) => one.clusterId === clusterId);
   const hint = 'stop all its nodes, then plan; or, to make a separate copy, omit --same-cluster';
   refuseLeader(clusterName || clusterId, running, hint);
-  const silent = found.filter(({ reason }) => reason !== null);
-  if (silent.length > 0 && !accepted.includes('unidentified-node')) {
-    throw new RaftctlError('E_REFUSED', `cluster ${clusterName || clusterId} may still be running`, {
-      facts: silent.map(({ address, reason }) => `a program at ${address} does not identify itself: ${reason}`),
-      hint: 'give --cacert, --cert and --key so that it answers, or stop it; if it is not a node of this cluster: --accept-risk unidentified-node',
+  const warnings = checkIdentified(clusterName || clusterId, found, accepted);
+  return running.length === 0 ? warnings : [leaderless(running), ...warnings];
+}
+
+/** The risk that `checkIdentified` asks for. */
+export const UNIDENTIFIED_NODE = 'unidentified-node';
+
+/**
+ * A node that refuses this caller may be the leader. Returns a warning for each such program.
+ * @throws RaftctlError E_REFUSED unless the risk is accepted
+ */
+export function checkIdentified(cluster: string, found: readonly Answering[], accepted: readonly string[]): Warning[] {
+  const facts = found
+    .filter(({ reason }) => reason !== null)
+    .map(({ address, reason }) => `a program at ${address} does not identify itself: ${reason}`);
+  if (facts.length > 0 && !accepted.includes(UNIDENTIFIED_NODE)) {
+    throw new RaftctlError('E_REFUSED', `cluster ${cluster} may still be running`, {
+      facts,
+      hint: `stop it, or connect to it with --context, --insecure, or --cacert, --cert and --key; if it is not a node of this cluster: --accept-risk ${UNIDENTIFIED_NODE}`,
     });
   }
-  return [
-    ...(running.length === 0 ? [] : [leaderless(running)]),
-    ...silent.map(({ address, reason }) => ({
-      code: 'W_STILL_RUNNING',
-      message: `a program runs at ${address}, and does not say whether it is a node of this cluster: make sure that all its nodes are stopped (${reason})`,
-    })),
-  ];
+  return facts.map((fact) => ({ code: 'W_STILL_RUNNING', message: `the cluster may still be running: ${fact}` }));
 }
 
 /**
  * The survivors' files cannot show that the other nodes have carried on without them.
- * @throws RaftctlError E_REFUSED if the cluster has a leader
+ * @throws RaftctlError E_REFUSED if the cluster has a leader, or may have one
  */
-export function checkQuorumLost({ clusterId, clusterName, incarnation }: RecoveryPlan, found: readonly Answering[]) {
+export function checkQuorumLost(
+  { clusterId, clusterName, incarnation }: RecoveryPlan,
+  found: readonly Answering[],
+  accepted: readonly string[],
+): Warning[] {
   const running = found.filter((one) => one.clusterId === clusterId && one.incarnation >= incarnation.before);
   const hint = 'it needs no recovery; to give up these nodes and their writes, stop them first';
   refuseLeader(clusterName || clusterId, running, hint);
+  return checkIdentified(clusterName || clusterId, found, accepted);
 }
 
 function refuseLeader(cluster: string, running: readonly Answering[], hint: string): void {

@@ -6,6 +6,8 @@ import { ErrorDetail, Changed as WireChanged } from '../../gen/raftctl/v1/errors
 
 /** Starts the TLS error for a server that must not receive the token. */
 export const tokenWithheld = 'no token is sent to it:';
+/** Part of the error for a server that accepts a connection, and closes it before any call. */
+const hungUp = 'closed the connection';
 /** The hint if nothing listens at an address. */
 export const startHint = 'is the node running? raftctl node start --help';
 /** A client cannot tell a refused certificate from a node that has no slot for it. */
@@ -131,7 +133,7 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   }
   if (details.includes('disconnected before secure TLS connection')) {
     const hint = 'it may be at its limit of connections, or listen without TLS: see its log';
-    return transient('E_CONN_REFUSED', `${address} closed the connection during the TLS handshake`, hint);
+    return transient('E_CONN_REFUSED', `${address} ${hungUp} during the TLS handshake`, hint);
   }
   if (/certificate|ALTNAME|issuer|SSL|TLS/.test(details)) {
     const hint = details.includes('certificate has expired')
@@ -149,10 +151,20 @@ function connectError(details: string, address: string, secured: boolean): Raftc
   if (secured) {
     // In TLS 1.3 the server verifies the client's certificate after the client has completed the handshake.
     const hint = `give a certificate of the cluster: --cert FILE --key FILE; ${orFullHint}`;
-    return transient('E_CONN_REFUSED', `${address} closed the connection at once`, hint);
+    return transient('E_CONN_REFUSED', `${address} ${hungUp} at once`, hint);
   }
   const hint = `secure the connection: --cacert FILE --cert FILE --key FILE; ${orFullHint}`;
   return transient('E_TLS_REQUIRED', `${address} closes plain-text connections at once; it may want TLS`, hint);
+}
+
+/** Whether a stopped node can cause this error, also through a proxy. */
+export function seemsDown({ code }: RaftctlError): boolean {
+  return ['E_CONN_REFUSED', 'E_CONN_TIMEOUT', 'E_DNS', 'E_STOPPED'].includes(code);
+}
+
+/** Whether a program took the connection and closed it. A node does that if it does not trust the certificate. */
+export function hasHungUp({ code, message, changed }: RaftctlError): boolean {
+  return code === 'E_CONN_REFUSED' && (changed === 'unknown' || message.includes(hungUp));
 }
 
 /** Whether this client did not send its token, because it expected another certificate. */
