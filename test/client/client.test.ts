@@ -280,18 +280,6 @@ describe('a client of three nodes', () => {
     expect(view.nodes[2]?.status !== undefined).toBe(strangers.length === 0);
   });
 
-  test('writes although an endpoint is a node that a recovery has left behind', async () => {
-    const members = nodes.slice(0, 2).map(({ address }, at) => ({ id: at + 1, address }));
-    const clusterId = 'a'.repeat(32);
-    for (const node of nodes)
-      node.status = NodeStatus.fromPartial({ ...node.status, clusterId, members, incarnation: 2 });
-    nodes[2].status = NodeStatus.fromPartial({ id: 3, clusterId, incarnation: 1 });
-    nodes[0].on('put', () => written);
-    for (let round = 0; round < 5; round++) {
-      await connect({ endpoints: nodes.map(({ address }) => address) }).kv.put('key', '1');
-    }
-  });
-
   test('changes nothing if the endpoints belong to two clusters', async () => {
     const members = nodes.slice(0, 2).map(({ address }, at) => ({ id: at + 1, address }));
     for (const node of nodes.slice(0, 2)) {
@@ -307,35 +295,6 @@ describe('a client of three nodes', () => {
       expect([error.code, error.facts.length]).toEqual(['E_WRONG_CLUSTER', expect.any(Number)]);
     }
     expect(nodes.flatMap((node) => node.requests('put'))).toEqual([]);
-  });
-
-  test('writes to a recovered cluster that it finds only while it checks the endpoints', async () => {
-    const [old, , recovered] = nodes;
-    Object.assign(old.status, { incarnation: 1, members: old.status.members.slice(0, 1) });
-    Object.assign(recovered.status, { incarnation: 2, leader: 3, members: recovered.status.members.slice(2) });
-    for (const node of nodes) node.on('put', () => written);
-    let isSlow = true;
-    recovered.on('getStatus', () => (isSlow ? new Promise(() => {}) : { status: recovered.status }));
-    const writer = connect({ endpoints: [old.address, recovered.address] });
-    expect((await writer.leader()).leader.id).toBe(1);
-
-    isSlow = false;
-    await Promise.all([writer.kv.put('a', '1'), writer.kv.put('b', '1')]);
-    expect([old.requests('put').length, recovered.requests('put').length]).toEqual([0, 2]);
-  });
-
-  test('ignores the leader of an old incarnation', async () => {
-    for (const { status } of nodes) Object.assign(status, { clusterId: 'a'.repeat(32), incarnation: 2, leader: 1 });
-    Object.assign(nodes[2].status, { incarnation: 1, leader: 3, role: Role.LEADER, hardState: { term: 9 } });
-    for (const node of nodes) node.on('put', () => written);
-    const late = connect({ endpoints: nodes.map(({ address }) => address) });
-    nodes[0].on('getStatus', async () => {
-      await new Promise((resolve) => setImmediate(resolve));
-      return { status: nodes[0].status };
-    });
-    await late.view();
-    await late.kv.put('key', '1');
-    expect(nodes[2].requests('put')).toEqual([]);
   });
 
   test('does not follow hints if a node is chosen', async () => {

@@ -84,6 +84,16 @@ export class Directory {
     return this.#endpoints.filter((endpoint) => !known.has(endpoint));
   }
 
+  /** The endpoints that may lead to a later incarnation that this node has met. Usually there are none. */
+  laterEndpoints({ laterNodes }: NodeStatus): string[] {
+    const later = laterNodes.filter(({ incarnation }) => incarnation > this.#incarnation);
+    if (later.length === 0) return [];
+    const addresses = later.flatMap(({ id, address }) => [address, this.#addressOf.get(id)]);
+    // An unknown endpoint may be another name for one of these addresses.
+    const candidates = new Set([...addresses, ...this.unknownEndpoints()]);
+    return this.#endpoints.filter((endpoint) => candidates.has(endpoint));
+  }
+
   /** The address at which the node answered, or else its address in the member list. */
   addressOf(id: number): string | undefined {
     return this.#addressOf.get(id);

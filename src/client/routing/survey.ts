@@ -47,6 +47,8 @@ export async function survey(
   setMaxListeners(0, signal);
   const asked = new Set<string>();
   const probes = new Map<string, Probe>();
+  // The nearest nodes may be a second cluster that a recovery has left behind.
+  const isInDoubt = (one: Probe) => laterEndpointsOf(one, context.directory).some((address) => !probes.has(address));
   await new Promise<void>((done, fail) => {
     const ask = async (address: string) => {
       asked.add(address);
@@ -54,7 +56,8 @@ export async function survey(
         const result = await probe(context, address, context.dialDeadline(limitMs), signal);
         if (isAnswer(result) || !probes.has(address)) probes.set(address, result);
         askNew();
-        if (probes.size === asked.size || isEnough?.([...probes.values()])) return done();
+        const seen = [...probes.values()];
+        if (probes.size === asked.size || (isEnough?.(seen) && !seen.some(isInDoubt))) return done();
         if (isEnough === undefined || !isAnswer(result)) return;
         await sleep(electionPollMs, undefined, { ref: false });
       }
@@ -65,6 +68,10 @@ export async function survey(
     askNew();
   }).finally(() => cancel.abort());
   return [...probes.values()];
+}
+
+function laterEndpointsOf(probe: Probe, directory: Directory): string[] {
+  return isAnswer(probe) ? directory.laterEndpoints(probe.status) : [];
 }
 
 const sharedSurveys = new WeakMap<ClientContext, Map<string, Promise<readonly Probe[]>>>();
@@ -125,12 +132,16 @@ export async function probe(
   }
 }
 
-/** Asks a node that has just answered for the members, in the background. A client must know them before it fails. */
+/**
+ * Asks a node that has just answered for the members, in the background. A client must know them before it fails.
+ * This also moves a running client to the recovered cluster, once the old one has met it.
+ */
 export function refreshMembers({ directory, settings, root }: ClientContext, address: string): void {
   const nowMs = performance.now();
   if (!settings.discover || nowMs - directory.askedMs < refreshMs) return;
   directory.askedMs = nowMs;
-  void probe(root, address, root.dialDeadline());
+  const ask = (target: string) => probe(root, target, root.dialDeadline());
+  void ask(address).then((found) => Promise.all(laterEndpointsOf(found, directory).map(ask)));
 }
 
 export async function getStatus(node: Connection, deadlineMs: number, signal?: AbortSignal): Promise<NodeStatus> {

@@ -1,0 +1,100 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { type Client, createClient } from '../../src/client/index.js';
+import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { type FakeNode, startTrio } from './fake-node.js';
+
+const written = { index: 7, term: 1, version: 1 };
+
+describe('a client after a recovery', () => {
+  let nodes: [FakeNode, FakeNode, FakeNode];
+  const open: Client[] = [];
+
+  function connect(options: Partial<Parameters<typeof createClient>[0]> = {}): Client {
+    const made = createClient({ endpoints: [nodes[1].address], timeoutMs: 5000, ...options });
+    open.push(made);
+    return made;
+  }
+
+  beforeEach(async () => {
+    nodes = await startTrio();
+  });
+  afterEach(() => {
+    for (const made of open.splice(0)) made.close();
+    for (const node of nodes) node.stop();
+  });
+
+  test('writes although an endpoint is a node that a recovery has left behind', async () => {
+    const members = nodes.slice(0, 2).map(({ address }, at) => ({ id: at + 1, address }));
+    const clusterId = 'a'.repeat(32);
+    for (const node of nodes)
+      node.status = NodeStatus.fromPartial({ ...node.status, clusterId, members, incarnation: 2 });
+    nodes[2].status = NodeStatus.fromPartial({ id: 3, clusterId, incarnation: 1 });
+    nodes[0].on('put', () => written);
+    for (let round = 0; round < 5; round++) {
+      await connect({ endpoints: nodes.map(({ address }) => address) }).kv.put('key', '1');
+    }
+  });
+
+  test('writes to a recovered cluster that it finds only while it checks the endpoints', async () => {
+    const [old, , recovered] = nodes;
+    Object.assign(old.status, { incarnation: 1, members: old.status.members.slice(0, 1) });
+    Object.assign(recovered.status, { incarnation: 2, leader: 3, members: recovered.status.members.slice(2) });
+    for (const node of nodes) node.on('put', () => written);
+    let isSlow = true;
+    recovered.on('getStatus', () => (isSlow ? new Promise(() => {}) : { status: recovered.status }));
+    const writer = connect({ endpoints: [old.address, recovered.address] });
+    expect((await writer.leader()).leader.id).toBe(1);
+
+    isSlow = false;
+    await Promise.all([writer.kv.put('a', '1'), writer.kv.put('b', '1')]);
+    expect([old.requests('put').length, recovered.requests('put').length]).toEqual([0, 2]);
+  });
+
+  describe('if node 3 was recovered without the others, which have met it since', () => {
+    const connectToAll = () => connect({ endpoints: nodes.map(({ address }) => address) });
+    function split(): void {
+      const laterNodes = [{ id: 3, address: nodes[2].address, incarnation: 2 }];
+      for (const { status } of nodes.slice(0, 2)) Object.assign(status, { incarnation: 1, laterNodes });
+      Object.assign(nodes[2].status, { incarnation: 2, leader: 3, members: nodes[2].status.members.slice(2) });
+    }
+    beforeEach(() => {
+      for (const node of nodes) {
+        node.on('put', () => written);
+        node.on('get', () => ({ index: 7 }));
+      }
+    });
+
+    test.each(['put', 'get'] as const)('a first %s goes to node 3, although the others answer first', async (call) => {
+      split();
+      nodes[2].on('getStatus', async () => {
+        await vi.waitUntil(() => nodes[0].requests('getStatus').length + nodes[0].requests(call).length > 1, 5000);
+        return { status: nodes[2].status };
+      });
+      const { kv } = connectToAll();
+      await (call === 'put' ? kv.put('key', '1') : kv.get('key'));
+      expect(nodes.map((node) => node.requests(call).length)).toEqual([0, 0, 1]);
+    });
+
+    test('a running client moves to node 3', async () => {
+      const running = connectToAll();
+      await running.view();
+      await running.kv.put('key', '1');
+      split();
+      await expect.poll(() => running.kv.put('key', '2').then(() => nodes[2].requests('put').length)).toBe(1);
+    });
+  });
+
+  test('ignores the leader of an old incarnation', async () => {
+    for (const { status } of nodes) Object.assign(status, { clusterId: 'a'.repeat(32), incarnation: 2, leader: 1 });
+    Object.assign(nodes[2].status, { incarnation: 1, leader: 3, role: Role.LEADER, hardState: { term: 9 } });
+    for (const node of nodes) node.on('put', () => written);
+    const late = connect({ endpoints: nodes.map(({ address }) => address) });
+    nodes[0].on('getStatus', async () => {
+      await new Promise((resolve) => setImmediate(resolve));
+      return { status: nodes[0].status };
+    });
+    await late.view();
+    await late.kv.put('key', '1');
+    expect(nodes[2].requests('put')).toEqual([]);
+  });
+});
