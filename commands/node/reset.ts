@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { isClusterNamed } from '../../src/cli/command/connection.js';
+import { defaultContext, isClusterNamed } from '../../src/cli/command/connection.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
@@ -9,7 +9,7 @@ import { confirmName } from '../../src/cli/terminal/confirm.js';
 export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override summary = 'empty the data directory of a removed, stopped node';
   static override description =
-    "The machine can then join again with a new id. The old id is blocked, because a node that forgets its votes and entries can break the cluster. Exits with 9 if the node may still be a member; give --endpoints to ask the cluster. Makes a backup of the node's files first. Other files in the directory stay.";
+    "The machine can then join again with a new id. The old id is blocked, because a node that forgets its votes and entries can break the cluster. Exits with 9 if the node may still be a member; give --endpoints or use a context to ask the cluster. Makes a backup of the node's files first. Other files in the directory stay.";
   static override examples = [
     'raftctl node reset --data-dir data/3 --endpoints 10.0.0.1:7400',
     'raftctl node reset --data-dir data/3 --endpoints 10.0.0.1:7400 --confirm prod --no-backup',
@@ -28,7 +28,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   async execute() {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
     if (!backup && folder !== undefined) throw usageError('--backup-dir cannot be used with --no-backup');
-    const isAsked = isClusterNamed(this.flags);
+    const isAsked = isClusterNamed(this.flags) || (await defaultContext()) !== undefined;
     const { resetNode } = await import('../../src/daemon/offline/index.js');
     const data = await resetNode({
       dataDir,

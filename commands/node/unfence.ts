@@ -1,6 +1,12 @@
 import { BaseCommand } from '../../src/cli/command/base-command.js';
 import { confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { checkIdentified, probeAddresses, probeFlags, UNIDENTIFIED_NODE } from '../../src/cli/recovery/old-members.js';
+import {
+  checkIdentified,
+  probeAddresses,
+  probeFlags,
+  silenceWarning,
+  UNIDENTIFIED_NODE,
+} from '../../src/cli/recovery/old-members.js';
 import { checkSuperseded, unfencedText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
 
@@ -26,9 +32,10 @@ export default class NodeUnfence extends BaseCommand<typeof NodeUnfence> {
     const { unfenceNode } = await import('../../src/daemon/offline/index.js');
     const data = await unfenceNode(dataDir, async (node) => {
       const { clusterName, clusterId, nodeId, incarnation } = node;
-      const found = await probeAddresses(node.members, this.flags);
+      const { found, silent } = await probeAddresses(node.members, this.flags);
       checkSuperseded(node, found);
       for (const warning of checkIdentified(clusterName || clusterId, found, risks)) this.caution(warning);
+      if (silent.length > 0) this.caution(silenceWarning(silent));
       await confirmName(clusterName || clusterId, `return node ${nodeId} to incarnation ${incarnation}`, confirm);
     });
     return { data, text: unfencedText(data), names: [`node/${data.nodeId}`] };

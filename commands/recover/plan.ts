@@ -46,7 +46,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
     const plan = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
     const { members } = await this.knownNodes();
-    const found = await probeAddresses(members, this.flags);
+    const { found } = await probeAddresses(members, this.flags);
     for (const warning of checkQuorumLost(plan, found, risks)) this.caution(warning);
     const text = recoveryPlanText(plan, out, this.style, this.tableOptions);
     const next = `next: copy the plan to node ${plan.base}, the base, and there:\n  raftctl recover apply ${shellWord(out ?? '')} --data-dir DIR`;

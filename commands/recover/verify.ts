@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { isClusterNamed } from '../../src/cli/command/connection.js';
+import { defaultContext, isClusterNamed } from '../../src/cli/command/connection.js';
+import { probeAddresses } from '../../src/cli/recovery/old-members.js';
 import { readSealed } from '../../src/cli/recovery/plan-command.js';
 import { checkRecovery, recoveryError } from '../../src/cli/recovery/recover.js';
 import { renderTable } from '../../src/cli/terminal/table.js';
@@ -8,7 +9,7 @@ import { renderTable } from '../../src/cli/terminal/table.js';
 export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> {
   static override summary = 'step 4: check that a recovered cluster matches its plan';
   static override description =
-    'Start the nodes first. This command changes nothing. Without endpoints it uses the addresses in the plan. Exits with 5 if the cluster does not match.';
+    'Start the nodes first. This command changes nothing. Without endpoints it uses the addresses in the plan. Exits with 5 if the cluster does not match, or if lost nodes may be running as a second cluster.';
   static override examples = [
     'raftctl recover verify rec.json',
     'raftctl recover verify rec.json --endpoints 10.0.0.1:7400',
@@ -20,10 +21,13 @@ export default class RecoverVerify extends ClusterCommand<typeof RecoverVerify> 
   async execute() {
     const { plan: file } = this.args;
     const plan = await readSealed('RecoveryPlan', file);
-    if (!isClusterNamed(this.flags)) {
-      this.values = { ...this.values, endpoints: plan.survivors.map(({ address }) => address) };
+    const endpoints = plan.survivors.map(({ address }) => address);
+    if (!isClusterNamed(this.flags) && (await defaultContext(endpoints)) === undefined) {
+      this.values = { ...this.values, endpoints };
     }
-    const checks = checkRecovery(plan, await this.view());
+    const members = [...plan.survivors, ...plan.lost];
+    const [view, { found }] = await Promise.all([this.view(), probeAddresses(members, this.flags)]);
+    const checks = checkRecovery(plan, view, found);
     this.fail(recoveryError(checks));
     const ok = checks.every((check) => check.ok);
     const rows = checks.map((check) => [check.id, check.ok ? 'ok' : 'FAIL', check.message]);

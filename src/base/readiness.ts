@@ -13,6 +13,7 @@ interface Status {
   readonly catchingUp?: boolean | undefined;
   readonly receivesSnapshot?: boolean | undefined;
   readonly clusterCommit?: number | undefined;
+  readonly supersededBy?: number | undefined;
   readonly lost?: LostEntries | undefined;
 }
 
@@ -24,6 +25,7 @@ const applyLagMax = 1000;
 /** The reasons why a node is not ready to serve; empty if it is ready. For `node ready` and `/readyz`. */
 export function whyNotReady(status: Status): string[] {
   const { id, clusterId, leader, drained, log, lost } = status;
+  if (status.supersededBy !== undefined) return ['it is fenced off by a later incarnation: raftctl doctor'];
   const applied = log?.applied ?? 0;
   const commit = Math.max(log?.commit ?? 0, status.clusterCommit ?? 0);
   const isBehind = commit - applied > applyLagMax || status.applyStalled || status.catchingUp;

@@ -15,6 +15,7 @@
  */
 export { NOT_LATEST_BASE } from './choose-base.js';
 export type { CollectedNode, EntryFacts, EntryRange, FencedNode, NamedNode, TermRange } from './collected-node.js';
+export { areSiblings } from './later-incarnation.js';
 export { configurationsAlong } from './logs.js';
 export { contentDigest, planRecovery, type RecoveryRequest } from './plan-recovery.js';
 export { type NewCluster, planRestore, replacesCluster } from './plan-restore.js';

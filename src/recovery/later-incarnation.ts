@@ -15,6 +15,11 @@ export function laterIncarnation(before: number, content: object): number {
   return count * INCARNATIONS_EACH + (Number.parseInt(digestOf(content).slice(0, 8), 16) % INCARNATIONS_EACH);
 }
 
+/** Whether two incarnations come from different plans for the same step. Neither is later than the other. */
+export function areSiblings(one: number, other: number): boolean {
+  return one !== other && countOf(one) === countOf(other);
+}
+
 /** How many recoveries and restores led to an incarnation. */
 function countOf(incarnation: number): number {
   return Math.floor(incarnation / INCARNATIONS_EACH);

@@ -233,10 +233,8 @@ describe('single nodes', () => {
     );
     const before = { ...at, clusterId: steady().clusterId, incarnation: 7 };
     expect(ids({ ...steady(), strangers: [before] })[0]?.[0]).toBe('other-incarnation');
-    const twin = { ...before, incarnation: steady().incarnation };
-    expect(examined({ ...steady(), strangers: [twin] }).findings[0]?.what).toContain(
-      'another cluster with the same id',
-    );
+    const withTwin = { ...steady(), strangers: [{ ...before, incarnation: steady().incarnation }] };
+    expect(examined(withTwin).findings[0]?.what).toContain('another cluster with the same id');
   });
 });
 
@@ -247,6 +245,18 @@ describe('a later incarnation', () => {
     expect(examined(saying(steady(), 1, { laterNodes: [copy] })).findings).toMatchObject([
       { id: 'copy-running', severity: 'warning', next: ['stop the node at 10.0.9.3:7400', expect.anything()] },
     ]);
+  });
+
+  test('is not healthy while the old nodes have a leader too', () => {
+    const old = { id: 9, address: '10.0.0.9:7400', clusterId: steady().clusterId, incarnation: 1 };
+    const withOld = (hasLeader: boolean) => assess({ ...steady(), incarnation: 7, strangers: [{ ...old, hasLeader }] });
+    expect(withOld(false).health).toBe('healthy');
+    expect(withOld(true)).toMatchObject({ health: 'degraded', causes: [{ id: 'second-cluster' }] });
+  });
+
+  test('takes a fenced voter out of the quorum, although the leader hears it', () => {
+    const { health, data } = assess(saying(steady(), 3, { supersededBy: 7, role: Role.NONE, leader: 0 }));
+    expect([health, data.quorum.sets[0]?.live, data.quorum.tolerates]).toEqual(['degraded', 2, 0]);
   });
 
   test('that has fenced nodes off is reported as the cause, with the command to undo it', () => {

@@ -39,10 +39,13 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
     expect(json.errors).toMatchObject([{ code }]);
   });
 
-  test.each(['member list', 'member show 1', 'member export'])('`%s` answers with a warning', async (command) => {
-    const result = await cluster.run(command.split(' '), [3]);
-    expect(result).toMatchObject({ exitCode: 0, json: { warnings: [{ code: 'W_NO_LEADER' }] } });
-  });
+  test.each(['member list', 'member show 1', 'member export', 'member change list'])(
+    '`%s` answers with a warning',
+    async (command) => {
+      const result = await cluster.run(command.split(' '), [3]);
+      expect(result).toMatchObject({ exitCode: 0, json: { warnings: [{ code: 'W_NO_LEADER' }] } });
+    },
+  );
 });
 
 describe('the cluster moves to node 4 while node 3 is down', () => {
@@ -83,5 +86,41 @@ describe('the cluster moves to node 4 while node 3 is down', () => {
     const { json } = await cluster.run<{ checks: unknown[] }>(['recover', 'verify', 'rec.json'], [3, 4]);
     const message = `a second cluster with a leader runs at ${cluster.address(4)}`;
     expect(json.data?.checks).toContainEqual({ id: 'lost-absent', ok: false, message });
+  });
+});
+
+describe('node 3 is recovered while the others are out of reach, and they go on', () => {
+  let cluster: ProcessCluster;
+  const offline = (command: string) =>
+    raftctl<{ clusterId: string }>([...command.split(' '), '--json'], cluster.folder);
+  beforeAll(async () => {
+    cluster = await ProcessCluster.start({ ids: [1, 2, 3], voters: [1, 2, 3] });
+    await cluster.succeed(['snapshot', 'save', 'old.snap']);
+    await cluster.node(3).stop();
+    await offline('recover collect --data-dir node-3 --out n3.json');
+    await mkdir(join(cluster.folder, 'raftctl'));
+    const config = { currentContext: 'prod', contexts: { prod: { endpoints: [cluster.address(3)] } } };
+    await writeFile(join(cluster.folder, 'raftctl/config.yaml'), JSON.stringify(config), { mode: 0o600 });
+    for (const id of [1, 2]) cluster.node(id).freeze();
+  });
+  afterAll(() => cluster.close());
+
+  test('a restore plan warns of them, `recover verify` finds them, and `node reset` asks the current context', async () => {
+    const restore = await offline('snapshot restore plan old.snap --same-cluster --dry-run');
+    expect(restore.json).toMatchObject({ errors: [], warnings: [{ code: 'W_UNREACHABLE' }] });
+    const { clusterId } = restore.data;
+    await offline(`recover plan n3.json --lost 1,2 --out rec.json --confirm ${clusterId}`);
+    await offline(`recover apply rec.json --data-dir node-3 --confirm ${clusterId}`);
+    for (const id of [1, 2]) cluster.node(id).thaw();
+    await cluster.succeed(['kv', 'put', 'side', 'old', '--timeout', '30s'], [1, 2]);
+    await cluster.startNode(3);
+    await cluster.succeed(['wait', 'leader'], [3]);
+
+    const { json } = await offline('recover verify rec.json');
+    expect(json.errors).toMatchObject([{ facts: [expect.stringContaining('a second cluster with a leader')] }]);
+
+    await cluster.kill(1, 2);
+    expect((await offline(`node reset --data-dir node-1 --confirm ${clusterId}`)).exitCode).toBe(0);
+    expect((await offline('recover verify rec.json')).exitCode).toBe(0);
   });
 });

@@ -1,6 +1,6 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.js';
 import { newToken, tokenLine } from '../../src/credentials/token.js';
 import { openStore } from '../../src/storage/index.js';
@@ -61,6 +61,13 @@ describe('node 3 is stopped, and the others go on under TLS', () => {
     `snapshot restore plan old.snap --same-cluster --dry-run ${untrusted}`,
   ])('`%s` is refused, because the nodes reject it', async (command) => {
     expect((await run(command)).json).toMatchObject({ exitCode: 9, errors: [unidentified()] });
+  });
+
+  test('an error names the current context, if typed endpoints have switched it off', async () => {
+    writeFileSync(path('.raftctl.yaml'), 'currentContext: all', { mode: 0o600 });
+    onTestFinished(() => rmSync(path('.raftctl.yaml')));
+    const { json } = await run(`status -e ${cluster.address(1)}`);
+    expect(json.errors).toMatchObject([{ facts: [expect.stringContaining('add --context all')] }]);
   });
 
   test('a token goes to the endpoints of its context, and to no other address', async () => {

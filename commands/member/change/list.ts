@@ -17,6 +17,9 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
   async execute() {
     const client = await this.connect();
     const changes = (await client.changes.list(this.flags.limit)).map(toRecordData);
+    if ((await this.view()).ledBy === undefined) {
+      this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so later changes may be missing' });
+    }
     const text = changes.length === 0 ? 'no changes yet' : () => changeListText(changes, this.wide, this.tableOptions);
     return { data: { changes }, text, names: changes.map(({ id }) => `change/${id}`) };
   }

@@ -6,6 +6,7 @@ import {
   newCluster,
   probeAddresses,
   probeFlags,
+  silenceWarning,
   UNIDENTIFIED_NODE,
 } from '../../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags } from '../../../src/cli/recovery/plan-command.js';
@@ -72,8 +73,9 @@ export default class SnapshotRestorePlan extends PlanCommand<typeof SnapshotRest
       createdAt: new Date().toISOString(),
       newCluster: isSame ? undefined : newCluster(name),
     });
-    const found = await probeAddresses([...facts.members, ...plan.members], this.flags);
+    const { found, silent } = await probeAddresses([...facts.members, ...plan.members], this.flags);
     for (const warning of checkOldMembers(plan, found, this.flags['accept-risk'])) this.caution(warning);
+    if (isSame && silent.length > 0) this.caution(silenceWarning(silent));
     const data = {
       ...plan,
       preferredZone: facts.preferredZone ?? null,

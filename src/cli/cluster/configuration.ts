@@ -91,8 +91,10 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
   const takesPart = (status: NodeStatus) =>
     status.lost === undefined && status.supersededBy === undefined && (!ledBy || status.leader === ledBy.id);
   const isEmpty = (id: number) => strangers.some((node) => node.id === id && node.clusterId === '');
+  // A fenced node keeps its links, so the leader still hears it.
+  const isFenced = (id: number) => nodes.some((node) => node.id === id && node.status?.supersededBy !== undefined);
   const live = leader
-    ? [leader, ...leader.progress.filter((peer) => isActive(peer, leader))]
+    ? [leader, ...leader.progress.filter((peer) => isActive(peer, leader) && !isFenced(peer.id))]
     : nodes.filter(({ id, isRunning, status }) => isRunning && (status ? takesPart(status) : !isEmpty(id)));
   // The leader knows the logs of the nodes that do not answer this client.
   const matched = (leader?.progress ?? []).flatMap(({ id, match }) =>

@@ -5,6 +5,7 @@ import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } fro
 import { notForEtcd, otherToolFor } from '../etcd/other-tools.js';
 import type { Context } from '../files/contexts.js';
 import { beforeFatalSignal } from '../terminal/interrupted.js';
+import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
 import type { Adapter } from './adapter.js';
@@ -13,6 +14,7 @@ import {
   type ChosenCluster,
   type ConnectionFlags,
   chooseCluster,
+  defaultContext,
   localUser,
   toClientOptions,
   toEtcdOptions,
@@ -271,9 +273,18 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   }
 
   override async catch(thrown: Error): Promise<void> {
-    const unused = this.#cluster?.unused ?? [];
-    const mayNeedThem = thrown instanceof RaftctlError && credentialErrors.has(thrown.code) && unused.length > 0;
-    await super.catch(mayNeedThem ? thrown.with({ facts: [...thrown.facts, unusedText(unused)] }) : thrown);
+    const needsCredentials = thrown instanceof RaftctlError && credentialErrors.has(thrown.code);
+    await super.catch(needsCredentials ? thrown.with({ facts: [...thrown.facts, ...(await this.#unused())] }) : thrown);
+  }
+
+  /** Names the credentials that the user has set up, but that do not apply to this command. */
+  async #unused(): Promise<string[]> {
+    const { unused = [], endpoints = [], context } = this.#cluster ?? {};
+    const name = context === undefined ? await defaultContext(endpoints) : undefined;
+    return [
+      ...(unused.length > 0 ? [unusedText(unused)] : []),
+      ...(name === undefined ? [] : [`no context is used; for its credentials, add --context ${shellWord(name)}`]),
+    ];
   }
 
   protected override async finally(error: Error | undefined): Promise<void> {

@@ -1,4 +1,5 @@
 import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
+import type { ClusterView } from '../../client/index.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
 import { type Rules, shutOut } from './finding.js';
@@ -26,6 +27,7 @@ export const identityRules: Rules = {
         'if the cluster was recovered or restored without them: raftctl node reset --help',
       ],
       nodes: fenced.map(({ id }) => id),
+      checks: membersIn(view).some((member) => fenced.includes(member)) ? { members: 'fail' } : {},
     };
   },
 
@@ -46,13 +48,37 @@ export const identityRules: Rules = {
           ? [stop, 'for an independent copy: raftctl snapshot restore plan FILE --out PLAN, without --same-cluster']
           : [`if it is a copy, ${stop}`, 'if these nodes missed a recovery or restore: raftctl node reset --help'],
         nodes: [id],
+        explains: view.nodes.some((member) => member.id === id && member.address === address) ? shutOut : [],
       };
     }
   },
 
+  *secondCluster({ view }) {
+    const rivals = rivalsOf(view);
+    if (rivals[0] === undefined) return;
+    yield {
+      id: 'second-cluster',
+      code: 'W_SECOND_CLUSTER',
+      severity: 'acts-now',
+      what: `a second cluster with a leader runs at ${rivals.map(({ address }) => address).join(', ')}`,
+      evidence: [
+        `it has incarnation ${rivals[0].incarnation}, and this one has ${view.incarnation}`,
+        'each may have writes that the other lacks',
+      ],
+      next: [
+        `raftctl snapshot save second.snap --endpoints ${rivals[0].address}`,
+        'compare their data, and stop the nodes of the wrong one',
+      ],
+      nodes: view.nodes.filter((node) => rivals.some(({ address }) => address === node.address)).map(({ id }) => id),
+      explains: [...shutOut, 'W_COPY'],
+      checks: { members: 'fail' },
+    };
+  },
+
   *strangers({ view, data }) {
+    const reported = [...data.copies, ...rivalsOf(view)];
     for (const { address, id, clusterId, incarnation } of view.strangers) {
-      if (data.copies.some((copy) => copy.address === address)) continue;
+      if (reported.some((node) => node.address === address)) continue;
       const member = data.nodes.find((node) => node.address === address || (node.id === id && !node.reachable));
       const explains = member?.address === address ? shutOut : [];
       const finding = { severity: 'acts-now', nodes: member ? [member.id] : [], explains } as const;
@@ -188,3 +214,9 @@ export const identityRules: Rules = {
     }
   },
 };
+
+/** Nodes that follow the leader of another incarnation, while this one has a leader too. */
+function rivalsOf({ strangers, ledBy, clusterId, incarnation }: ClusterView) {
+  if (ledBy === undefined) return [];
+  return strangers.filter((node) => node.hasLeader && node.clusterId === clusterId && node.incarnation !== incarnation);
+}

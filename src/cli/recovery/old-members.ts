@@ -4,7 +4,13 @@ import type { Client } from '../../client/index.js';
 import { newClusterId } from '../../credentials/index.js';
 import { type NewCluster, type RecoveryPlan, type RestorePlan, replacesCluster } from '../../recovery/index.js';
 import { openClient } from '../command/cluster-command.js';
-import { type ChosenCluster, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
+import {
+  type ChosenCluster,
+  chooseCluster,
+  defaultContext,
+  isClusterNamed,
+  toClientOptions,
+} from '../command/connection.js';
 import type { Warning } from '../command/documents.js';
 import { wholeClusterFlags } from '../command/flags.js';
 
@@ -18,6 +24,15 @@ export interface Answering {
   /** Why it did not identify itself. */
   readonly reason: string | null;
 }
+
+/** What `probeAddresses` has found. An address at which nothing listens is in neither list. */
+interface Probed {
+  readonly found: readonly Answering[];
+  /** Addresses without any answer. Their machines may be switched off, or only cut off. */
+  readonly silent: readonly string[];
+}
+
+const nothing: Probed = { found: [], silent: [] };
 
 const { endpoints: _1, timeout: _2, 'no-discover': _3, 'token-file': _4, ...otherFlags } = wholeClusterFlags;
 
@@ -35,54 +50,72 @@ export function newCluster(name: string | undefined): NewCluster {
  * Finds out what is running at these addresses, within `--dial-timeout`. It also asks the endpoints of the variables or
  * the context, because the cluster may have moved.
  */
-export async function probeAddresses(nodes: readonly { address: string }[], flags: ProbeFlags): Promise<Answering[]> {
+export async function probeAddresses(nodes: readonly { address: string }[], flags: ProbeFlags): Promise<Probed> {
   const endpoints = [...new Set(nodes.map(({ address }) => address))].filter((address) => address !== '');
-  if (endpoints.length === 0) return [];
+  if (endpoints.length === 0) return nothing;
   // The certificates of a context apply, even if the old addresses are not among its endpoints.
-  const old = { ...(await chooseCluster(isClusterNamed(flags) ? flags : { ...flags, endpoints })), endpoints };
+  const isChosen = isClusterNamed(flags) || (await defaultContext(endpoints)) !== undefined;
+  const old = { ...(await chooseCluster(isChosen ? flags : { ...flags, endpoints })), endpoints };
   // No token is sent, because an old address may now belong to another cluster.
   const credentials = { ...old.credentials, 'token-file': undefined };
-  const found = await Promise.all([probeAll({ ...old, credentials }, flags), probeUsualEndpoints(flags)]);
+  return merge(await Promise.all([probeAll({ ...old, credentials }, flags), probeUsualEndpoints(flags)]));
+}
+
+/** Keeps the best answer of each address, which may have accepted only one of two credentials. */
+function merge(results: readonly Probed[]): Probed {
   const byAddress = new Map<string, Answering>();
-  // An address may have accepted only one of the two credentials.
-  for (const one of found.flat()) if (byAddress.get(one.address)?.reason !== null) byAddress.set(one.address, one);
-  return [...byAddress.values()];
+  for (const one of results.flatMap(({ found }) => found)) {
+    if (byAddress.get(one.address)?.reason !== null) byAddress.set(one.address, one);
+  }
+  const silent = results.flatMap(({ silent }) => silent).filter((address) => !byAddress.has(address));
+  return { found: [...byAddress.values()], silent: [...new Set(silent)] };
 }
 
 /** These endpoints may be unset, or meant for etcd. */
-async function probeUsualEndpoints(flags: ProbeFlags): Promise<Answering[]> {
+async function probeUsualEndpoints(flags: ProbeFlags): Promise<Probed> {
   try {
     const cluster = await chooseCluster(flags);
-    const found = await probeAll(cluster, flags);
-    return cluster.kind === 'etcd' ? found.filter(({ reason }) => reason === null) : found;
+    const probed = await probeAll(cluster, flags);
+    return cluster.kind === 'etcd'
+      ? { found: probed.found.filter(({ reason }) => reason === null), silent: [] }
+      : probed;
   } catch (thrown) {
-    if (thrown instanceof RaftctlError) return [];
+    if (thrown instanceof RaftctlError) return nothing;
     throw thrown;
   }
 }
 
-async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Answering[]> {
+async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Probed> {
   const { endpoints } = cluster;
   const connection = { ...flags, endpoints, timeout: flags['dial-timeout'], 'no-discover': true };
-  const pinned = await toClientOptions(connection, cluster);
+  // If a shared connection has already failed, grpc-js does not tell why. A stopped node would then seem to hang up.
+  const pinned = { ...(await toClientOptions(connection, cluster)), shareConnections: false };
   const { clusterId: _, ...unpinned } = pinned;
   // Any cluster may answer, but a token goes only to the cluster of its context.
   const client = await openClient(pinned.token === undefined ? unpinned : pinned);
   const answers = await Promise.all(endpoints.map((address) => probe(client, address))).finally(() => client.close());
-  return answers.flat();
+  return merge(answers);
 }
 
-/** Empty if nothing listens at the address. */
-async function probe(client: Client, address: string): Promise<Answering[]> {
+async function probe(client: Client, address: string): Promise<Probed> {
   try {
     const { id, clusterId, incarnation, leader } = await client.identify(address);
-    return [{ address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null }];
+    const one = { address, node: id, clusterId: clusterId || null, incarnation, leader: leader || null, reason: null };
+    return { found: [one], silent: [] };
   } catch (thrown) {
     if (!(thrown instanceof RaftctlError)) throw thrown;
+    if (thrown.code === 'E_CONN_TIMEOUT' || thrown.code === 'E_DNS') return { found: [], silent: [address] };
     const { hasHungUp, seemsDown } = await import('../../client/index.js');
-    if (seemsDown(thrown) && !hasHungUp(thrown)) return [];
-    return [{ address, node: null, clusterId: null, incarnation: 0, leader: null, reason: thrown.message }];
+    if (seemsDown(thrown) && !hasHungUp(thrown)) return nothing;
+    const one = { address, node: null, clusterId: null, incarnation: 0, leader: null, reason: thrown.message };
+    return { found: [one], silent: [] };
   }
+}
+
+/** Silence is not a reason to refuse, because lost machines are silent too. */
+export function silenceWarning(silent: readonly string[]): Warning {
+  const message = `no answer from ${silent.join(', ')}; make sure that no node runs there: if the network is only cut, there will be two clusters`;
+  return { code: 'W_UNREACHABLE', message };
 }
 
 /**

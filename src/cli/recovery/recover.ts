@@ -8,6 +8,7 @@ import { shellWord } from '../terminal/shell.js';
 import { escapeControl, factsText, type Style } from '../terminal/style.js';
 import { fitParts, fitSentence, type TableOptions, usualWidth } from '../terminal/table.js';
 import { formatIds } from '../terminal/units.js';
+import type { Answering } from './old-members.js';
 
 /** The summary of `recover collect`, and the next step. */
 export function collectedText({ nodeId, log, hardState, incarnation, configurations }: CollectedNode, file: string) {
@@ -168,9 +169,13 @@ export interface RecoveryCheck {
   readonly message: string;
 }
 
-/** Compares a running cluster with its recovery plan. */
-export function checkRecovery(plan: RecoveryPlan, view: ClusterView): RecoveryCheck[] {
-  return [nodesUp, incarnations, configuration, leader, lost].map((check) => check(plan, view));
+/** Compares a running cluster with its recovery plan. @param found the programs at the addresses in the plan */
+export function checkRecovery(
+  plan: RecoveryPlan,
+  view: ClusterView,
+  found: readonly Answering[] = [],
+): RecoveryCheck[] {
+  return [nodesUp, incarnations, configuration, leader, lost].map((check) => check(plan, view, found));
 }
 
 function nodesUp({ survivors }: RecoveryPlan, { nodes }: ClusterView): RecoveryCheck {
@@ -209,16 +214,25 @@ function leader({ incarnation }: RecoveryPlan, view: ClusterView): RecoveryCheck
   return { id: 'leader', ok, message: `node ${found.id} leads in term ${found.hardState?.term ?? 0}` };
 }
 
-function lost(plan: RecoveryPlan, { confState, strangers }: ClusterView): RecoveryCheck {
-  const back = plan.lost.filter(({ id }) => isMember(id, confState)).map(({ id }) => id);
-  const up = plan.lost.filter(({ id }) => strangers.some((node) => node.id === id)).map(({ id }) => id);
+function lost(plan: RecoveryPlan, view: ClusterView, found: readonly Answering[]): RecoveryCheck {
+  const fail = (message: string): RecoveryCheck => ({ id: 'lost-absent', ok: false, message });
+  const addresses = (nodes: readonly { address: string }[]) =>
+    [...new Set(nodes.map(({ address }) => address))].join(', ');
+  const back = plan.lost.filter(({ id }) => isMember(id, view.confState)).map(({ id }) => id);
+  if (back.length > 0) return fail(`node ${back.join(',')} is a member again`);
+  const probed = found
+    .filter(({ incarnation }) => incarnation !== view.incarnation)
+    .map((one) => ({ ...one, id: one.node, hasLeader: one.leader !== null }));
+  const others = [...view.strangers, ...probed].filter(({ clusterId }) => clusterId === plan.clusterId);
+  const rivals = others.filter(({ hasLeader }) => hasLeader);
+  if (rivals.length > 0) return fail(`a second cluster with a leader runs at ${addresses(rivals)}`);
+  const unknown = plan.lost.filter(({ address }) =>
+    found.some((one) => one.address === address && one.reason !== null),
+  );
+  if (unknown.length > 0)
+    return fail(`a program at ${addresses(unknown)} does not identify itself: stop it, or give --cert and --key`);
+  const up = plan.lost.filter(({ id }) => others.some((node) => node.id === id)).map(({ id }) => id);
   const gone = formatIds(plan.lost.map(({ id }) => id));
-  if (back.length > 0) return { id: 'lost-absent', ok: false, message: `node ${back.join(',')} is a member again` };
-  const rivals = strangers.filter(({ clusterId, hasLeader }) => clusterId === plan.clusterId && hasLeader);
-  if (rivals.length > 0) {
-    const message = `a second cluster with a leader runs at ${rivals.map(({ address }) => address).join(', ')}`;
-    return { id: 'lost-absent', ok: false, message };
-  }
   const running = up.length === 0 ? '' : `; still running: ${up.join(',')}`;
   return { id: 'lost-absent', ok: true, message: `${gone} not among the members${running}` };
 }

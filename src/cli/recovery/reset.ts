@@ -1,7 +1,7 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
-import type { FencedNode } from '../../recovery/index.js';
+import { areSiblings, type FencedNode } from '../../recovery/index.js';
 import { configText, isMember, toConfigData } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import type { Answering } from './old-members.js';
@@ -56,6 +56,9 @@ export async function checkRemoved(
 
 /** A node that is missing from an outdated member list may have been added later. */
 function whyOutdated(view: ClusterView, { nodeId, incarnation, configIndex }: ResetFacts): string | undefined {
+  if (areSiblings(view.incarnation, incarnation)) {
+    return `it was recovered or restored by another plan, and may have writes of its own (incarnation ${incarnation}, not ${view.incarnation})`;
+  }
   if (view.incarnation < incarnation || (view.incarnation === incarnation && view.configIndex < configIndex)) {
     return `the nodes that answered have an older member list than node ${nodeId}`;
   }
