@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { usageError } from '../../src/base/errors.js';
+import { RaftctlError, usageError } from '../../src/base/errors.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
-import { defaultContext, isClusterNamed } from '../../src/cli/command/connection.js';
+import { isClusterNamed } from '../../src/cli/command/connection.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
@@ -28,19 +28,30 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   async execute() {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
     if (!backup && folder !== undefined) throw usageError('--backup-dir cannot be used with --no-backup');
-    const isAsked = isClusterNamed(this.flags) || (await defaultContext()) !== undefined;
     const { resetNode } = await import('../../src/daemon/offline/index.js');
     const data = await resetNode({
       dataDir,
       backupDir: backup ? folder : null,
       now: new Date(),
       permit: async (facts) => {
-        await checkRemoved(facts, isAsked ? () => this.view() : undefined, accepted);
+        await checkRemoved(facts, () => this.#askCluster(facts.clusterId), accepted);
         if (facts.isHalfEmpty) return;
         const name = facts.clusterName || facts.clusterId || `n${facts.nodeId}`;
         await confirmName(name, `empty ${dataDir} of node ${facts.nodeId}`, confirm);
       },
     });
     return { data, text: resetText(data), names: [`node/${data.nodeId}`] };
+  }
+
+  /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */
+  async #askCluster(clusterId: string) {
+    if (isClusterNamed(this.flags)) return this.view();
+    try {
+      const view = await (await this.connect()).view();
+      return view.clusterId === clusterId ? view : undefined;
+    } catch (thrown) {
+      if (thrown instanceof RaftctlError) return undefined;
+      throw thrown;
+    }
   }
 }

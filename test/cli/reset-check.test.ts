@@ -17,7 +17,7 @@ function view(voters: readonly number[], more: Partial<ClusterView> = {}): Clust
 }
 
 async function outcome(of: Partial<ResetFacts>, seen?: ClusterView | Error, accepted: readonly string[] = []) {
-  const ask = seen && (() => (seen instanceof Error ? Promise.reject(seen) : Promise.resolve(seen)));
+  const ask = () => (seen instanceof Error ? Promise.reject(seen) : Promise.resolve(seen));
   try {
     await checkRemoved({ ...facts, ...of }, ask, accepted);
     return 'permitted';

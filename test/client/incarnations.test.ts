@@ -75,6 +75,14 @@ describe('a client after a recovery', () => {
       expect(nodes.map((node) => node.requests(call).length)).toEqual([0, 0, 1]);
     });
 
+    test('a call keeps half of its time if node 3 is silent', async () => {
+      split();
+      nodes[2].on('getStatus', () => new Promise(() => {}));
+      const endpoints = nodes.map(({ address }) => address);
+      await connect({ endpoints, timeoutMs: 3000, dialTimeoutMs: 3000 }).kv.put('key', '1');
+      expect(nodes[0].requests('put')).toHaveLength(1);
+    });
+
     test('a running client moves to node 3', async () => {
       const running = connectToAll();
       await running.view();

@@ -39,13 +39,10 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
     expect(json.errors).toMatchObject([{ code }]);
   });
 
-  test.each(['member list', 'member show 1', 'member export', 'member change list'])(
-    '`%s` answers with a warning',
-    async (command) => {
-      const result = await cluster.run(command.split(' '), [3]);
-      expect(result).toMatchObject({ exitCode: 0, json: { warnings: [{ code: 'W_NO_LEADER' }] } });
-    },
-  );
+  test.each(['member list', 'member show 1', 'member export'])('`%s` answers with a warning', async (command) => {
+    const result = await cluster.run(command.split(' '), [3]);
+    expect(result).toMatchObject({ exitCode: 0, json: { warnings: [{ code: 'W_NO_LEADER' }] } });
+  });
 });
 
 describe('the cluster moves to node 4 while node 3 is down', () => {

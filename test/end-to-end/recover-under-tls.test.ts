@@ -19,16 +19,12 @@ describe('node 3 is stopped, and the others go on under TLS', () => {
     const nodes = ids.map((id) => `--node ${id}=127.0.0.1`).join(' ');
     for (const dir of ['own', 'other']) await succeed(`certs create --dir ${dir} --client admin:ops ${nodes}`);
     const [token, ca] = [newToken(), path('own/ca.pem')];
-    const context = (via: number[]) => ({
-      endpoints: via.map((id) => cluster.address(id)),
-      tls: { ca },
-      auth: { tokenFile: path('token') },
-    });
+    const all = { endpoints: ids.map((id) => cluster.address(id)), tls: { ca }, auth: { tokenFile: path('token') } };
     mkdirSync(path('raftctl'));
     const files = {
       token,
       tokens: tokenLine('admin', 'admin', token),
-      'raftctl/config.yaml': JSON.stringify({ contexts: { all: context(ids), stopped: context([3]) } }),
+      'raftctl/config.yaml': JSON.stringify({ contexts: { all } }),
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(path(name), text, { mode: 0o600 });
     for (const id of ids) {
@@ -58,6 +54,8 @@ describe('node 3 is stopped, and the others go on under TLS', () => {
     plan,
     `${plan} --cacert own/ca.pem`,
     `${plan} ${untrusted}`,
+    // Node 1 would accept the token, but must not get it.
+    `${plan} --context all`,
     `snapshot restore plan old.snap --same-cluster --dry-run ${untrusted}`,
   ])('`%s` is refused, because the nodes reject it', async (command) => {
     expect((await run(command)).json).toMatchObject({ exitCode: 9, errors: [unidentified()] });
@@ -70,10 +68,11 @@ describe('node 3 is stopped, and the others go on under TLS', () => {
     expect(json.errors).toMatchObject([{ facts: [expect.stringContaining('add --context all')] }]);
   });
 
-  test('a token goes to the endpoints of its context, and to no other address', async () => {
-    const { json } = await run(`${plan} --context all --accept-risk unidentified-node`);
+  test('a running leader cannot be accepted as a risk', async () => {
+    const { json } = await run(
+      `${plan} --context all --cert own/ops.pem --key own/ops-key.pem --accept-risk unidentified-node`,
+    );
     expect(json.errors).toMatchObject([{ message: expect.stringContaining('leads it') }]);
-    expect((await run(`${plan} --context stopped`)).json.errors).toMatchObject([unidentified()]);
   });
 
   test('`recover plan` and `node unfence` go on with warnings if the risk is accepted', async () => {

@@ -5,7 +5,7 @@ import { changeListText } from '../../../src/cli/member/change-status.js';
 
 export default class MemberChangeList extends ClusterCommand<typeof MemberChangeList> {
   static override summary = 'list recent membership changes';
-  static override description = 'Newest first. Works without a leader.';
+  static override description = 'Newest first. Works without a leader, but recent changes may then be missing.';
   static override examples = [
     'raftctl member change list',
     'raftctl member change list --limit 5 -o wide',
@@ -17,9 +17,6 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
   async execute() {
     const client = await this.connect();
     const changes = (await client.changes.list(this.flags.limit)).map(toRecordData);
-    if ((await this.view()).ledBy === undefined) {
-      this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so later changes may be missing' });
-    }
     const text = changes.length === 0 ? 'no changes yet' : () => changeListText(changes, this.wide, this.tableOptions);
     return { data: { changes }, text, names: changes.map(({ id }) => `change/${id}`) };
   }

@@ -160,14 +160,10 @@ export function isClusterNamed({ context, endpoints }: ClusterName, env: NodeJS.
   return Boolean(context ?? endpoints ?? (env[clusterVariables.context] || env[clusterVariables.endpoints]));
 }
 
-/**
- * The name of the context that a command without flags would use; undefined if there is none.
- * @param addresses if given, one of them must be an endpoint of the context
- */
-export async function defaultContext(addresses?: readonly string[]): Promise<string | undefined> {
+/** The name of the context that a command without flags would use, if one of these addresses is its endpoint. */
+export async function defaultContext(addresses: readonly string[]): Promise<string | undefined> {
   const cluster = await chooseCluster({}).catch(() => undefined);
-  const isMeant = addresses?.some((address) => cluster?.endpoints.includes(address)) ?? true;
-  return isMeant ? cluster?.context?.name : undefined;
+  return addresses.some((address) => cluster?.endpoints.includes(address)) ? cluster?.context?.name : undefined;
 }
 
 function exportedCluster(env: NodeJS.ProcessEnv): ClusterName {

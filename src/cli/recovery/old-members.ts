@@ -4,13 +4,7 @@ import type { Client } from '../../client/index.js';
 import { newClusterId } from '../../credentials/index.js';
 import { type NewCluster, type RecoveryPlan, type RestorePlan, replacesCluster } from '../../recovery/index.js';
 import { openClient } from '../command/cluster-command.js';
-import {
-  type ChosenCluster,
-  chooseCluster,
-  defaultContext,
-  isClusterNamed,
-  toClientOptions,
-} from '../command/connection.js';
+import { type ChosenCluster, chooseCluster, isClusterNamed, toClientOptions } from '../command/connection.js';
 import type { Warning } from '../command/documents.js';
 import { wholeClusterFlags } from '../command/flags.js';
 
@@ -54,11 +48,8 @@ export async function probeAddresses(nodes: readonly { address: string }[], flag
   const endpoints = [...new Set(nodes.map(({ address }) => address))].filter((address) => address !== '');
   if (endpoints.length === 0) return nothing;
   // The certificates of a context apply, even if the old addresses are not among its endpoints.
-  const isChosen = isClusterNamed(flags) || (await defaultContext(endpoints)) !== undefined;
-  const old = { ...(await chooseCluster(isChosen ? flags : { ...flags, endpoints })), endpoints };
-  // No token is sent, because an old address may now belong to another cluster.
-  const credentials = { ...old.credentials, 'token-file': undefined };
-  return merge(await Promise.all([probeAll({ ...old, credentials }, flags), probeUsualEndpoints(flags)]));
+  const old = { ...(await chooseCluster(isClusterNamed(flags) ? flags : { ...flags, endpoints })), endpoints };
+  return merge(await Promise.all([probeAll(old, flags), probeUsualEndpoints(flags)]));
 }
 
 /** Keeps the best answer of each address, which may have accepted only one of two credentials. */
@@ -71,28 +62,26 @@ function merge(results: readonly Probed[]): Probed {
   return { found: [...byAddress.values()], silent: [...new Set(silent)] };
 }
 
-/** These endpoints may be unset, or meant for etcd. */
+/** These endpoints may be unset, or meant for something else, unless a flag or a variable names them. */
 async function probeUsualEndpoints(flags: ProbeFlags): Promise<Probed> {
   try {
     const cluster = await chooseCluster(flags);
     const probed = await probeAll(cluster, flags);
-    return cluster.kind === 'etcd'
-      ? { found: probed.found.filter(({ reason }) => reason === null), silent: [] }
-      : probed;
+    if (isClusterNamed(flags) && cluster.kind !== 'etcd') return probed;
+    return { found: probed.found.filter(({ reason }) => reason === null), silent: [] };
   } catch (thrown) {
     if (thrown instanceof RaftctlError) return nothing;
     throw thrown;
   }
 }
 
+/** Sends no token, because any of these addresses may belong to another cluster. */
 async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Probed> {
   const { endpoints } = cluster;
   const connection = { ...flags, endpoints, timeout: flags['dial-timeout'], 'no-discover': true };
+  const { token: _, clusterId: __, ...options } = await toClientOptions(connection, cluster);
   // If a shared connection has already failed, grpc-js does not tell why. A stopped node would then seem to hang up.
-  const pinned = { ...(await toClientOptions(connection, cluster)), shareConnections: false };
-  const { clusterId: _, ...unpinned } = pinned;
-  // Any cluster may answer, but a token goes only to the cluster of its context.
-  const client = await openClient(pinned.token === undefined ? unpinned : pinned);
+  const client = await openClient({ ...options, shareConnections: false });
   const answers = await Promise.all(endpoints.map((address) => probe(client, address))).finally(() => client.close());
   return merge(answers);
 }
@@ -114,7 +103,7 @@ async function probe(client: Client, address: string): Promise<Probed> {
 
 /** Silence is not a reason to refuse, because lost machines are silent too. */
 export function silenceWarning(silent: readonly string[]): Warning {
-  const message = `no answer from ${silent.join(', ')}; make sure that no node runs there: if the network is only cut, there will be two clusters`;
+  const message = `no status from ${silent.join(', ')}; make sure that no node runs there, or there may be two clusters`;
   return { code: 'W_UNREACHABLE', message };
 }
 
@@ -152,7 +141,7 @@ export function checkIdentified(cluster: string, found: readonly Answering[], ac
   if (facts.length > 0 && !accepted.includes(UNIDENTIFIED_NODE)) {
     throw new RaftctlError('E_REFUSED', `cluster ${cluster} may still be running`, {
       facts,
-      hint: `stop it, or connect to it with --context, --insecure, or --cacert, --cert and --key; if it is not a node of this cluster: --accept-risk ${UNIDENTIFIED_NODE}`,
+      hint: `stop it, or give --cacert, --cert and --key (no token is sent), or --insecure for plain text; if it is not a node of this cluster: --accept-risk ${UNIDENTIFIED_NODE}`,
     });
   }
   return facts.map((fact) => ({ code: 'W_STILL_RUNNING', message: `the cluster may still be running: ${fact}` }));

@@ -226,11 +226,6 @@ function lost(plan: RecoveryPlan, view: ClusterView, found: readonly Answering[]
   const others = [...view.strangers, ...probed].filter(({ clusterId }) => clusterId === plan.clusterId);
   const rivals = others.filter(({ hasLeader }) => hasLeader);
   if (rivals.length > 0) return fail(`a second cluster with a leader runs at ${addresses(rivals)}`);
-  const unknown = plan.lost.filter(({ address }) =>
-    found.some((one) => one.address === address && one.reason !== null),
-  );
-  if (unknown.length > 0)
-    return fail(`a program at ${addresses(unknown)} does not identify itself: stop it, or give --cert and --key`);
   const up = plan.lost.filter(({ id }) => others.some((node) => node.id === id)).map(({ id }) => id);
   const gone = formatIds(plan.lost.map(({ id }) => id));
   const running = up.length === 0 ? '' : `; still running: ${up.join(',')}`;

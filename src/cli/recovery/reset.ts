@@ -10,12 +10,12 @@ const STILL_MEMBER = 'still-member';
 
 /**
  * Refuses to reset a node that may still be a member: wiping a voter takes one vote from every quorum.
- * @param askCluster undefined if no endpoints were given
+ * @param askCluster resolves to undefined if there is no cluster to ask
  * @throws RaftctlError E_REFUSED, E_WRONG_CLUSTER
  */
 export async function checkRemoved(
   facts: ResetFacts,
-  askCluster: (() => Promise<ClusterView>) | undefined,
+  askCluster: () => Promise<ClusterView | undefined>,
   accepted: readonly string[],
 ): Promise<void> {
   const unknownRisk = accepted.find((risk) => risk !== STILL_MEMBER);
@@ -24,13 +24,14 @@ export async function checkRemoved(
   const { nodeId, membership } = facts;
   // A node may be fenced by mistake, or may have been added again since it stopped. So a named cluster is still asked.
   const hasLeft = membership === 'none' || facts.isFenced;
-  if (hasLeft && (askCluster === undefined || facts.clusterId === '')) return;
+  if (hasLeft && facts.clusterId === '') return;
   const last = membership === 'unknown' ? 'its last role cannot be read' : `it was a ${membership} when it last ran`;
-  const view = await askCluster?.().catch((thrown: unknown) => {
+  const view = await askCluster().catch((thrown: unknown) => {
     if (!(thrown instanceof RaftctlError) || !['E_CONN_REFUSED', 'E_CONN_TIMEOUT'].includes(thrown.code)) throw thrown;
     throw thrown.with({ hint: `check the endpoints; if the cluster is gone, add --accept-risk ${STILL_MEMBER}` });
   });
   if (view === undefined) {
+    if (hasLeft) return;
     throw new RaftctlError('E_REFUSED', `node ${nodeId} may still be a member of its cluster`, {
       facts: [last],
       hint: `ask the cluster whether it was removed: --endpoints HOST:PORT; or --accept-risk ${STILL_MEMBER}`,

@@ -88,8 +88,10 @@ export class Directory {
   laterEndpoints({ laterNodes }: NodeStatus): string[] {
     const later = laterNodes.filter(({ incarnation }) => incarnation > this.#incarnation);
     if (later.length === 0) return [];
-    const addresses = later.flatMap(({ id, address }) => [address, this.#addressOf.get(id)]);
-    // An unknown endpoint may be another name for one of these addresses.
+    // The client may know a member's address by another name, and any unknown endpoint may be such a name.
+    const addresses = later.map(({ id, address }) =>
+      address === this.#listed.addressOf.get(id) ? this.#addressOf.get(id) : address,
+    );
     const candidates = new Set([...addresses, ...this.unknownEndpoints()]);
     return this.#endpoints.filter((endpoint) => candidates.has(endpoint));
   }

@@ -47,8 +47,10 @@ export async function survey(
   setMaxListeners(0, signal);
   const asked = new Set<string>();
   const probes = new Map<string, Probe>();
-  // The nearest nodes may be a second cluster that a recovery has left behind.
-  const isInDoubt = (one: Probe) => laterEndpointsOf(one, context.directory).some((address) => !probes.has(address));
+  // The nearest nodes may be a second cluster that a recovery has left behind. Half of a call may go to finding out.
+  const doubtEndsMs = performance.now() + context.settings.timeoutMs / 2;
+  const isInDoubt = (one: Probe) =>
+    performance.now() < doubtEndsMs && laterEndpointsOf(one, context.directory).some((address) => !probes.has(address));
   await new Promise<void>((done, fail) => {
     const ask = async (address: string) => {
       asked.add(address);
