@@ -19,7 +19,7 @@ export interface Answering {
   readonly reason: string | null;
 }
 
-/** What `probeAddresses` has found. An address at which nothing listens is in neither list. */
+/** The result of `probeAddresses`. An address at which nothing listens is in neither list. */
 interface Probed {
   readonly found: readonly Answering[];
   /** Addresses without any answer. Their machines may be switched off, or only cut off. */
@@ -52,7 +52,7 @@ export async function probeAddresses(nodes: readonly { address: string }[], flag
   return merge(await Promise.all([probeAll(old, flags), probeUsualEndpoints(flags)]));
 }
 
-/** Keeps the best answer of each address, which may have accepted only one of two credentials. */
+/** An address may be asked twice, with different credentials. The answer that identifies it wins. */
 function merge(results: readonly Probed[]): Probed {
   const byAddress = new Map<string, Answering>();
   for (const one of results.flatMap(({ found }) => found)) {
@@ -62,7 +62,7 @@ function merge(results: readonly Probed[]): Probed {
   return { found: [...byAddress.values()], silent: [...new Set(silent)] };
 }
 
-/** These endpoints may be unset, or meant for something else, unless a flag or a variable names them. */
+/** The current context may be meant for another cluster, or for etcd. There, only identified nodes count. */
 async function probeUsualEndpoints(flags: ProbeFlags): Promise<Probed> {
   try {
     const cluster = await chooseCluster(flags);

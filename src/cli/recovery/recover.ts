@@ -216,16 +216,14 @@ function leader({ incarnation }: RecoveryPlan, view: ClusterView): RecoveryCheck
 
 function lost(plan: RecoveryPlan, view: ClusterView, found: readonly Answering[]): RecoveryCheck {
   const fail = (message: string): RecoveryCheck => ({ id: 'lost-absent', ok: false, message });
-  const addresses = (nodes: readonly { address: string }[]) =>
-    [...new Set(nodes.map(({ address }) => address))].join(', ');
   const back = plan.lost.filter(({ id }) => isMember(id, view.confState)).map(({ id }) => id);
   if (back.length > 0) return fail(`node ${back.join(',')} is a member again`);
   const probed = found
     .filter(({ incarnation }) => incarnation !== view.incarnation)
     .map((one) => ({ ...one, id: one.node, hasLeader: one.leader !== null }));
   const others = [...view.strangers, ...probed].filter(({ clusterId }) => clusterId === plan.clusterId);
-  const rivals = others.filter(({ hasLeader }) => hasLeader);
-  if (rivals.length > 0) return fail(`a second cluster with a leader runs at ${addresses(rivals)}`);
+  const rivals = new Set(others.filter(({ hasLeader }) => hasLeader).map(({ address }) => address));
+  if (rivals.size > 0) return fail(`a second cluster with a leader runs at ${[...rivals].join(', ')}`);
   const up = plan.lost.filter(({ id }) => others.some((node) => node.id === id)).map(({ id }) => id);
   const gone = formatIds(plan.lost.map(({ id }) => id));
   const running = up.length === 0 ? '' : `; still running: ${up.join(',')}`;

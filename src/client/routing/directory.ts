@@ -84,7 +84,7 @@ export class Directory {
     return this.#endpoints.filter((endpoint) => !known.has(endpoint));
   }
 
-  /** The endpoints that may lead to a later incarnation that this node has met. Usually there are none. */
+  /** If this node has met a later incarnation, returns the endpoints at which it may run. */
   laterEndpoints({ laterNodes }: NodeStatus): string[] {
     const later = laterNodes.filter(({ incarnation }) => incarnation > this.#incarnation);
     if (later.length === 0) return [];

@@ -47,7 +47,7 @@ export async function survey(
   setMaxListeners(0, signal);
   const asked = new Set<string>();
   const probes = new Map<string, Probe>();
-  // The nearest nodes may be a second cluster that a recovery has left behind. Half of a call may go to finding out.
+  // The cluster may have been recovered without the nearest nodes. Wait up to half of the timeout to find out.
   const doubtEndsMs = performance.now() + context.settings.timeoutMs / 2;
   const isInDoubt = (one: Probe) =>
     performance.now() < doubtEndsMs && laterEndpointsOf(one, context.directory).some((address) => !probes.has(address));
