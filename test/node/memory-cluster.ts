@@ -143,10 +143,10 @@ export class MemoryCluster {
   async leader(): Promise<TestNode & { id: number }> {
     await nextTurn();
     return this.until(() => {
-      for (const [id, running] of this.nodes) {
-        const status = running.node.status();
-        const followers = [...this.nodes.values()].filter((other) => other.node.status().leader === id);
-        if (status.leader === id && followers.length * 2 > status.confState!.voters.length) return { id, ...running };
+      const statuses = [...this.nodes.values()].map(({ node }) => node.status());
+      for (const { id, leader, confState } of statuses) {
+        const followers = statuses.filter((other) => other.leader === id);
+        if (leader === id && followers.length * 2 > confState!.voters.length) return { id, ...this.at(id) };
       }
       return undefined;
     });

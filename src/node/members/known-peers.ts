@@ -66,11 +66,12 @@ export class KnownPeers {
   /** The newest reported configuration, if it is later than this node's own. */
   #newest(): PeerMembers | undefined {
     const { context } = this;
-    const reported = [...this.#reported].flatMap(([id, one]) => (context.memberById(id) === undefined ? [] : one));
-    if (this.#reportedBySeed !== undefined) reported.push(this.#reportedBySeed);
-    return reported
-      .filter(({ configIndex }) => configIndex > context.applied.configIndex)
-      .sort((left, right) => right.configIndex - left.configIndex)[0];
+    let newest: PeerMembers | undefined;
+    const isNewer = ({ configIndex }: PeerMembers) => configIndex > (newest ?? context.applied).configIndex;
+    for (const [id, reported] of this.#reported) {
+      if (isNewer(reported) && context.memberById(id) !== undefined) newest = reported;
+    }
+    return this.#reportedBySeed !== undefined && isNewer(this.#reportedBySeed) ? this.#reportedBySeed : newest;
   }
 
   /** Whether an unapplied change adds `id`. Cached, so that unknown peers cannot force repeated scans. */
