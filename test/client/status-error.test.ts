@@ -1,6 +1,8 @@
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { createClient } from '../../src/client/index.js';
 import { fromStatus } from '../../src/client/routing/status-error.js';
+import { freePorts } from '../end-to-end/ports.js';
 
 const call = { address: '127.0.0.1:7401', path: '/raftctl.v1.KvService/Put', secured: true };
 
@@ -8,6 +10,15 @@ const call = { address: '127.0.0.1:7401', path: '/raftctl.v1.KvService/Put', sec
 function failure(code: status, details: string): ServiceError {
   return Object.assign(new Error(details), { code, details, metadata: new Metadata() });
 }
+
+test('every client in a process learns that a stopped node refuses the connection', async () => {
+  const address = `127.0.0.1:${await freePorts(1)}`;
+  for (let count = 0; count < 3; count++) {
+    const client = createClient({ endpoints: [address] });
+    onTestFinished(() => client.close());
+    await expect(client.identify(address)).rejects.toThrow('refused the connection');
+  }
+});
 
 test('a TLS connection that closes at once gets a hint about the client certificate', () => {
   // grpc-js reports this for an expired or foreign client certificate. TLS 1.3 verifies it after the handshake.

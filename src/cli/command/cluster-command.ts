@@ -156,7 +156,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   protected async connectMany(count: number): Promise<readonly Client[]> {
     if (await this.#openEtcd()) throw notForEtcd(this.#name);
     const cluster = await this.chosenCluster();
-    const options = { ...(await toClientOptions(this.#connectionFlags, cluster)), shareConnections: false };
+    const options = await toClientOptions(this.#connectionFlags, cluster);
     const clients = await Promise.all(Array.from({ length: count }, () => openClient(options)));
     for (const client of clients) this.#cleanUps.push(() => client.close());
     return clients;

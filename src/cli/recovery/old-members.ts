@@ -80,8 +80,7 @@ async function probeAll(cluster: ChosenCluster, flags: ProbeFlags): Promise<Prob
   const { endpoints } = cluster;
   const connection = { ...flags, endpoints, timeout: flags['dial-timeout'], 'no-discover': true };
   const { token: _, clusterId: __, ...options } = await toClientOptions(connection, cluster);
-  // If a shared connection has already failed, grpc-js does not tell why. A stopped node would then seem to hang up.
-  const client = await openClient({ ...options, shareConnections: false });
+  const client = await openClient(options);
   const answers = await Promise.all(endpoints.map((address) => probe(client, address))).finally(() => client.close());
   return merge(answers);
 }

@@ -300,7 +300,6 @@ const checkOptions = check.object(
     clusterId: check.text,
     node: check.id,
     discover: check.boolean,
-    shareConnections: check.boolean,
     clientId: check.text,
     onRetry: check.callback,
     random: check.callback,

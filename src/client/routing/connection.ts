@@ -45,6 +45,8 @@ export const channelOptions: ChannelOptions = {
   'grpc.max_reconnect_backoff_ms': 500,
   'grpc.max_receive_message_length': messageBytesMax,
   'grpc.max_send_message_length': messageBytesMax,
+  // A channel that joins another channel's failed connection does not learn why it failed.
+  'grpc.use_local_subchannel_pool': 1,
   // Only calls.ts knows which calls are safe to retry.
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
@@ -93,7 +95,6 @@ export class Connection {
         ...channelOptions,
         'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * settings.dialTimeoutMs), TIMEOUT_MS_MAX),
         ...options,
-        ...(settings.shareConnections ? {} : { 'grpc.use_local_subchannel_pool': 1 }),
         ...security.options,
       });
     this.#client = this.#dial();

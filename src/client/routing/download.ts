@@ -16,7 +16,7 @@ const checkTimeoutMs = 10_000;
 const checkPath = '/grpc.health.v1.Health/Check';
 const identity = (bytes: Buffer) => bytes;
 
-type Dial = (options: ChannelOptions) => Pick<Client, 'makeUnaryRequest' | 'close'>;
+type Dial = () => Pick<Client, 'makeUnaryRequest' | 'close'>;
 
 /**
  * Reads a download. It fails if no message arrives and the server does not answer a health check either. Silence alone
@@ -42,7 +42,7 @@ function watchServer(call: Readable, dial: Dial): () => void {
   let check: { cancel(): void } | undefined;
   let isStopped = false;
   const timer = setTimeout(() => {
-    const client = dial({ 'grpc.use_local_subchannel_pool': 1 });
+    const client = dial();
     const options = { deadline: Date.now() + checkTimeoutMs };
     check = client.makeUnaryRequest(checkPath, identity, identity, Buffer.alloc(0), options, (error) => {
       client.close();

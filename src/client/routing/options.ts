@@ -25,8 +25,6 @@ export interface ClientOptions {
   readonly node?: number;
   /** Whether to also use the member addresses that nodes report. Default: true. */
   readonly discover?: boolean;
-  /** Whether clients in this process share connections. Nodes limit the calls per connection. Default: true. */
-  readonly shareConnections?: boolean;
   /**
    * 1 to 64 bytes. If a later client has this id and sends the same writes, they count as retries. With an id of your
    * own, create a client with a new one if the cluster loses the session, as in a restore. Default: random.
@@ -60,6 +58,6 @@ export type Settings = ReturnType<typeof toSettings>;
 /** Fills in the defaults. */
 export function toSettings(options: ClientOptions) {
   const dialTimeoutMs = options.dialTimeoutMs ?? defaultDialTimeoutMs;
-  const { timeoutMs = defaultTimeoutMs, discover = true, shareConnections = true, random = Math.random } = options;
-  return { ...options, timeoutMs, dialTimeoutMs, discover, shareConnections, random };
+  const { timeoutMs = defaultTimeoutMs, discover = true, random = Math.random } = options;
+  return { ...options, timeoutMs, dialTimeoutMs, discover, random };
 }
