@@ -119,6 +119,9 @@ export function startAdvice(names: readonly string[], count: number): string {
 /** The first advice if a majority is silent. Recovering one side of a partition would make a second cluster. */
 export const cutHint = 'the network may be cut: check first whether the other side has a leader';
 
+/** Replaces the advice to recover if enough voters run, but only some have applied the plan of a recovery or restore. */
+export const mixedIncarnationsHint = 'enough voters run, but in different incarnations: raftctl doctor';
+
 /** Whether a node may be running although a connection to it failed with this code. A cut can also hide its name. */
 export function mayBeCutOff(code: string | undefined): boolean {
   return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';

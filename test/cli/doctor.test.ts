@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { mixedIncarnationsHint } from '../../src/base/peer-facts.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
 import { toHealthData } from '../../src/cli/health/health.js';
@@ -252,6 +253,17 @@ describe('a later incarnation', () => {
     const withOld = (hasLeader: boolean) => assess({ ...steady(), incarnation: 7, strangers: [{ ...old, hasLeader }] });
     expect(withOld(false).health).toBe('healthy');
     expect(withOld(true)).toMatchObject({ health: 'degraded', causes: [{ id: 'second-cluster' }] });
+  });
+
+  test('that a voter has missed needs no second recovery', () => {
+    const view = leaderless();
+    const strangers = [
+      { id: 2, address: '10.0.0.2:7400', clusterId: view.clusterId, incarnation: 1, hasLeader: false },
+    ];
+    const absence = view.absence?.with({ hint: mixedIncarnationsHint });
+    const advice = examined({ ...view, incarnation: 7, strangers, absence }).findings.flatMap(({ next }) => next);
+    expect(advice.join()).toContain('apply the plan to it');
+    expect(advice.join()).not.toContain('raftctl recover');
   });
 
   test('takes a fenced voter out of the quorum, although the leader hears it', () => {

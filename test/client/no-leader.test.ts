@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withRecoveryHint } from '../../src/cli/command/errors.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
@@ -23,6 +24,13 @@ test('a voter of another cluster or incarnation is reported as up, with the reas
       'n3  10.0.0.3:7400  up as node 3, of cluster theirs',
     ],
   });
+});
+
+test('a second recovery is not suggested while a survivor has only missed the plan of the first', () => {
+  const hintWith = (clusterId: string) =>
+    withRecoveryHint(explainAbsence([answer(1, 'ours', 2), answer(2, clusterId, 1)], true)).hint;
+  expect(hintWith('ours')).toBe('enough voters run, but in different incarnations: raftctl doctor');
+  expect(hintWith('theirs')).toContain('raftctl recover');
 });
 
 test('waiting is the advice only if a running voter may campaign', () => {

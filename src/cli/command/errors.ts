@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
 import { codeOf, isDiskFault, messageOf, RaftctlError, reasonOf } from '../../base/errors.js';
-import { cutHint } from '../../base/peer-facts.js';
+import { cutHint, mixedIncarnationsHint } from '../../base/peer-facts.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
@@ -142,10 +142,11 @@ const changedText = {
   unknown: 'it is not known whether anything was changed',
 } as const;
 
-/** Adds the hint about `recover` to E_NO_QUORUM, unless the majority may be running on the other side of a cut. */
+/** Adds the hint about `recover` to E_NO_QUORUM, unless a majority may be running. */
 export function withRecoveryHint(error: RaftctlError, command = 'raftctl recover --help'): RaftctlError {
   const recovery = `quorum lost? ${command}`;
-  if (error.code !== 'E_NO_QUORUM' || error.hint?.endsWith(recovery) || error.hint?.startsWith(cutHint)) return error;
+  if (error.code !== 'E_NO_QUORUM' || error.hint?.endsWith(recovery)) return error;
+  if (error.hint?.startsWith(cutHint) || error.hint === mixedIncarnationsHint) return error;
   return error.with({ hint: error.hint ? `${error.hint}; ${recovery}` : recovery });
 }
 

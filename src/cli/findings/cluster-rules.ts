@@ -1,4 +1,4 @@
-import { cutHint, mayBeCutOff, sameReleaseHint, startAdvice } from '../../base/peer-facts.js';
+import { cutHint, mayBeCutOff, mixedIncarnationsHint, sameReleaseHint, startAdvice } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -171,6 +171,8 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
   const startable = missing.filter(({ error }) => error !== null).map(({ name }) => name);
   const shortfall = Math.max(...short.map(({ live, needed }) => needed - live));
   const mayBeCut = missing.some(({ error }) => mayBeCutOff(error?.code));
+  const isMixed = view.absence?.hint === mixedIncarnationsHint;
+  const remedy = isMixed ? 'see the voters of another incarnation, below' : 'gone for good? raftctl recover --help';
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
@@ -180,9 +182,7 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
       ...(mayBeCut ? [cutHint] : []),
       ...(startable.length === 0 ? [] : [startAdvice(startable, shortfall)]),
       // A recovery beside a majority that is only cut off would make a second cluster.
-      mayBeCut
-        ? 'only if their machines are destroyed: see docs/lost-quorum.md'
-        : 'gone for good? raftctl recover --help',
+      mayBeCut ? 'only if their machines are destroyed: see docs/lost-quorum.md' : remedy,
     ],
     explains: ['W_UNREACHABLE'],
     nodes: missing.map(({ id }) => id),

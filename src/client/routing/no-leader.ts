@@ -7,6 +7,7 @@ import {
   foundClusterHint,
   foundClusterText,
   mayBeCutOff,
+  mixedIncarnationsHint,
   startAdvice,
 } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
@@ -119,11 +120,9 @@ function noLeader(
     const names = stopped.map((id) => memberOf(id, known).name);
     const start = up + stopped.length < needed ? 'raftctl doctor' : startAdvice(names, needed - up);
     const mayBeCut = missing.some((id) => mayBeCutOff(errorAt(memberOf(id, known).address, probes)?.code));
-    return new RaftctlError('E_NO_QUORUM', message, {
-      facts,
-      retryable: true,
-      hint: hint ?? (mayBeCut ? `${cutHint}; if not, ${start}` : start),
-    });
+    const isMixed = up + missing.filter((id) => runsInOtherIncarnation(id, known, probes)).length >= needed;
+    const advice = mayBeCut ? `${cutHint}; if not, ${start}` : isMixed ? mixedIncarnationsHint : start;
+    return new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint: hint ?? advice });
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
@@ -133,6 +132,11 @@ function noLeader(
   const remedy = arePaused && voters[0] ? `node election resume ${voters[0].id}` : next;
   const details = { facts, retryable: true, hint: hint ?? `raftctl ${remedy}` };
   return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);
+}
+
+function runsInOtherIncarnation(id: number, { clusterId, incarnation }: NodeStatus, probes: readonly Probe[]): boolean {
+  const statuses = probes.filter(isAnswer).map(({ status }) => status);
+  return statuses.some((node) => node.id === id && node.clusterId === clusterId && node.incarnation !== incarnation);
 }
 
 function memberOf(id: number, { members }: NodeStatus) {
