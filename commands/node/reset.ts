@@ -5,6 +5,7 @@ import { isClusterNamed } from '../../src/cli/command/connection.js';
 import { backupDirFlag, confirmFlag, dataDirFlag, riskFlag } from '../../src/cli/command/flags.js';
 import { checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import { confirmName } from '../../src/cli/terminal/confirm.js';
+import type { ClusterView } from '../../src/client/index.js';
 
 export default class NodeReset extends ClusterCommand<typeof NodeReset> {
   static override summary = 'empty the data directory of a removed, stopped node';
@@ -29,18 +30,19 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
     const { 'data-dir': dataDir, 'backup-dir': folder, 'accept-risk': accepted = [], backup, confirm } = this.flags;
     if (!backup && folder !== undefined) throw usageError('--backup-dir cannot be used with --no-backup');
     const { resetNode } = await import('../../src/daemon/offline/index.js');
+    let view: ClusterView | undefined;
     const data = await resetNode({
       dataDir,
       backupDir: backup ? folder : null,
       now: new Date(),
       permit: async (facts) => {
-        await checkRemoved(facts, () => this.#askCluster(facts.clusterId), accepted);
+        await checkRemoved(facts, async () => (view = await this.#askCluster(facts.clusterId)), accepted);
         if (facts.isHalfEmpty) return;
         const name = facts.clusterName || facts.clusterId || `n${facts.nodeId}`;
         await confirmName(name, `empty ${dataDir} of node ${facts.nodeId}`, confirm);
       },
     });
-    return { data, text: resetText(data), names: [`node/${data.nodeId}`] };
+    return { data, text: resetText(data, view), names: [`node/${data.nodeId}`] };
   }
 
   /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */

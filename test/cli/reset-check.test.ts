@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { checkRemoved } from '../../src/cli/recovery/reset.js';
+import { checkRemoved, resetText } from '../../src/cli/recovery/reset.js';
 import type { ClusterView } from '../../src/client/index.js';
 import type { ResetFacts } from '../../src/daemon/offline/reset.js';
 
@@ -61,3 +61,12 @@ test.each([
     'permitted',
   ],
 ])('%s', (_, became, wanted) => expect(became).resolves.toBe(wanted));
+
+test.each([
+  ['was removed', view([1, 2]), ['add']],
+  ['has missed a restore', view([1, 2, 3], { incarnation: 70_000 }), ['replace']],
+  ['may be a member', undefined, ['add', 'replace']],
+])('the next step fits a node that %s', (_, seen, verbs) => {
+  const text = resetText({ ...facts, dataDir: 'data', backup: null }, seen);
+  expect(text.match(/(?<=raftctl member )\w+/g)).toEqual(verbs);
+});

@@ -1,4 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
 import { areSiblings, type FencedNode } from '../../recovery/index.js';
@@ -66,13 +67,21 @@ function whyOutdated(view: ClusterView, { nodeId, incarnation, configIndex }: Re
   return view.ledBy === undefined ? 'there is no leader, so the member list may be outdated' : undefined;
 }
 
-/** The result of `node reset`, and the next step. */
-export function resetText({ dataDir, nodeId, clusterId, backup, isHalfEmpty }: ResetNode): string {
+/** The result of `node reset`, and the next step. @param view undefined if no cluster was asked */
+export function resetText({ dataDir, nodeId, clusterId, backup, isHalfEmpty }: ResetNode, view?: ClusterView): string {
   const noCopy = isHalfEmpty ? 'this run made no copy; the interrupted one may have' : 'there is no copy';
   const copy = backup === null ? noCopy : `copy: ${backup}`;
   const result = `node ${nodeId}: its data is removed from ${dataDir}; ${copy}`;
-  const next = `raftctl node start --id NEW --data-dir ${shellWord(dataDir)} --listen HOST:PORT, and raftctl member add HOST:PORT`;
-  return clusterId === '' ? result : `${result}\nid ${nodeId} cannot be used here again. next: ${next}`;
+  if (clusterId === '') return result;
+  // A node that has missed a recovery or a restore may still be listed.
+  const isListed = view !== undefined && isMember(nodeId, view.confState);
+  return [
+    result,
+    `id ${nodeId} cannot be used here again. next:`,
+    `  raftctl node start --id NEW --data-dir ${shellWord(dataDir)} --listen HOST:PORT`,
+    `  ${isListed ? replaceCommand(nodeId) : 'raftctl member add HOST:PORT'}`,
+    ...(view === undefined ? [`  or, if it is still a member: ${replaceCommand(nodeId)}`] : []),
+  ].join('\n');
 }
 
 /**
