@@ -44,10 +44,12 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     const acceptedRisks = risks.filter((risk) => risk !== UNIDENTIFIED_NODE);
     const nodes = await this.#survivors();
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
-    const plan = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
+    const draft = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
     const { members } = await this.knownNodes();
     const { found } = await probeAddresses(members, this.flags);
-    for (const warning of checkQuorumLost(plan, found, risks)) this.caution(warning);
+    const unidentified = checkQuorumLost(draft, found, risks);
+    for (const warning of unidentified) this.caution(warning);
+    const plan = { ...draft, acceptedRisks: unidentified.length > 0 ? risks : acceptedRisks };
     const text = recoveryPlanText(plan, out, this.style, this.tableOptions);
     const next = `next: copy the plan to node ${plan.base}, the base, and there:\n  raftctl recover apply ${shellWord(out ?? '')} --data-dir DIR`;
     const output = { data: { ...plan, file: out }, text, next, names: plan.survivors.map(({ id }) => `node/${id}`) };

@@ -75,6 +75,12 @@ describe('node 3 is stopped, and the others go on under TLS', () => {
     expect(json.errors).toMatchObject([{ message: expect.stringContaining('leads it') }]);
   });
 
+  test('the plan records the accepted risk', async () => {
+    expect(await succeed(`${plan} --accept-risk unidentified-node`)).toMatchObject({
+      acceptedRisks: ['unidentified-node'],
+    });
+  });
+
   test('`recover plan` and `node unfence` go on with warnings if the risk is accepted', async () => {
     const store = await openStore({ dataDir: cluster.dataDir(3), nodeId: 3, stateMachine: 'kv', logger: silentLogger });
     await store.noteFindings({ supersededBy: 99 });
