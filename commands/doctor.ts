@@ -1,5 +1,6 @@
 import { ClusterCommand } from '../src/cli/command/cluster-command.js';
 import { fileFlag, overwriteFlag, wholeClusterFlags } from '../src/cli/command/flags.js';
+import { withCredentials } from '../src/cli/command/hints.js';
 import { refuseToOverwrite } from '../src/cli/files/write-file.js';
 import { clocksText, diagnose, doctorError, doctorText, examine } from '../src/cli/health/doctor.js';
 import { bundleText, writeBundle } from '../src/cli/health/support-bundle.js';
@@ -30,7 +31,11 @@ export default class Doctor extends ClusterCommand<typeof Doctor> {
     const bundle = out === undefined ? null : await writeBundle(out, client, cluster, this.config.version);
     this.answer(doctorError(data));
     const width = this.tableOptions.width ?? usualWidth;
-    const blocks = [doctorText(data, this.style, width)];
+    const findings = data.findings.map((finding) => ({
+      ...finding,
+      next: finding.next.map((step) => withCredentials(step, this.raw, this.context)),
+    }));
+    const blocks = [doctorText({ ...data, findings }, this.style, width)];
     if (this.wide && data.reference !== null) blocks.push(await clocksText(data, this.tableOptions));
     if (bundle) blocks.push(bundleText(bundle, width));
     return { data: { ...data, bundle }, text: blocks.join('\n\n'), paths: bundle ? [bundle.file] : [] };

@@ -105,6 +105,22 @@ test('a command for another node gets the typed credentials, but never --insecur
   expect(withConnection(hint, tokens)).toBe(`${hint} --cacert ca.pem`);
 });
 
+test.each([
+  ['one of its endpoints', 'h:2', { ca: 'ca.pem' }, ' --context prod'],
+  ['no other address', 'h:3', { ca: 'ca.pem' }, ''],
+  ['no endpoint if it has no credentials', 'h:2', {}, ''],
+])('a hint names the context for %s', (_, endpoint, files, added) => {
+  const rest = { clusterId: undefined, tokenFile: undefined, protected: false };
+  const context = {
+    name: 'prod',
+    endpoints: ['h:1', 'https://h:2'],
+    tls: { mode: 'auto' as const, ...files },
+    ...rest,
+  };
+  const hint = `raftctl doctor --endpoints ${endpoint}`;
+  expect(withConnection(hint, [], context)).toBe(hint + added);
+});
+
 test('a wrapped hint keeps each command on one line', () => {
   expect(fitSentence('  raftctl member list', 10, '    ')).toBe('  raftctl member list');
   expect(fitSentence('hint: raftctl member change watch A, or undo it: raftctl member change abort A', 30, '  ')).toBe(

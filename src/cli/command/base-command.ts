@@ -2,6 +2,7 @@ import type { Interfaces } from '@oclif/core';
 import { Command } from '@oclif/core/command';
 import { type RaftctlError, usageError } from '../../base/errors.js';
 import { isWideId, withShownIds } from '../../base/wide-ids.js';
+import type { Context } from '../files/contexts.js';
 import { escapeControl, loadStyle, plainStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage, type TableOptions } from '../terminal/table.js';
 import {
@@ -152,8 +153,13 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
     if (!this.quiet) process.stderr.write(`${this.suggest(line)}\n`);
   };
 
+  /** The context in use, if any. */
+  protected get context(): Context | undefined {
+    return undefined;
+  }
+
   /** Adds the typed connection flags to the commands in a piece of advice. */
-  protected readonly suggest = (advice: string): string => withConnection(withShownIds(advice), this.raw);
+  protected readonly suggest = (advice: string): string => withConnection(withShownIds(advice), this.raw, this.context);
 
   /** Prints an intermediate document, if the format is `ndjson`. */
   protected readonly emit = async (document: unknown): Promise<void> => {

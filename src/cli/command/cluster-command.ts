@@ -42,8 +42,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
   /** Addresses of other clusters that already got a warning. */
   readonly #named = new Set<string>();
 
-  /** The context in use, if any. */
-  protected get context(): Context | undefined {
+  protected override get context(): Context | undefined {
     return this.#cluster?.context;
   }
 

@@ -1,4 +1,6 @@
 import type { Interfaces } from '@oclif/core';
+import { normalizeAddress } from '../../base/address.js';
+import type { Context } from '../files/contexts.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { commandPattern } from '../terminal/table.js';
@@ -25,13 +27,29 @@ export function typedConnection(tokens: Tokens): string {
  * Adds the typed flags to the commands in a text, so that they reach the same cluster when they are typed.
  * @param text advice of raftctl; stored data must not be rewritten
  */
-export function withConnection(text: string, tokens: Tokens): string {
-  const credentials = tokens.filter((token) => token.type === 'flag' && !flagsOfTypedEndpoints.includes(token.flag));
-  return text.replace(commandPattern, (command) => {
-    const endsWithEndpoints = / --endpoints \S+$/.test(command);
-    const flags = typedConnection(needsConnection(command) ? tokens : endsWithEndpoints ? credentials : []);
-    return flags === '' ? command : `${command} ${flags}`;
-  });
+export function withConnection(text: string, tokens: Tokens, context?: Context): string {
+  return text.replace(commandPattern, (command) =>
+    needsConnection(command) ? withFlags(command, tokens) : withCredentials(command, tokens, context),
+  );
+}
+
+/** Adds the caller's credentials to a command that ends with its own endpoint, which switches the context off. */
+export function withCredentials(command: string, tokens: Tokens, context: Context | undefined): string {
+  const endpoint = /^raftctl .* (?:-e|--endpoints) (\S+)$/.exec(command)?.[1];
+  if (endpoint === undefined) return command;
+  const flags = tokens.filter((token) => token.type === 'flag' && !flagsOfTypedEndpoints.includes(token.flag));
+  if (context && hasCredentialsFor(endpoint, context))
+    flags.push({ type: 'flag', flag: 'context', input: context.name });
+  return withFlags(command, flags);
+}
+
+function hasCredentialsFor(endpoint: string, { endpoints, tls, tokenFile }: Context): boolean {
+  return (tls.ca ?? tls.cert ?? tokenFile) !== undefined && endpoints.map(normalizeAddress).includes(endpoint);
+}
+
+function withFlags(command: string, tokens: Tokens): string {
+  const flags = typedConnection(tokens);
+  return flags === '' ? command : `${command} ${flags}`;
 }
 
 /** Whether a text has a command that talks to a cluster, and does not say which one. */
