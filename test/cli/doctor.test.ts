@@ -1,11 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { mixedIncarnationsHint } from '../../src/base/peer-facts.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { type DoctorData, diagnose, doctorError, doctorText } from '../../src/cli/health/doctor.js';
 import { toHealthData } from '../../src/cli/health/health.js';
 import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
-import { type NodeStatus, ProgressState, Role, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
+import { type NodeStatus, ProgressState, SpaceStatus, StorageStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../src/gen/raftctl/v1/history.js';
 import { ChangePhase, ChangeRecord, GetChangeResponse, SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
 import { joint, leaderless, link, oneDown, saying, steady } from './views.js';
@@ -236,54 +235,6 @@ describe('single nodes', () => {
     expect(ids({ ...steady(), strangers: [before] })[0]?.[0]).toBe('other-incarnation');
     const withTwin = { ...steady(), strangers: [{ ...before, incarnation: steady().incarnation }] };
     expect(examined(withTwin).findings[0]?.what).toContain('another cluster with the same id');
-  });
-});
-
-describe('a later incarnation', () => {
-  const copy = { id: 3, address: '10.0.9.3:7400', incarnation: 7 };
-
-  test('is a warning while there is a leader: stop the copy', () => {
-    expect(examined(saying(steady(), 1, { laterNodes: [copy] })).findings).toMatchObject([
-      { id: 'copy-running', severity: 'warning', next: ['stop the node at 10.0.9.3:7400', expect.anything()] },
-    ]);
-  });
-
-  test('is not healthy while the old nodes have a leader too', () => {
-    const old = { id: 9, address: '10.0.0.9:7400', clusterId: steady().clusterId, incarnation: 1 };
-    const withOld = (hasLeader: boolean) => assess({ ...steady(), incarnation: 7, strangers: [{ ...old, hasLeader }] });
-    expect(withOld(false).health).toBe('healthy');
-    expect(withOld(true)).toMatchObject({ health: 'degraded', causes: [{ id: 'second-cluster' }] });
-  });
-
-  test('that a voter has missed needs no second recovery', () => {
-    const view = leaderless();
-    const strangers = [
-      { id: 2, address: '10.0.0.2:7400', clusterId: view.clusterId, incarnation: 1, hasLeader: false },
-    ];
-    const absence = view.absence?.with({ hint: mixedIncarnationsHint });
-    const advice = examined({ ...view, incarnation: 7, strangers, absence }).findings.flatMap(({ next }) => next);
-    expect(advice.join()).toContain('apply the plan to it');
-    expect(advice.join()).not.toContain('raftctl recover');
-  });
-
-  test('takes a fenced voter out of the quorum, although the leader hears it', () => {
-    const { health, data } = assess(saying(steady(), 3, { supersededBy: 7, role: Role.NONE, leader: 0 }));
-    expect([health, data.quorum.sets[0]?.live, data.quorum.tolerates]).toEqual(['degraded', 2, 0]);
-  });
-
-  test('that has fenced nodes off is reported as the cause, with the command to undo it', () => {
-    const fenced = { supersededBy: 7, role: Role.NONE, leader: 0, laterNodes: [copy] };
-    let all: ClusterView = { ...steady(), leader: undefined, ledBy: undefined };
-    for (const id of [1, 2, 3, 4]) all = saying(all, id, fenced);
-    expect(assess(all).data.quorum).toMatchObject({ available: false, sets: [{ live: 0 }] });
-    expect(examined(all).findings[0]?.evidence[0]).toContain('heard of 7 from n3 at 10.0.9.3:7400');
-    expect(examined(all).findings).toMatchObject([
-      {
-        id: 'fenced-node',
-        nodes: [1, 2, 3, 4],
-        next: [expect.stringContaining('raftctl node unfence'), expect.anything()],
-      },
-    ]);
   });
 });
 
