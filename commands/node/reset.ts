@@ -42,7 +42,7 @@ export default class NodeReset extends ClusterCommand<typeof NodeReset> {
         await confirmName(name, `empty ${dataDir} of node ${facts.nodeId}`, confirm);
       },
     });
-    return { data, text: resetText(data, view), names: [`node/${data.nodeId}`] };
+    return { data, text: resetText(data, view, this.suggest), names: [`node/${data.nodeId}`] };
   }
 
   /** The current context may be meant for something else. So it counts only if the node's own cluster answers. */

@@ -67,8 +67,13 @@ function whyOutdated(view: ClusterView, { nodeId, incarnation, configIndex }: Re
   return view.ledBy === undefined ? 'there is no leader, so the member list may be outdated' : undefined;
 }
 
-/** The result of `node reset`, and the next step. @param view undefined if no cluster was asked */
-export function resetText({ dataDir, nodeId, clusterId, backup, isHalfEmpty }: ResetNode, view?: ClusterView): string {
+/**
+ * The result of `node reset`, and the next steps.
+ * @param view undefined if no cluster was asked
+ * @param suggest adds the connection flags to a command
+ */
+export function resetText(node: ResetNode, view: ClusterView | undefined, suggest: (command: string) => string) {
+  const { dataDir, nodeId, clusterId, backup, isHalfEmpty } = node;
   const noCopy = isHalfEmpty ? 'this run made no copy; the interrupted one may have' : 'there is no copy';
   const copy = backup === null ? noCopy : `copy: ${backup}`;
   const result = `node ${nodeId}: its data is removed from ${dataDir}; ${copy}`;
@@ -79,8 +84,8 @@ export function resetText({ dataDir, nodeId, clusterId, backup, isHalfEmpty }: R
     result,
     `id ${nodeId} cannot be used here again. next:`,
     `  raftctl node start --id NEW --data-dir ${shellWord(dataDir)} --listen HOST:PORT`,
-    `  ${isListed ? replaceCommand(nodeId) : 'raftctl member add HOST:PORT'}`,
-    ...(view === undefined ? [`  or, if it is still a member: ${replaceCommand(nodeId)}`] : []),
+    `  ${suggest(isListed ? replaceCommand(nodeId) : 'raftctl member add HOST:PORT')}`,
+    ...(isListed ? [] : ['it joins as a learner, unless you add --voter']),
   ].join('\n');
 }
 
