@@ -2,9 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Parser } from '@oclif/core';
 import ts from 'typescript';
-import { expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { messageOf } from '../../src/base/errors.js';
 import { withConnection } from '../../src/cli/command/hints.js';
+import type { Context } from '../../src/cli/files/contexts.js';
 import { commandPattern, fitSentence } from '../../src/cli/terminal/table.js';
 import { allCommands } from './all-commands.js';
 
@@ -105,20 +106,31 @@ test('a command for another node gets the typed credentials, but never --insecur
   expect(withConnection(hint, tokens)).toBe(`${hint} --cacert ca.pem`);
 });
 
-test.each([
-  ['one of its endpoints', 'h:2', { ca: 'ca.pem' }, ' --context prod'],
-  ['no other address', 'h:3', { ca: 'ca.pem' }, ''],
-  ['no endpoint if it has no credentials', 'h:2', {}, ''],
-])('a hint names the context for %s', (_, endpoint, files, added) => {
-  const rest = { clusterId: undefined, tokenFile: undefined, protected: false };
-  const context = {
+describe('a hint with one endpoint', () => {
+  const prod: Context = {
     name: 'prod',
     endpoints: ['h:1', 'https://h:2'],
-    tls: { mode: 'auto' as const, ...files },
-    ...rest,
+    tls: { mode: 'auto', ca: 'ca.pem' },
+    clusterId: undefined,
+    tokenFile: undefined,
+    protected: false,
   };
-  const hint = `raftctl doctor --endpoints ${endpoint}`;
-  expect(withConnection(hint, [], context)).toBe(hint + added);
+  const hint = 'raftctl doctor --endpoints h:2';
+
+  test('names the context only if that has credentials for the endpoint', () => {
+    expect(withConnection(hint, [], prod)).toBe(`${hint} --context prod`);
+    expect(withConnection(hint, [], { ...prod, endpoints: ['h:1'] })).toBe(hint);
+    expect(withConnection(hint, [], { ...prod, tls: { mode: 'auto' } })).toBe(hint);
+  });
+
+  test('names only a typed context if credentials are exported', () => {
+    vi.stubEnv('RAFTCTL_TOKEN_FILE', 'token');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(withConnection(hint, [], prod)).toBe(hint);
+    expect(withConnection(hint, [{ type: 'flag', flag: 'context', input: 'prod' }], prod)).toBe(
+      `${hint} --context prod`,
+    );
+  });
 });
 
 test('a wrapped hint keeps each command on one line', () => {

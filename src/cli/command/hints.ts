@@ -38,13 +38,22 @@ export function withCredentials(command: string, tokens: Tokens, context: Contex
   const endpoint = /^raftctl .* (?:-e|--endpoints) (\S+)$/.exec(command)?.[1];
   if (endpoint === undefined) return command;
   const flags = tokens.filter((token) => token.type === 'flag' && !flagsOfTypedEndpoints.includes(token.flag));
-  if (context && hasCredentialsFor(endpoint, context))
+  if (context && hasCredentialsFor(endpoint, context) && keepsCaller(tokens)) {
     flags.push({ type: 'flag', flag: 'context', input: context.name });
+  }
   return withFlags(command, flags);
 }
 
 function hasCredentialsFor(endpoint: string, { endpoints, tls, tokenFile }: Context): boolean {
   return (tls.ca ?? tls.cert ?? tokenFile) !== undefined && endpoints.map(normalizeAddress).includes(endpoint);
+}
+
+/** Whether adding `--context` keeps the caller's identity. The flag changes which exported credentials apply. */
+function keepsCaller(tokens: Tokens): boolean {
+  if (tokens.some((token) => token.type === 'flag' && token.flag === 'context')) return true;
+  return Object.entries(clusterVariables).every(
+    ([flag, name]) => flagsOfTypedEndpoints.includes(flag) || !process.env[name],
+  );
 }
 
 function withFlags(command: string, tokens: Tokens): string {
