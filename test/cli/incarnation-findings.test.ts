@@ -24,14 +24,15 @@ describe('a later incarnation', () => {
     expect(withOld(true)).toMatchObject({ health: 'degraded', causes: [{ id: 'second-cluster' }] });
   });
 
-  test('that a voter has missed needs no second recovery', () => {
+  test.each([
+    ['has missed', 1, 'apply the plan to it'],
+    ['has from another plan', 69_000, 'two different plans'],
+  ])('that a voter %s gets no advice to recover', (_, incarnation, wanted) => {
     const view = leaderless();
-    const strangers = [
-      { id: 2, address: '10.0.0.2:7400', clusterId: view.clusterId, incarnation: 1, hasLeader: false },
-    ];
+    const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: view.clusterId, incarnation, hasLeader: false }];
     const absence = view.absence?.with({ hint: mixedIncarnationsHint });
-    const advice = examined({ ...view, incarnation: 7, strangers, absence }).findings.flatMap(({ next }) => next);
-    expect(advice.join()).toContain('apply the plan to it');
+    const advice = examined({ ...view, incarnation: 70_000, strangers, absence }).findings.flatMap(({ next }) => next);
+    expect(advice.join()).toContain(wanted);
     expect(advice.join()).not.toContain('raftctl recover');
   });
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { withRecoveryHint } from '../../src/cli/command/errors.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
+import { timeoutError } from '../../src/client/routing/status-error.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -31,6 +32,8 @@ test('a second recovery is not suggested while a survivor has only missed the pl
     withRecoveryHint(explainAbsence([answer(1, 'ours', 2), answer(2, clusterId, 1)], true)).hint;
   expect(hintWith('ours')).toBe('enough voters run, but in different incarnations: raftctl doctor');
   expect(hintWith('theirs')).toContain('raftctl recover');
+  const silent = { address: '10.0.0.3:7400', error: timeoutError('10.0.0.3:7400', 'no') };
+  expect(explainAbsence([answer(1, 'ours', 2), answer(2, 'ours', 1), silent], true).hint).toBe(hintWith('ours'));
 });
 
 test('waiting is the advice only if a running voter may campaign', () => {

@@ -172,7 +172,10 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
   const shortfall = Math.max(...short.map(({ live, needed }) => needed - live));
   const mayBeCut = missing.some(({ error }) => mayBeCutOff(error?.code));
   const isMixed = view.absence?.hint === mixedIncarnationsHint;
-  const remedy = isMixed ? 'see the voters of another incarnation, below' : 'gone for good? raftctl recover --help';
+  // A recovery beside a majority that is only cut off would make a second cluster.
+  const recovery = mayBeCut
+    ? 'only if their machines are destroyed: see docs/lost-quorum.md'
+    : 'gone for good? raftctl recover --help';
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
@@ -181,8 +184,7 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
     next: [
       ...(mayBeCut ? [cutHint] : []),
       ...(startable.length === 0 ? [] : [startAdvice(startable, shortfall)]),
-      // A recovery beside a majority that is only cut off would make a second cluster.
-      mayBeCut ? 'only if their machines are destroyed: see docs/lost-quorum.md' : remedy,
+      isMixed ? 'see the voters of another incarnation, below' : recovery,
     ],
     explains: ['W_UNREACHABLE'],
     nodes: missing.map(({ id }) => id),

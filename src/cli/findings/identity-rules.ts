@@ -1,5 +1,6 @@
 import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
+import { areSiblings } from '../../recovery/index.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
 import { type Rules, shutOut } from './finding.js';
@@ -111,15 +112,7 @@ export const identityRules: Rules = {
         yield { ...finding, id: 'other-cluster', code: 'W_WRONG_CLUSTER', what, evidence, next };
       } else {
         const what = `${belongs} incarnation ${incarnation}, not ${view.incarnation}`;
-        const catchUp = [
-          'if it missed a recovery or restore: stop it and apply the plan to it, or see raftctl node reset --help',
-          `if incarnation ${view.incarnation} is only a copy: stop the copy, and see raftctl node unfence --help`,
-        ];
-        const moveOn = [
-          `if the cluster was recovered or restored: stop the old nodes, and use -e ${address}`,
-          `if incarnation ${incarnation} is only a copy: stop the copy`,
-        ];
-        const next = incarnation < view.incarnation ? catchUp : moveOn;
+        const next = incarnationAdvice(address, incarnation, view.incarnation);
         yield { ...finding, id: 'other-incarnation', code: 'W_INCARNATION', what, next };
       }
     }
@@ -214,6 +207,23 @@ export const identityRules: Rules = {
     }
   },
 };
+
+/** What to do about the node at this address, which has the `other` incarnation. */
+function incarnationAdvice(address: string, other: number, own: number): string[] {
+  if (areSiblings(other, own)) {
+    return ['two different plans were applied: keep the nodes of one, and stop the others', 'raftctl doctor'];
+  }
+  if (other < own) {
+    return [
+      'if it missed a recovery or restore: stop it and apply the plan to it, or see raftctl node reset --help',
+      `if incarnation ${own} is only a copy: stop the copy, and see raftctl node unfence --help`,
+    ];
+  }
+  return [
+    `if the cluster was recovered or restored: stop the old nodes, and use -e ${address}`,
+    `if incarnation ${other} is only a copy: stop the copy`,
+  ];
+}
 
 /** Nodes that follow the leader of another incarnation, while this one has a leader too. */
 function rivalsOf({ strangers, ledBy, clusterId, incarnation }: ClusterView) {

@@ -121,7 +121,7 @@ function noLeader(
     const start = up + stopped.length < needed ? 'raftctl doctor' : startAdvice(names, needed - up);
     const mayBeCut = missing.some((id) => mayBeCutOff(errorAt(memberOf(id, known).address, probes)?.code));
     const isMixed = up + missing.filter((id) => runsInOtherIncarnation(id, known, probes)).length >= needed;
-    const advice = mayBeCut ? `${cutHint}; if not, ${start}` : isMixed ? mixedIncarnationsHint : start;
+    const advice = isMixed ? mixedIncarnationsHint : mayBeCut ? `${cutHint}; if not, ${start}` : start;
     return new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint: hint ?? advice });
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
