@@ -25,9 +25,9 @@ describe('a later incarnation', () => {
   });
 
   test.each([
-    ['has missed', 1, 'apply the plan to it'],
-    ['has from another plan', 69_000, 'two different plans'],
-  ])('that a voter %s gets no advice to recover', (_, incarnation, wanted) => {
+    ['has missed the plan', 1, 'apply the plan to it'],
+    ['has applied another plan', 69_000, 'two different plans'],
+  ])('causes no advice to recover if a voter %s', (_, incarnation, wanted) => {
     const view = leaderless();
     const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: view.clusterId, incarnation, hasLeader: false }];
     const absence = view.absence?.with({ hint: mixedIncarnationsHint });

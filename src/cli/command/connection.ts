@@ -11,10 +11,7 @@ import { askPassword, etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } 
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
 import { readInputFile } from '../files/read-file.js';
 import { parseEndpointList } from './flag-values.js';
-import { clusterVariables } from './flags.js';
-
-const tlsFlags = ['cacert', 'cert', 'key', 'tls-server-name'] as const;
-const credentialFlags = [...tlsFlags, 'token-file'] as const;
+import { clusterVariables, credentialFlags, tlsFlags } from './flags.js';
 
 /** Settings that secure a connection and identify the caller. */
 type Credentials = { readonly [Name in (typeof credentialFlags)[number]]?: string | undefined };

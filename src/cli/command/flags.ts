@@ -136,6 +136,9 @@ export const clusterVariables = {
   'token-file': 'RAFTCTL_TOKEN_FILE',
 } as const;
 
+export const tlsFlags = ['cacert', 'cert', 'key', 'tls-server-name'] as const;
+export const credentialFlags = [...tlsFlags, 'token-file'] as const;
+
 /** Flags of every command that talks to a cluster. */
 export const connectionFlags = inGroup('CONNECTION', {
   endpoints: flagType(

@@ -4,13 +4,10 @@ import type { Context } from '../files/contexts.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl } from '../terminal/style.js';
 import { commandPattern } from '../terminal/table.js';
-import { clusterVariables } from './flags.js';
+import { clusterVariables, credentialFlags } from './flags.js';
 import { verbMethods } from './verb-methods.js';
 
 type Tokens = Interfaces.ParserOutput['raw'];
-
-/** Not passed to a command with its own endpoints. The last two could send a token there without TLS. */
-const flagsOfTypedEndpoints = ['endpoints', 'context', 'insecure'];
 
 /** The typed flags that choose the cluster and identify the caller, quoted for a shell. May be empty. */
 export function typedConnection(tokens: Tokens): string {
@@ -33,11 +30,14 @@ export function withConnection(text: string, tokens: Tokens, context?: Context):
   );
 }
 
-/** Adds the caller's credentials to a command that ends with its own endpoint, which switches the context off. */
+/**
+ * Adds the caller's credentials to a command that ends with its own endpoint. Such a command ignores the current context.
+ * `--insecure` is left out, because it could send a token there without TLS.
+ */
 export function withCredentials(command: string, tokens: Tokens, context: Context | undefined): string {
   const endpoint = /^raftctl .* (?:-e|--endpoints) (\S+)$/.exec(command)?.[1];
   if (endpoint === undefined) return command;
-  const flags = tokens.filter((token) => token.type === 'flag' && !flagsOfTypedEndpoints.includes(token.flag));
+  const flags = tokens.filter((token) => token.type === 'flag' && credentialFlags.some((name) => name === token.flag));
   if (context && hasCredentialsFor(endpoint, context) && keepsCaller(tokens)) {
     flags.push({ type: 'flag', flag: 'context', input: context.name });
   }
@@ -51,9 +51,7 @@ function hasCredentialsFor(endpoint: string, { endpoints, tls, tokenFile }: Cont
 /** Whether adding `--context` keeps the caller's identity. The flag changes which exported credentials apply. */
 function keepsCaller(tokens: Tokens): boolean {
   if (tokens.some((token) => token.type === 'flag' && token.flag === 'context')) return true;
-  return Object.entries(clusterVariables).every(
-    ([flag, name]) => flagsOfTypedEndpoints.includes(flag) || !process.env[name],
-  );
+  return credentialFlags.every((name) => !process.env[clusterVariables[name]]);
 }
 
 function withFlags(command: string, tokens: Tokens): string {

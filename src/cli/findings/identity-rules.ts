@@ -1,6 +1,6 @@
 import { describeFormat, describeLoss, refusalOf, replaceCommand, sameReleaseHint } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
-import { areSiblings } from '../../recovery/index.js';
+import { areSiblings } from '../../recovery/later-incarnation.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { membersIn } from '../cluster/configuration.js';
 import { type Rules, shutOut } from './finding.js';
