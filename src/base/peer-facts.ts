@@ -116,6 +116,9 @@ export function startAdvice(names: readonly string[], count: number): string {
   return count === 1 ? `start ${names.join(' or ')}` : `start ${count} of ${names.join(', ')}`;
 }
 
+/** A node may have missed a membership change. Only a leader is known to have them all. */
+export const mayBeOutdated = 'there is no leader, so the member list may be outdated';
+
 /** The first advice if a majority is silent. Recovering one side of a partition would make a second cluster. */
 export const cutHint = 'the network may be cut: check first whether the other side has a leader';
 

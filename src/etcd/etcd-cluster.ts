@@ -16,7 +16,6 @@ const pollMs = 500;
 
 /** An etcd cluster, as the commands see it. The interface `Adapter` of the command line describes the methods. */
 export class EtcdCluster {
-  readonly recovery = 'etcdutl snapshot restore --help';
   readonly confirmsChanges = true;
   readonly #connection: EtcdConnection;
 

@@ -202,6 +202,8 @@ function explainAbsence(voters: readonly NodeView[], leader: NodeView | undefine
   if (up >= majority(voters.length))
     return leader ? undefined : new RaftctlError('E_NO_LEADER', 'there is no leader', details);
   const mayBeCut = voters.some(({ isRunning, error }) => !isRunning && mayBeCutOff(error?.code));
-  if (mayBeCut) details.hint = `${cutHint}; if not, run raftctl doctor`;
+  details.hint = mayBeCut
+    ? `${cutHint}; if not, run raftctl doctor`
+    : 'raftctl doctor; quorum lost? etcdutl snapshot restore --help';
   return new RaftctlError('E_NO_QUORUM', `no quorum — ${quorumShortage(up, voters.length)}`, details);
 }

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import { startAdvice } from '../../src/base/peer-facts.js';
 import { toQuorumData } from '../../src/cli/cluster/configuration.js';
-import { withRecoveryHint } from '../../src/cli/command/errors.js';
 import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
@@ -109,7 +108,7 @@ test.each([
       ? { address, status: { ...status, members }, rttMs: 1, clockAheadMs: 0, isForeign: false }
       : { address, error: new RaftctlError(code, 'failed') },
   );
-  expect(withRecoveryHint(explainAbsence(probes, true)).hint).toMatch(hint);
+  expect(explainAbsence(probes, true).hint).toMatch(hint);
 });
 
 test('the hint is not to wait if the running voters do not reach each other', () => {

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { withRecoveryHint } from '../../src/cli/command/errors.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { timeoutError } from '../../src/client/routing/status-error.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
@@ -28,12 +27,30 @@ test('a voter of another cluster or incarnation is reported as up, with the reas
 });
 
 test('a second recovery is not suggested while a survivor has only missed the plan of the first', () => {
-  const hintWith = (clusterId: string) =>
-    withRecoveryHint(explainAbsence([answer(1, 'ours', 2), answer(2, clusterId, 1)], true)).hint;
+  const hintWith = (clusterId: string) => explainAbsence([answer(1, 'ours', 2), answer(2, clusterId, 1)], true).hint;
   expect(hintWith('ours')).toBe('enough voters run, but in different incarnations: raftctl doctor');
   expect(hintWith('theirs')).toContain('raftctl recover');
   const silent = { address: '10.0.0.3:7400', error: timeoutError('10.0.0.3:7400', 'no') };
   expect(explainAbsence([answer(1, 'ours', 2), answer(2, 'ours', 1), silent], true).hint).toBe(hintWith('ours'));
+});
+
+test('a recovery is not suggested to a node that knows of a later incarnation', () => {
+  const fenced = answer(1, 'ours', 1);
+  fenced.status.supersededBy = 2;
+  expect(explainAbsence([fenced], true)).toMatchObject({ code: 'E_NO_QUORUM', hint: 'raftctl doctor' });
+});
+
+test('a recovery is not suggested if the nodes have only moved', () => {
+  const moved = answer(1, 'ours', 1);
+  Object.assign(moved.status, { saysAddress: '10.0.9.1:7400', links: [{ id: 2, connected: false }] });
+  expect(explainAbsence([moved], true).hint).toBe('start the other nodes again, each with --join 10.0.9.1:7400');
+});
+
+test('the warning of a cut network stays if the only node that answers has lost entries', () => {
+  const damaged = answer(1, 'ours', 1);
+  damaged.status.lost = { first: 7, last: 9, byOthers: false };
+  const silent = members.slice(1).map(({ address }) => ({ address, error: timeoutError(address, 'no') }));
+  expect(explainAbsence([damaged, ...silent], true).hint).toMatch(/^the network may be cut: .* raftctl doctor$/);
 });
 
 test('waiting is the advice only if a running voter may campaign', () => {

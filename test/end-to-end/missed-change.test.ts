@@ -39,7 +39,13 @@ describe('node 4 is added while node 3 is down, and after an outage only node 3 
     expect(json.errors).toMatchObject([{ code }]);
   });
 
-  test.each(['member list', 'member show 1', 'member export'])('`%s` answers with a warning', async (command) => {
+  test.each(['node drain 4', 'node ok-to-stop 4'])('`%s` says that it may have missed node 4', async (command) => {
+    const { json } = await cluster.run(command.split(' '), [3]);
+    expect(json.errors).toMatchObject([{ code: 'E_NOT_FOUND', facts: [expect.stringContaining('may be outdated')] }]);
+  });
+
+  const listings = ['member list', 'member show 1', 'member export', 'member change list'];
+  test.each(listings)('`%s` answers with a warning', async (command) => {
     const result = await cluster.run(command.split(' '), [3]);
     expect(result).toMatchObject({ exitCode: 0, json: { warnings: [{ code: 'W_NO_LEADER' }] } });
   });

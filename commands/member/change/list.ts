@@ -16,7 +16,11 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
 
   async execute() {
     const client = await this.connect();
-    const changes = (await client.changes.list(this.flags.limit)).map(toRecordData);
+    const [records, { ledBy }] = await Promise.all([client.changes.list(this.flags.limit), client.view()]);
+    if (ledBy === undefined) {
+      this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so recent changes may be missing' });
+    }
+    const changes = records.map(toRecordData);
     const text = changes.length === 0 ? 'no changes yet' : () => changeListText(changes, this.wide, this.tableOptions);
     return { data: { changes }, text, names: changes.map(({ id }) => `change/${id}`) };
   }

@@ -16,8 +16,6 @@ import type { Roster, RosterMember } from '../../membership/single-steps/goal.js
  */
 export interface Adapter
   extends Partial<Pick<Client, 'changes' | 'diagnostics' | 'identify' | 'listEvents' | 'watchEvents'>> {
-  /** The command that helps if the quorum is lost for good. Default: `raftctl recover --help`. */
-  readonly recovery?: string;
   /** Asks all members for their status. Needs no leader and no quorum. */
   view(): Promise<ClusterView>;
   /** Yields the view now and as it changes, until the signal is aborted. */

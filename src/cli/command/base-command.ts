@@ -18,7 +18,7 @@ import {
   toEnvelope,
   type Warning,
 } from './documents.js';
-import { errorText, toRaftctlError, withRecoveryHint } from './errors.js';
+import { errorText, toRaftctlError } from './errors.js';
 import { type IdOf, parseId } from './flag-values.js';
 import { clusterVariables, type OutputFormat, outputFlags, outputVariable } from './flags.js';
 import { lacksConnection, withConnection } from './hints.js';
@@ -69,8 +69,6 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
   protected cluster: ClusterIdentity | undefined;
   /** Whether the output suggested commands that do not name their cluster. */
   protected hasShownCommands = false;
-  /** See `Adapter.recovery`. */
-  protected recovery: string | undefined;
   #errorStyle: Style = plainStyle;
   #failure: RaftctlError | undefined;
   #isFailureInOutput = false;
@@ -128,7 +126,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   /** If there is an error, prints it after the output and exits with its code. The first error wins. */
   protected fail(error: RaftctlError | undefined): void {
-    this.#failure ??= error && withRecoveryHint(error, this.recovery);
+    this.#failure ??= error;
   }
 
   /** Like `fail`, but prints nothing on stderr: the output already gives the reason. */
@@ -168,7 +166,7 @@ export abstract class BaseCommand<C extends typeof Command> extends Command {
 
   override async catch(thrown: Error & { exitCode?: number; oclif?: { exit?: number } }): Promise<void> {
     if (thrown.oclif?.exit === 0) return;
-    const error = withRecoveryHint(toRaftctlError(thrown, this.ctor, this.argv), this.recovery);
+    const error = toRaftctlError(thrown, this.ctor, this.argv);
     process.exitCode = error.exitCode;
     await this.#writeDocument(null, error);
     const cause = error.cause instanceof Error ? error.cause : error;

@@ -1,6 +1,7 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
+import { mayBeOutdated } from '../../base/peer-facts.js';
 import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
 import { notForEtcd, otherToolFor } from '../etcd/other-tools.js';
 import type { Context } from '../files/contexts.js';
@@ -77,7 +78,6 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const { EtcdCluster } = await import('../../etcd/index.js');
     const warn = (message: string) => this.caution({ code: 'W_OPEN_KEY', message });
     this.#etcd = new EtcdCluster({ ...(await toEtcdOptions(this.#connectionFlags, cluster, warn)), ...options });
-    this.recovery = this.#etcd.recovery;
     this.#cleanUps.push(() => this.#etcd?.close());
     return this.#etcd;
   }
@@ -235,7 +235,7 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
     const view = await cluster.view();
     const members = await cluster.listMembers();
     if (view.ledBy === undefined) {
-      this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so the member list may be outdated' });
+      this.caution({ code: 'W_NO_LEADER', message: mayBeOutdated });
     } else if (members.configIndex < view.configIndex) {
       this.caution({ code: 'W_OLD_MEMBERS', message: 'the node that answered has an outdated member list' });
     }

@@ -1,7 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core';
 import { codeOf, isDiskFault, messageOf, RaftctlError, reasonOf } from '../../base/errors.js';
-import { cutHint, mixedIncarnationsHint } from '../../base/peer-facts.js';
 import { shellWord } from '../terminal/shell.js';
 import { escapeControl, loadStyle, type Style, wantsColor } from '../terminal/style.js';
 import { fitMessage } from '../terminal/table.js';
@@ -141,14 +140,6 @@ const changedText = {
   yes: 'something was changed',
   unknown: 'it is not known whether anything was changed',
 } as const;
-
-/** Adds the hint about `recover` to E_NO_QUORUM, unless a majority may be running. */
-export function withRecoveryHint(error: RaftctlError, command = 'raftctl recover --help'): RaftctlError {
-  const recovery = `quorum lost? ${command}`;
-  if (error.code !== 'E_NO_QUORUM' || error.hint?.endsWith(recovery)) return error;
-  if (error.hint?.startsWith(cutHint) || error.hint === mixedIncarnationsHint) return error;
-  return error.with({ hint: error.hint ? `${error.hint}; ${recovery}` : recovery });
-}
 
 /** The most similar name, if the word could be a typo of it. */
 export function closest(word: string, names: readonly string[]): string | undefined {

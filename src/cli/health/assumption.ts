@@ -1,4 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
+import { mayBeOutdated } from '../../base/peer-facts.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
@@ -86,7 +87,8 @@ export function requireNodes(view: ClusterView, ids: readonly number[]): void {
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown === undefined) return;
   const message = `there is no node ${unknown}; there are ${known.join(', ')}`;
-  throw new RaftctlError('E_NOT_FOUND', message, { hint: 'raftctl member list' });
+  const facts = view.ledBy === undefined ? [mayBeOutdated] : [];
+  throw new RaftctlError('E_NOT_FOUND', message, { facts, hint: 'raftctl member list' });
 }
 
 /** The names of the running voters whose progress is unknown, because neither they nor the leader answer. */

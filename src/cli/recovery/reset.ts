@@ -1,5 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { replaceCommand } from '../../base/peer-facts.js';
+import { mayBeOutdated, replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
 import { areSiblings, type FencedNode } from '../../recovery/index.js';
@@ -64,7 +64,7 @@ function whyOutdated(view: ClusterView, { nodeId, incarnation, configIndex }: Re
   if (view.incarnation < incarnation || (view.incarnation === incarnation && view.configIndex < configIndex)) {
     return `the nodes that answered have an older member list than node ${nodeId}`;
   }
-  return view.ledBy === undefined ? 'there is no leader, so the member list may be outdated' : undefined;
+  return view.ledBy === undefined ? mayBeOutdated : undefined;
 }
 
 /**

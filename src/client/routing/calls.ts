@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
+import { mayBeOutdated } from '../../base/peer-facts.js';
 import type { Connection, Method } from './connection.js';
 import type { ClientContext, UnansweredChange } from './context.js';
 import type { KnownLeader } from './directory.js';
@@ -8,6 +9,7 @@ import { readNearest } from './nearest.js';
 import { explainAbsence, isUnavailable, isUnconnected, unreachableLeader } from './no-leader.js';
 import {
   isAnswer,
+  leaderIn,
   locates,
   locatesLeader,
   lookForLeader,
@@ -273,8 +275,11 @@ class Call<Result> implements UnansweredChange {
     const address = directory.addressOf(id);
     if (address !== undefined) return address;
     if (!probes.some(isAnswer)) throw this.#explain(probes);
-    const hint = 'raftctl member list';
-    throw new RaftctlError('E_NOT_FOUND', `no node ${id} is known at ${directory.addresses().join(', ')}`, { hint });
+    const message = `no node ${id} is known at ${directory.addresses().join(', ')}`;
+    const details = leaderIn(probes)
+      ? { hint: 'raftctl member list' }
+      : { facts: [mayBeOutdated], hint: 'if the node runs, add its address to the endpoints' };
+    throw new RaftctlError('E_NOT_FOUND', message, details);
   }
 
   #explain(probes: readonly Probe[]): RaftctlError {

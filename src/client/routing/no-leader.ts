@@ -118,11 +118,14 @@ function noLeader(
         ),
     );
     const names = stopped.map((id) => memberOf(id, known).name);
-    const start = up + stopped.length < needed ? 'raftctl doctor' : startAdvice(names, needed - up);
+    const start = hint ?? (up + stopped.length < needed ? 'raftctl doctor' : startAdvice(names, needed - up));
     const mayBeCut = missing.some((id) => mayBeCutOff(errorAt(memberOf(id, known).address, probes)?.code));
     const isMixed = up + missing.filter((id) => runsInOtherIncarnation(id, known, probes)).length >= needed;
-    const advice = isMixed ? mixedIncarnationsHint : mayBeCut ? `${cutHint}; if not, ${start}` : start;
-    return new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint: hint ?? advice });
+    const error = (hint: string) => new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint });
+    // A recovery beside a majority that runs elsewhere would make a second cluster.
+    if (moved.length > 0 || statuses.some(({ supersededBy }) => supersededBy !== undefined)) return error(start);
+    if (isMixed) return error(mixedIncarnationsHint);
+    return error(mayBeCut ? `${cutHint}; if not, ${start}` : `${start}; quorum lost? raftctl recover --help`);
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
