@@ -122,6 +122,9 @@ export const mayBeOutdated = 'there is no leader, so the member list may be outd
 /** The first advice if a majority is silent. Recovering one side of a partition would make a second cluster. */
 export const cutHint = 'the network may be cut: check first whether the other side has a leader';
 
+/** The last advice if a majority may still have its data, at other addresses or out of reach. */
+export const destroyedHint = 'only if their machines are destroyed: see docs/lost-quorum.md';
+
 /** Replaces the advice to recover if enough voters run, but only some have applied the plan of a recovery or restore. */
 export const mixedIncarnationsHint = 'enough voters run, but in different incarnations: raftctl doctor';
 

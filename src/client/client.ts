@@ -20,7 +20,7 @@ import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
 import { type ClientOptions, toSettings } from './routing/options.js';
-import { getStatus } from './routing/survey.js';
+import { getStatus, leaderIn, type Probe, survey } from './routing/survey.js';
 import type { StoreClient } from './store/store-client.js';
 
 /** The leader and its own status. */
@@ -91,6 +91,12 @@ export class Client {
       }
       return { leader: { id: status.id, address: node.address, term: status.hardState?.term ?? 0 }, status };
     });
+  }
+
+  /** Whether some node hears a leader now. It does not wait for an election. */
+  async hasLeader(): Promise<boolean> {
+    const isLed = (probes: readonly Probe[]) => leaderIn(probes) !== undefined;
+    return isLed(await survey(this.#context, Infinity, isLed));
   }
 
   /** One node's own status. */

@@ -135,7 +135,8 @@ export class EtcdConnection {
     } catch (thrown) {
       const errors: RaftctlError[] = (thrown as AggregateError).errors;
       const facts = errors.map(({ message }) => message);
-      const hint = 'a password needs a quorum, and a voter among the endpoints; a client certificate needs neither';
+      const hint =
+        'a password needs a quorum, and a voter among the endpoints; a client certificate needs neither; only if most machines are destroyed: etcdutl snapshot restore --help';
       const refusal = errors.find(({ code }) => code === 'E_PERMISSION');
       if (refusal === undefined && triesLeft > 1) return this.#authenticate(login, triesLeft - 1);
       throw (

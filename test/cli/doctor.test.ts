@@ -40,6 +40,12 @@ describe('the doctor', () => {
     ]);
   });
 
+  test('does not promise that all data is safe if the only node that answers has moved', () => {
+    const links = [{ ...link(2), connected: false }];
+    const [moved] = examined(saying(leaderless(), 1, { saysAddress: '10.0.9.1:7400', links })).findings;
+    expect(moved?.next).toEqual([expect.stringContaining('--join'), expect.stringContaining('docs/lost-quorum.md')]);
+  });
+
   test('finds nothing in a healthy cluster, and says what it checked', () => {
     const data = examined(steady());
     expect(data).toMatchObject({ looked: { nodes: 4, reachable: 4, leader: 1 }, findings: [] });

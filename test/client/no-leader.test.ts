@@ -40,10 +40,10 @@ test('a recovery is not suggested to a node that knows of a later incarnation', 
   expect(explainAbsence([fenced], true)).toMatchObject({ code: 'E_NO_QUORUM', hint: 'raftctl doctor' });
 });
 
-test('a recovery is not suggested if the nodes have only moved', () => {
+test('nodes that have moved are told to join first, and to recover only if machines are destroyed', () => {
   const moved = answer(1, 'ours', 1);
   Object.assign(moved.status, { saysAddress: '10.0.9.1:7400', links: [{ id: 2, connected: false }] });
-  expect(explainAbsence([moved], true).hint).toBe('start the other nodes again, each with --join 10.0.9.1:7400');
+  expect(explainAbsence([moved], true).hint).toMatch(/^start .* --join 10.0.9.1:7400; only if .* destroyed/);
 });
 
 test('the warning of a cut network stays if the only node that answers has lost entries', () => {

@@ -16,8 +16,8 @@ export default class MemberChangeList extends ClusterCommand<typeof MemberChange
 
   async execute() {
     const client = await this.connect();
-    const [records, { ledBy }] = await Promise.all([client.changes.list(this.flags.limit), client.view()]);
-    if (ledBy === undefined) {
+    const [records, hasLeader] = await Promise.all([client.changes.list(this.flags.limit), client.hasLeader()]);
+    if (!hasLeader) {
       this.caution({ code: 'W_NO_LEADER', message: 'there is no leader, so recent changes may be missing' });
     }
     const changes = records.map(toRecordData);

@@ -1,4 +1,11 @@
-import { cutHint, mayBeCutOff, mixedIncarnationsHint, sameReleaseHint, startAdvice } from '../../base/peer-facts.js';
+import {
+  cutHint,
+  destroyedHint,
+  mayBeCutOff,
+  mixedIncarnationsHint,
+  sameReleaseHint,
+  startAdvice,
+} from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -153,7 +160,10 @@ function changedAddresses({ view, data }: Facts): Cause | undefined {
     id: 'moved-node',
     what: `the cluster has other addresses for ${moved.map(({ name }) => name).join(', ')}`,
     evidence: moved.map(movedText),
-    next: [joinHint(moved[0]), 'no restore is needed: all data is still on their disks'],
+    next: [
+      joinHint(moved[0]),
+      data.quorum.available ? 'no restore is needed: all data is still on their disks' : destroyedHint,
+    ],
     nodes: moved.map(({ id }) => id),
     explains: shutOut,
   };
@@ -173,9 +183,7 @@ function missingVoters({ view, members, data: { quorum, config } }: Facts): Caus
   const mayBeCut = missing.some(({ error }) => mayBeCutOff(error?.code));
   const isMixed = view.absence?.hint === mixedIncarnationsHint;
   // A recovery beside a majority that is only cut off would make a second cluster.
-  const recovery = mayBeCut
-    ? 'only if their machines are destroyed: see docs/lost-quorum.md'
-    : 'gone for good? raftctl recover --help';
+  const recovery = mayBeCut ? destroyedHint : 'gone for good? raftctl recover --help';
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',

@@ -1,3 +1,4 @@
+import { mayBeCutOff } from '../../base/peer-facts.js';
 import { quorumShortage } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { evenVotersWarning } from '../../membership/tolerance.js';
@@ -15,16 +16,14 @@ export const etcdMemberRules: Rules = {
     const cause = isShort
       ? quorumShortage(quorum.sets[0]?.live ?? 0, voters.length)
       : 'enough voters run, but they have not agreed on a leader';
-    const mayBeCut = down.some(
-      (node) => !isNotStarted(node) && (leader !== null || node.error?.code === 'E_CONN_TIMEOUT'),
-    );
+    const mayBeCut = down.some((node) => !isNotStarted(node) && (leader !== null || mayBeCutOff(node.error?.code)));
     const restore = [
       ...(mayBeCut ? ['the others may run out of reach: check first with etcdctl endpoint health'] : []),
       `start ${down.map(({ name }) => name).join(' or ')}`,
       // A voter that never started has no data, so the only other voter has all of it.
       voters.length - down.length === 1 && down.every(isNotStarted)
         ? `or back up the data directory of ${voters.find(({ running }) => running)?.name}, and restart it once with --force-new-cluster`
-        : 'gone for good? etcdutl snapshot restore --help',
+        : `${mayBeCut ? 'only if their machines are destroyed:' : 'gone for good?'} etcdutl snapshot restore --help`,
     ];
     yield {
       id: isShort ? 'no-quorum' : 'no-leader',

@@ -4,6 +4,7 @@ import { majority } from '../../base/majority.js';
 import {
   cutHint,
   describeLoss,
+  destroyedHint,
   foundClusterHint,
   foundClusterText,
   mayBeCutOff,
@@ -123,7 +124,8 @@ function noLeader(
     const isMixed = up + missing.filter((id) => runsInOtherIncarnation(id, known, probes)).length >= needed;
     const error = (hint: string) => new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint });
     // A recovery beside a majority that runs elsewhere would make a second cluster.
-    if (moved.length > 0 || statuses.some(({ supersededBy }) => supersededBy !== undefined)) return error(start);
+    if (statuses.some(({ supersededBy }) => supersededBy !== undefined)) return error(start);
+    if (moved.length > 0) return error(`${start}; ${destroyedHint}`);
     if (isMixed) return error(mixedIncarnationsHint);
     return error(mayBeCut ? `${cutHint}; if not, ${start}` : `${start}; quorum lost? raftctl recover --help`);
   }
