@@ -8,7 +8,7 @@ describe('sorted keys', () => {
   it('find the same neighbours as a sorted array, for initial and added keys', () => {
     fc.assert(
       fc.property(
-        fc.array(aKey, { minLength: 200, maxLength: 1500 }),
+        fc.uniqueArray(aKey, { minLength: 200, maxLength: 1500 }),
         fc.nat({ max: 1500 }),
         aKey,
         (all, first, probe) => {
@@ -27,7 +27,7 @@ describe('sorted keys', () => {
     const numbers = Array.from({ length: 5000 }, (_, position) => (position * 2_654_435_761) % 2 ** 32);
     const expected = numbers.map((number) => String(number).padStart(10, '0'));
     const keys = new SortedKeys(expected.slice(0, first));
-    for (const key of expected) keys.add(key);
+    for (const key of expected.slice(first)) keys.add(key);
     const walked: string[] = [];
     for (let key = keys.atOrAfter(''); key !== undefined; key = keys.atOrAfter(`${key}\0`)) walked.push(key);
     expect(walked).toEqual(expected.toSorted());

@@ -144,7 +144,8 @@ export class CommitQueue {
   #record({ batches, flushed }: Pending): void {
     this.#pending = undefined;
     this.#unsettled.push(...batches);
-    const writes = writesOf(batches.filter(({ isJournaled }) => isJournaled));
+    const writes: Write[] = [];
+    for (const batch of batches) if (batch.isJournaled) for (const write of batch.writes) writes.push(write);
     if (writes.length === 0) {
       // Earlier records may still be in flight.
       this.#flushed.then(flushed.resolve, flushed.reject);
@@ -175,7 +176,7 @@ export class CommitQueue {
     this.#settling = wait.promise;
     // After the next transaction begins, the file of these records is overwritten. None may be in flight by then.
     const flushed = this.#flushed;
-    const settled = this.environment.write(writesOf([...batches, last])).then(() => flushed);
+    const settled = this.environment.write([...batches, last].flatMap(({ writes }) => writes)).then(() => flushed);
     settled.then(
       () => {
         this.#settling = undefined;
@@ -199,13 +200,6 @@ export class CommitQueue {
     this.diskFailure?.report(this.#failure);
     return this.#failure;
   }
-}
-
-/** A loop is several times faster than `flatMap`. */
-function writesOf(batches: readonly Pick<Queued, 'writes'>[]): Write[] {
-  const all: Write[] = [];
-  for (const { writes } of batches) for (const write of writes) all.push(write);
-  return all;
 }
 
 /** A deferred promise that may be rejected while no caller waits for it. */

@@ -1,3 +1,4 @@
+import { RenewedMap } from '../../base/renewed-map.js';
 import { countWhile, keyText } from '../database/sealed-record.js';
 import { RECENT_STATE_BYTES } from '../limits.js';
 
@@ -6,20 +7,19 @@ export interface OverlayEntry {
   readonly value: Uint8Array | undefined;
 }
 
-type Layer = Map<string, OverlayEntry>;
-
 /**
- * Applied writes that the database does not have yet, in three layers. A write is *open* until `mark`, *due* until
- * `seal`, and *settling* until `onSettled`. A newer layer hides the older ones.
+ * Applied writes that the database does not have yet. Each key is held once, with its newest value, so a value that is
+ * overwritten in time never reaches the disk.
  *
- * A layer holds each key once, so a value that is overwritten in time never reaches the disk.
+ * A write is *open* until `mark`, *due* until `seal`, and *settling* until `onSettled`.
  */
 export class Overlay {
-  #open: Layer = new Map();
-  #due: Layer = new Map();
-  #settling: Layer = new Map();
-  /** The keys of all layers, sorted on demand. Most keys are settled before a range read needs them. */
+  readonly #held = new RenewedMap<string, OverlayEntry>();
+  /** The keys of `#held`, sorted on demand. Most keys are settled before a range read needs them. */
   #order: SortedKeys | undefined;
+  #open = new Map<string, OverlayEntry>();
+  #due = new Map<string, OverlayEntry>();
+  #settling: ReadonlyMap<string, OverlayEntry> = new Map();
   /** Cache of recently settled values. Most writes read the old value first, which is slow in LMDB. */
   readonly #settled = new RecentMap<OverlayEntry>(RECENT_STATE_BYTES);
 
@@ -30,62 +30,67 @@ export class Overlay {
 
   /** The unsettled keys, as `keyText`. */
   get keys(): SortedKeys {
-    this.#order ??= new SortedKeys([...this.#settling.keys(), ...this.#due.keys(), ...this.#open.keys()]);
+    this.#order ??= new SortedKeys(Array.from(this.#held, ([text]) => text));
     return this.#order;
   }
 
   /** Returns undefined if the caller must ask the database. */
   get(key: Uint8Array): OverlayEntry | undefined {
     const text = keyText(key);
-    return this.#open.get(text) ?? this.#due.get(text) ?? this.#settling.get(text) ?? this.#settled.get(text);
+    return this.#held.get(text) ?? this.#settled.get(text);
   }
 
   /** @param value undefined deletes the key */
   set(key: Uint8Array, value: Uint8Array | undefined): void {
     const text = keyText(key);
-    this.#open.set(text, { value });
-    this.#order?.add(text);
+    const held: OverlayEntry = { value };
+    if (!this.#held.has(text)) this.#order?.add(text);
+    this.#held.set(text, held);
+    this.#open.set(text, held);
   }
 
   /** Marks the open writes as complete, so that they may go to the database. Returns their size in bytes. */
   mark(): number {
     let bytes = 0;
-    for (const [text, held] of this.#open) bytes += bytesOf(text, held);
-    if (this.#due.size === 0) this.#due = this.#open;
-    else for (const [text, held] of this.#open) this.#due.set(text, held);
+    for (const [text, held] of this.#open) {
+      this.#due.set(text, held);
+      bytes += bytesOf(text, held);
+    }
     this.#open = new Map();
     return bytes;
   }
 
-  /** Returns the writes for the next transaction: all up to the last `mark`. The previous one must be settled. */
+  /** Returns the writes for the next transaction: all up to the last `mark`. */
   seal(): ReadonlyMap<string, OverlayEntry> {
     this.#settling = this.#due;
     this.#due = new Map();
     return this.#settling;
   }
 
-  /** The database has the sealed writes. */
+  /** The database has the sealed writes. Drops those that were not overwritten since. */
   onSettled(): void {
-    for (const [text, held] of this.#settling) this.#settled.set(text, held, bytesOf(text, held));
+    for (const [text, held] of this.#settling) {
+      if (this.#held.get(text) !== held) continue;
+      this.#held.delete(text);
+      this.#settled.set(text, held, bytesOf(text, held));
+    }
     this.#settling = new Map();
     this.#order = undefined;
   }
 
   /** Forgets everything, because a snapshot has replaced the keyspace. */
   clear(): void {
-    this.#open = new Map();
-    this.#due = new Map();
-    this.#settling = new Map();
+    this.#held.clear();
     this.#order = undefined;
+    this.#open.clear();
+    this.#due.clear();
     this.#settled.clear();
   }
 
   /** A copy for reading, which later writes do not change. */
   copy(): Overlay {
     const copy = new Overlay();
-    copy.#open = new Map(this.#open);
-    copy.#due = new Map(this.#due);
-    copy.#settling = this.#settling;
+    for (const [text, held] of this.#held) copy.#held.set(text, held);
     return copy;
   }
 }
@@ -135,12 +140,13 @@ export class SortedKeys {
   readonly #blocks: string[][] = [];
 
   constructor(keys: readonly string[]) {
-    const sorted = keys.toSorted().filter((key, at, all) => key !== all[at - 1]);
+    const sorted = keys.toSorted();
     for (let at = 0; at < sorted.length; at += BLOCK_KEYS_MAX / 2) {
       this.#blocks.push(sorted.slice(at, at + BLOCK_KEYS_MAX / 2));
     }
   }
 
+  /** Adds a key that is not in the set. */
   add(key: string): void {
     const at = this.#blockFor(key);
     const block = this.#blocks[at];
@@ -149,7 +155,6 @@ export class SortedKeys {
       return;
     }
     const position = countWhile(block, (other) => other < key);
-    if (block[position] === key) return;
     block.splice(position, 0, key);
     if (block.length > BLOCK_KEYS_MAX) this.#blocks.splice(at + 1, 0, block.splice(BLOCK_KEYS_MAX / 2));
   }
