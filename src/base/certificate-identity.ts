@@ -41,6 +41,18 @@ export function parseIdentity(uri: string): CertificateIdentity | undefined {
   return isClientRole(kind) && isClientName(name) ? { kind: 'client', clusterId, role: kind, name } : undefined;
 }
 
+/** The verified certificate of a gRPC caller; undefined if it has none, or if its connection is closed. */
+export function certificateOf<Certificate>(call: {
+  getAuthContext(): { sslPeerCertificate?: Certificate };
+}): Certificate | undefined {
+  try {
+    return call.getAuthContext().sslPeerCertificate;
+  } catch {
+    // grpc-js throws a TypeError after the socket is destroyed, until HTTP/2 has noticed that.
+    return undefined;
+  }
+}
+
 /** Whether subject alternative names try to give an identity, be it valid or not. */
 export function claimsIdentity(subjectAltName = ''): boolean {
   return subjectAltName.toLowerCase().includes(prefix);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type ServerInterceptingCallInterface, status } from '@grpc/grpc-js';
-import { type CertificateIdentity, identityIn } from '../base/certificate-identity.js';
+import { type CertificateIdentity, certificateOf, identityIn } from '../base/certificate-identity.js';
 import { describeLoss, formatMismatch, type LostEntries, otherInstance, sameReleaseHint } from '../base/peer-facts.js';
 import type { EntryId, PeerHello } from '../gen/raftctl/v1/transport.js';
 import type { PeerIdentity, TransportEvents } from '../node/ports.js';
@@ -109,7 +109,7 @@ export function shownCertificate(
   call: Pick<ServerInterceptingCallInterface, 'getAuthContext'>,
   secured: boolean,
 ): ShownCertificate | undefined {
-  return secured ? (identityIn(call.getAuthContext().sslPeerCertificate?.subjectaltname) ?? 'anonymous') : undefined;
+  return secured ? (identityIn(certificateOf(call)?.subjectaltname) ?? 'anonymous') : undefined;
 }
 
 const refused = (reason: string): Refusal => ({ kind: 'refused', code: status.FAILED_PRECONDITION, reason });

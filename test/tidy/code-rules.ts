@@ -80,7 +80,6 @@ const privateInterfaceFiles: Readonly<Record<string, string>> = {
   'src/daemon/connections/http2-streams.ts':
     'grpc-js hides its HTTP/2 server, has no option for its flow control, and crashes on a stream that is reset early',
   'src/daemon/connections/http2-sessions.ts': 'overrides close and destroy: one packet could abort Node 20 and 22',
-  'src/daemon/connections/listener.ts': 'overrides getPeerCertificate with a cache: grpc-js calls it for each request',
   'src/wire/decode.ts': 'extends the protobuf reader',
   'src/wire/encode.ts': 'copies from the buffer of the protobuf writer, to save an allocation',
 };

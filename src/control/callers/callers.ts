@@ -1,6 +1,6 @@
 import type { PeerCertificate } from 'node:tls';
 import type { ServerUnaryCall } from '@grpc/grpc-js';
-import { claimsIdentity, formatIdentity, identityIn } from '../../base/certificate-identity.js';
+import { certificateOf, claimsIdentity, formatIdentity, identityIn } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
 import type { ClientRole } from '../../base/permissions.js';
 import { type TokenTable, WrongTokens } from './tokens.js';
@@ -41,8 +41,6 @@ interface CallersOptions {
 /** Authenticates callers. A token overrides a certificate. Without TLS and tokens, every caller may do everything. */
 export class Callers {
   readonly clusterId: string | undefined;
-  /** All calls of a connection share one certificate object, so it is parsed once. */
-  readonly #byCertificate = new WeakMap<PeerCertificate, Caller>();
   readonly #wrongTokens: WrongTokens;
 
   constructor(private readonly options: CallersOptions) {
@@ -59,7 +57,7 @@ export class Callers {
     if (authorizations.length + tokens.length > 0) {
       return this.ofToken([...authorizations.map((text) => String(text).replace(/^Bearer /, '')), ...tokens], from);
     }
-    if (this.clusterId !== undefined) return this.#ofCertificate(call.getAuthContext().sslPeerCertificate, from);
+    if (this.clusterId !== undefined) return this.#ofCertificate(certificateOf(call), from);
     if (this.takesTokens) return unauthenticated(from);
     return { name: 'anybody', role: 'breakglass', via: 'nothing', identity: 'plain text without a token', from };
   }
@@ -88,8 +86,7 @@ export class Callers {
 
   #ofCertificate(certificate: PeerCertificate | undefined, from: string): Caller {
     if (certificate === undefined) return unauthenticated(from);
-    const caller = this.#byCertificate.get(certificate) ?? this.#parse(certificate, from);
-    this.#byCertificate.set(certificate, caller);
+    const caller = this.#parse(certificate, from);
     // A connection can outlive its certificate. Nodes stay connected, so that expiry does not stop the cluster at once.
     if (caller.role !== 'node' && (caller.expiresMs ?? 0) < this.options.wallClock())
       throw Object.assign(refused(`the certificate of ${caller.name} has expired`), { disconnects: true });

@@ -65,7 +65,7 @@ export class Listener {
   /** Plain connections whose protocol is not known yet. */
   readonly #silent = new Set<Socket>();
   /** Connections with a client certificate. Node gives its chain only to the first call that asks for it. */
-  readonly #certified = new Map<TLSSocket, X509Certificate | undefined>();
+  readonly #certified = new Map<TLSSocket, X509Certificate>();
   #authorities: readonly X509Certificate[] = [];
   readonly connections: ConnectionTable;
   #isClosed = false;
@@ -198,13 +198,13 @@ export class Listener {
     server.on('secureConnection', (socket) => {
       socket.on('error', () => {});
       this.#handshaking.delete(nameOf(socket));
-      const certificate = cacheCertificate(socket);
-      const isBare = Object.keys(certificate).length === 0;
-      const identity = socket.authorized ? identityIn(certificate.subjectaltname) : undefined;
+      const certificate = socket.getPeerX509Certificate();
+      const isBare = certificate === undefined;
+      const identity = socket.authorized ? identityIn(certificate?.subjectAltName) : undefined;
       if (identity?.kind === 'node' && isMember?.(identity.nodeId)) this.connections.markMember(nameOf(socket));
       if (identity?.kind === 'client') this.connections.markAuthenticated(nameOf(socket));
       if (!isBare) {
-        this.#certified.set(socket, socket.getPeerX509Certificate());
+        this.#certified.set(socket, certificate);
         socket.once('close', () => this.#certified.delete(socket));
       }
       if (socket.authorized || (isBare && withoutCertificate)) {
@@ -226,16 +226,6 @@ export class Listener {
     });
     return server;
   }
-}
-
-/**
- * grpc-js asks for the certificate at each call, and decoding it takes 24 µs. The cache stays on the socket, because
- * two connections can have the same remote address.
- */
-function cacheCertificate(socket: TLSSocket) {
-  const certificate = socket.getPeerCertificate(true);
-  socket.getPeerCertificate = () => certificate;
-  return certificate;
 }
 
 /**
@@ -263,11 +253,10 @@ function authoritiesOf({ ca }: Pick<Pems, 'ca'>): X509Certificate[] {
  * @param nowMs Unix milliseconds
  */
 function revocationOf(
-  certificate: X509Certificate | undefined,
+  certificate: X509Certificate,
   authorities: readonly X509Certificate[],
   nowMs: number,
 ): string | undefined {
-  if (certificate === undefined) return undefined;
   if (!isCertifiedBy(authorities, certificate)) return 'the authority of its certificate is no longer trusted';
   const isNode = identityIn(certificate.subjectAltName)?.kind === 'node';
   return !isNode && Date.parse(certificate.validTo) < nowMs ? 'its certificate has expired' : undefined;
