@@ -26,7 +26,7 @@ export default class LeaderPrefer extends ClusterCommand<typeof LeaderPrefer> {
     this.requireReason(reason);
     const { previous, leader, leaderZone } = await client.preferZone({ zone, reason });
     if (!none && leaderZone !== zone) {
-      const message = `no voter in zone ${zone} can take over yet; the leadership moves when one can`;
+      const message = `the leader is not in zone ${zone} yet; raftctl status says why`;
       this.caution({ code: 'W_LEADER_ZONE', message });
     }
     const data = {

@@ -26,6 +26,17 @@ test.each([
   expect(found(view)).toEqual([`n1 leads outside the preferred zone ${reason}`]);
 });
 
+test('a preferred zone without a voter gets one before the preference is given up', () => {
+  const view = steady();
+  view.leader!.preferredZone = 'c';
+  const [, , third] = view.nodes;
+  delete third!.member!.zone;
+  expect(assess(view).findings[0]?.next).toEqual([
+    'is n3 there? raftctl member update 3 --zone c',
+    'to end the preference: raftctl leader prefer --none',
+  ]);
+});
+
 test('status names a broken link that keeps the leader elsewhere', () => {
   const view = steady();
   view.leader!.preferredZone = 'b';

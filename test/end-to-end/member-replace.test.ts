@@ -15,9 +15,10 @@ beforeEach(async () => {
 afterEach(() => cluster.close());
 
 test.each([
-  ['at its address', 3],
-  ['at another address', 4],
-])('replacing a dead node %s continues after a failure and after a timeout', async (_, place) => {
+  ['at its address', 3, 'paris'],
+  ['at another address', 4, null],
+])('replacing a dead node %s continues after a failure and after a timeout', async (_, place, zone) => {
+  await cluster.succeed(['member', 'update', '3', '--zone', 'paris'], alive);
   const address = cluster.address(place);
   const replace = (...flags: string[]) =>
     cluster.run<{ id: string }>(['member', 'replace', '3', '--with', address, '--yes', ...flags], alive);
@@ -29,10 +30,13 @@ test.each([
   expect([pending.exitCode, pending.json.errors[0]?.code]).toEqual([8, 'E_PENDING']);
   const again = await replace('--wait-timeout', '200ms');
   expect([again.exitCode, again.json.data?.id]).toEqual([8, pending.json.data?.id]);
+  const unstable = await cluster.run(['wait', 'config=stable', '--timeout', '0'], alive);
+  expect(unstable.json.errors).toMatchObject([{ code: 'E_PENDING', hint: 'raftctl member change status' }]);
 
   await cluster.startNode(4, [], address);
   expect((await replace()).exitCode).toBe(0);
   expect((await replace()).exitCode).toBe(0);
-  const { config } = await cluster.succeed<ClusterStatus>(['status'], alive);
+  const { config, nodes } = await cluster.succeed<ClusterStatus>(['status'], alive);
   expect(config).toMatchObject({ voters: [1, 2, 4], learners: [] });
+  expect(nodes.find(({ id }) => id === 4)).toMatchObject({ zone });
 });

@@ -41,11 +41,11 @@ export const regionRules: Rules = {
   },
 };
 
-function whyOutside({ view, members, data }: Facts, zone: string): Pick<Finding, 'severity' | 'what' | 'next'> {
+function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'what' | 'next'> {
+  const { view, members, data } = facts;
   const voters = members.filter((node) => node.zone === zone && data.config.voters.includes(node.id));
   const now = [`raftctl leader prefer ${shellWord(zone)}`];
-  if (voters.length === 0)
-    return { severity: 'warning', what: 'it has no voter', next: ['raftctl leader prefer --none'] };
+  if (voters.length === 0) return { severity: 'warning', what: 'it has no voter', next: addVoterSteps(facts, zone) };
   if (view.leader?.pinned) return { severity: 'warning', what: 'an operator chose this leader', next: now };
   const links = view.leader?.links.filter((link) => voters.some(({ id }) => id === link.id)) ?? [];
   const willing = links.filter((link) => link.connected && !link.declinesLeadership);
@@ -60,6 +60,18 @@ function whyOutside({ view, members, data }: Facts, zone: string): Pick<Finding,
   }
   if (data.changeState && data.changeState.phase !== 'ready') return { severity: 'note', what: 'a change is running' };
   return { severity: 'note', what: 'it hands over once a voter there has stayed healthy', next: now };
+}
+
+/** The steps that give the preferred zone a voter. Ending the preference comes last. */
+function addVoterSteps({ view, members, data }: Facts, zone: string): string[] {
+  if (data.change !== null) return ['raftctl member change status'];
+  const unplaced = members.filter((node) => !node.zone && votes(node.id, view));
+  const learner = members.find((node) => node.zone === zone && node.reachable && !votes(node.id, view));
+  return [
+    ...unplaced.map(({ id, name }) => `is ${name} there? raftctl member update ${id} --zone ${shellWord(zone)}`),
+    ...(learner ? [`raftctl member promote ${learner.id}`] : []),
+    'to end the preference: raftctl leader prefer --none',
+  ];
 }
 
 /**

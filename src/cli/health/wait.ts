@@ -42,12 +42,15 @@ export async function waitFor(
   const allUnmet = (detail: string) => wanted.map(({ text }) => ({ text, met: false, detail, impossible: false }));
   let conditions = allUnmet('the cluster did not answer in time');
   let problem: RaftctlError | undefined;
+  let isChanging = false;
   try {
     for await (const view of client.watch(stop.signal)) {
       problem = view instanceof RaftctlError ? view : undefined;
       if (problem !== undefined && !problem.retryable && problem.code !== 'E_NOT_BOOTSTRAPPED') throw problem;
       const logged = conditions.map(conditionLine);
-      conditions = view instanceof RaftctlError ? allUnmet(view.message) : await checkAll(assess(view));
+      const seen = view instanceof RaftctlError ? view : assess(view);
+      isChanging = !(seen instanceof RaftctlError) && seen.data.leader !== null && seen.data.change !== null;
+      conditions = seen instanceof RaftctlError ? allUnmet(seen.message) : await checkAll(seen);
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);
       if (timeoutMs === 0 || conditions.some((c) => c.impossible) || conditions.every((c) => c.met)) break;
     }
@@ -57,17 +60,24 @@ export async function waitFor(
   }
   const unmet = conditions.filter(({ met }) => !met);
   const data = { met: unmet.length === 0, conditions, waitedMs: Math.round(performance.now() - startMs) };
-  return { data, error: data.met ? undefined : unmetError(unmet, timeoutMs, problem) };
+  return { data, error: data.met ? undefined : unmetError(unmet, timeoutMs, isChanging, problem) };
 }
 
-function unmetError(unmet: readonly (State & { text: string })[], timeoutMs: number, problem?: RaftctlError) {
+function unmetError(
+  unmet: readonly (State & { text: string })[],
+  timeoutMs: number,
+  isChanging: boolean,
+  problem?: RaftctlError,
+) {
   const facts = problem?.facts ?? [];
   const never = unmet.filter(({ impossible }) => impossible).map(({ text }) => text);
   if (never.length > 0) return new RaftctlError('E_UNHEALTHY', `can no longer be met: ${never.join(', ')}`, { facts });
   const within = timeoutMs === 0 ? '' : ` within ${formatDuration(timeoutMs)}`;
+  // `doctor` does not list a change that runs normally.
+  const awaitsChange = isChanging && unmet.every(({ text }) => /^(config|change)=/.test(text));
   return new RaftctlError('E_PENDING', `not met${within}: ${unmet.map(({ text }) => text).join(', ')}`, {
     facts,
-    hint: 'raftctl doctor',
+    hint: awaitsChange ? 'raftctl member change status' : 'raftctl doctor',
   });
 }
 

@@ -14,7 +14,7 @@ export interface Joiner {
 
 /**
  * Completes a new member. A missing id comes from the node itself, or else from the member with this address. Otherwise
- * the node gets an unused id.
+ * the node gets an unused id. A replacement at the same address inherits the zone.
  * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data
  */
 export async function resolveJoiner(
@@ -23,10 +23,10 @@ export async function resolveJoiner(
   current: ListMembersResponse,
   log: (line: string) => void,
 ): Promise<Member> {
-  const { address, zone } = given;
+  const { address } = given;
+  const old = current.members.find((member) => member.id === given.replaces && member.address === address);
   const status = await client.statusIfUp(address, given.id).catch((thrown: unknown) => {
     // At the address of a member, the client sends its token only to a node that it expects there.
-    const old = current.members.find((member) => member.id === given.replaces && member.address === address);
     if (!old || given.id !== undefined || !isTokenWithheld(thrown)) throw thrown;
     throw thrown.with({ hint: `give the id of the new node: ${replaceCommand(old.id, `ID=${address}`)}` });
   });
@@ -52,6 +52,7 @@ export async function resolveJoiner(
   }
   // A member keeps its name, so that a repeated command makes the same request after the node has started.
   const name = given.name ?? (known === undefined ? status?.name : undefined) ?? '';
+  const zone = given.zone ?? (old && (known?.zone || old.zone));
   return { id, name, address, addedIndex: 0, ...(zone === undefined ? {} : { zone }) };
 }
 
