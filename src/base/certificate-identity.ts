@@ -41,7 +41,7 @@ export function parseIdentity(uri: string): CertificateIdentity | undefined {
   return isClientRole(kind) && isClientName(name) ? { kind: 'client', clusterId, role: kind, name } : undefined;
 }
 
-/** The verified certificate of a gRPC caller; undefined if it has none, or if its connection is closed. */
+/** The verified certificate of a gRPC caller; undefined without one, or if the connection is closed. */
 export function certificateOf<Certificate>(call: {
   getAuthContext(): { sslPeerCertificate?: Certificate };
 }): Certificate | undefined {
