@@ -48,7 +48,7 @@ export function certificateOf<Certificate>(call: {
   try {
     return call.getAuthContext().sslPeerCertificate;
   } catch {
-    // grpc-js throws a TypeError after the socket is destroyed, until HTTP/2 has noticed that.
+    // grpc-js throws if the socket is destroyed but its HTTP/2 session is still open.
     return undefined;
   }
 }

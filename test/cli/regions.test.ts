@@ -26,7 +26,7 @@ test.each([
   expect(found(view)).toEqual([`n1 leads outside the preferred zone ${reason}`]);
 });
 
-test('a preferred zone without a voter gets one before the preference is given up', () => {
+test('doctor suggests a voter for an empty preferred zone before it suggests ending the preference', () => {
   const view = steady();
   view.leader!.preferredZone = 'c';
   const [, , third] = view.nodes;

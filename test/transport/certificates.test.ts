@@ -51,3 +51,10 @@ test('a caller without a certificate is anonymous with TLS, and unchecked withou
   expect(shownCertificate(bare, true)).toBe('anonymous');
   expect(shownCertificate(bare, false)).toBeUndefined();
 });
+
+test('a caller whose socket is destroyed has no identity', () => {
+  const getAuthContext = () => {
+    throw new TypeError("Cannot read properties of null (reading 'raw')");
+  };
+  expect(shownCertificate({ getAuthContext }, true)).toBe('anonymous');
+});

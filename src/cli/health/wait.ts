@@ -41,16 +41,13 @@ export async function waitFor(
     );
   const allUnmet = (detail: string) => wanted.map(({ text }) => ({ text, met: false, detail, impossible: false }));
   let conditions = allUnmet('the cluster did not answer in time');
-  let problem: RaftctlError | undefined;
-  let isChanging = false;
+  let last: Assessment | RaftctlError | undefined;
   try {
     for await (const view of client.watch(stop.signal)) {
-      problem = view instanceof RaftctlError ? view : undefined;
-      if (problem !== undefined && !problem.retryable && problem.code !== 'E_NOT_BOOTSTRAPPED') throw problem;
+      if (view instanceof RaftctlError && !view.retryable && view.code !== 'E_NOT_BOOTSTRAPPED') throw view;
+      last = view instanceof RaftctlError ? view : assess(view);
       const logged = conditions.map(conditionLine);
-      const seen = view instanceof RaftctlError ? view : assess(view);
-      isChanging = !(seen instanceof RaftctlError) && seen.data.leader !== null && seen.data.change !== null;
-      conditions = seen instanceof RaftctlError ? allUnmet(seen.message) : await checkAll(seen);
+      conditions = last instanceof RaftctlError ? allUnmet(last.message) : await checkAll(last);
       for (const line of conditions.map(conditionLine)) if (!logged.includes(line)) log?.(line);
       if (timeoutMs === 0 || conditions.some((c) => c.impossible) || conditions.every((c) => c.met)) break;
     }
@@ -60,21 +57,16 @@ export async function waitFor(
   }
   const unmet = conditions.filter(({ met }) => !met);
   const data = { met: unmet.length === 0, conditions, waitedMs: Math.round(performance.now() - startMs) };
-  return { data, error: data.met ? undefined : unmetError(unmet, timeoutMs, isChanging, problem) };
+  return { data, error: data.met ? undefined : unmetError(unmet, timeoutMs, last) };
 }
 
-function unmetError(
-  unmet: readonly (State & { text: string })[],
-  timeoutMs: number,
-  isChanging: boolean,
-  problem?: RaftctlError,
-) {
-  const facts = problem?.facts ?? [];
+function unmetError(unmet: readonly (State & { text: string })[], timeoutMs: number, last?: Assessment | RaftctlError) {
+  const { facts = [], data } = last instanceof RaftctlError ? { facts: last.facts } : { data: last?.data };
   const never = unmet.filter(({ impossible }) => impossible).map(({ text }) => text);
   if (never.length > 0) return new RaftctlError('E_UNHEALTHY', `can no longer be met: ${never.join(', ')}`, { facts });
   const within = timeoutMs === 0 ? '' : ` within ${formatDuration(timeoutMs)}`;
   // `doctor` does not list a change that runs normally.
-  const awaitsChange = isChanging && unmet.every(({ text }) => /^(config|change)=/.test(text));
+  const awaitsChange = data?.leader && data.change && unmet.every(({ text }) => /^(config|change)=/.test(text));
   return new RaftctlError('E_PENDING', `not met${within}: ${unmet.map(({ text }) => text).join(', ')}`, {
     facts,
     hint: awaitsChange ? 'raftctl member change status' : 'raftctl doctor',

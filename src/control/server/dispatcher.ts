@@ -138,9 +138,10 @@ export class Dispatcher {
     for (const [call, { isWatch }] of this.#streams) if (isWatch || which === 'all') call.abort(stopping());
   }
 
-  /** Ends the streams whose tokens or certificates are no longer valid. */
+  /** Ends the streams whose tokens are no longer valid. The listener checks certificates, once for each connection. */
   endRevoked(): void {
     for (const call of this.#streams.keys()) {
+      if (call.caller.via === 'certificate') continue;
       const { denial } = authorize(call.stream.getPath(), call.stream, this.options.callers);
       if (denial !== undefined) call.abort(denial.error);
     }
