@@ -1,4 +1,5 @@
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
+import { PING_INTERVAL_MS } from '../../base/limits.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -8,8 +9,8 @@ import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;
 const hourMs = 3_600_000;
-/** A link counts as broken after this many election timeouts of silence. */
-const silentTimeoutsMax = 2;
+/** A link counts as broken after this much silence. Followers exchange only pings, whatever their election timeout. */
+const silentMsMax = 2 * PING_INTERVAL_MS;
 
 /** Findings about what lies between the nodes: addresses, links, repeated elections, clock skew. */
 export const networkRules: Rules = {
@@ -198,6 +199,6 @@ export function linkProblem(node: NodeStatus, peer: Pick<NodeStatus, 'id'>): str
   const link = node.links.find(({ id }) => id === peer.id);
   if (link === undefined) return undefined;
   const { connected, lastSeenMs, error } = link;
-  if (connected && (lastSeenMs ?? 0) <= silentTimeoutsMax * (node.electionTimeoutMs || 1000)) return undefined;
+  if (connected && (lastSeenMs ?? 0) <= silentMsMax) return undefined;
   return error || (lastSeenMs === undefined ? 'never connected' : `silent for ${formatDuration(lastSeenMs)}`);
 }
