@@ -4,8 +4,10 @@ import CheckDisk from '../../commands/check/disk.js';
 import CheckNet from '../../commands/check/net.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { toHealthData } from '../../src/cli/health/health.js';
+import { checkText } from '../../src/cli/measure/checks.js';
 import { checkDiskError, type DiskFacts, toCheckDiskData } from '../../src/cli/measure/disk-check.js';
 import { checkNetError, netLinksText, toCheckNetData } from '../../src/cli/measure/net-check.js';
+import { plainStyle } from '../../src/cli/terminal/style.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { type FakeNode, startTrio } from '../client/fake-node.js';
 import { temporaryFolder } from '../daemon/offline-fixture.js';
@@ -111,6 +113,31 @@ describe('check net', () => {
     const matrix = await netLinksText(toCheckNetData([view]), { headers: true, width: 80 });
     expect(matrix).toMatch(/^FROM\/TO +n1 +n2 +n3 +n4$/m);
     expect(matrix).toMatch(/^n2 +\S+s +- +DOWN +\S+s\nn3 +\S+s +\S+s +- +\S+s$/m);
+  });
+
+  test.each([
+    ['is cut', 3, { connected: false }],
+    ['is open but silent', 3, { lastSeenMs: 2500 }],
+    ['takes no new connection', 3, { dialError: 'no answer' }],
+    ['to a learner is cut', 4, { connected: false }],
+    ['to a learner takes no new connection', 4, { dialError: 'no answer' }],
+  ])('agrees with the findings and with cluster health if a link %s', (_, to, fault) => {
+    const view = linked(steady());
+    Object.assign(view.nodes[1]?.status?.links.find(({ id }) => id === to) ?? {}, fault);
+    const assessment = assess(view);
+    expect(checkNetError(toCheckNetData([view]))?.facts).toContain('links-up: 5, must be >= 6');
+    expect(assessment.causes[0]?.code).toBe('W_LINK');
+    const { checks } = toHealthData(assessment);
+    expect(checks).toContainEqual(expect.objectContaining({ id: 'network', status: 'warn', code: 'W_LINK' }));
+  });
+
+  test.each([
+    [250, 'warn'],
+    [600, 'FAIL'],
+  ])('labels the sentence about a round trip of %i ms as its row does: %s', async (rttMs, label) => {
+    const { results } = toCheckNetData([linked(steady(), rttMs)]);
+    const text = await checkText(results, '', plainStyle, { headers: true, width: 80 });
+    expect(text).toMatch(new RegExp(`^rtt-between-nodes .* ${label}$[^]*^${label}: the election timeout`, 'm'));
   });
 
   test('counts a connection that was lost and came back', () => {

@@ -255,10 +255,10 @@ describe('between nodes', () => {
   });
 
   test('a short election timeout does not make the time between two pings a broken link', () => {
-    const after = (lastSeenMs: number) =>
+    const silentFor = (lastSeenMs: number) =>
       ids(saying(steady(), 3, { electionTimeoutMs: 200, links: [link(2, { lastSeenMs })] }));
-    expect(after(990)).toEqual([]);
-    expect(after(2100)).toEqual([['broken-link', 'acts-now']]);
+    expect(silentFor(990)).toEqual([]);
+    expect(silentFor(2100)).toEqual([['broken-link', 'acts-now']]);
   });
 
   test('neither hears the other: one finding, not two', () => {

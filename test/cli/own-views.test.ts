@@ -174,7 +174,7 @@ describe('a check', () => {
   });
 
   test('that is ok has no code', () => {
-    expect(health(steady()).checks.map(({ code }) => code)).toEqual(Array.from({ length: 8 }, () => null));
+    expect(health(steady()).checks.map(({ code }) => code)).toEqual(Array.from({ length: 9 }, () => null));
   });
 
   test('shows these details only with -o wide', async () => {

@@ -32,6 +32,7 @@ export type CheckId =
   | 'quorum'
   | 'members'
   | 'replication'
+  | 'network'
   | 'configuration'
   | 'storage'
   | 'versions'

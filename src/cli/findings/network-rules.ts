@@ -95,7 +95,7 @@ export const networkRules: Rules = {
         what: `${cause}: ${effect}`,
         evidence: failures.map(({ from, error }) => `${nameOf(from.id, view)} to ${name}: ${error}`),
         next: [remedy, ...(leads && !advertised ? handOverHint(members, view) : [])],
-        checks: leads ? { leader: 'warn' } : {},
+        checks: { network: 'warn', ...(leads && { leader: 'warn' }) },
         nodes: [id],
       };
     }
@@ -190,8 +190,8 @@ function witnessOf(peer: NodeData, nodes: readonly NodeStatus[], view: ClusterVi
 /** Two voters that cannot talk may fail to elect a leader, so the cluster is degraded. Learners need only the leader. */
 function linkFinding(a: number, b: number, view: ClusterView): Pick<Finding, 'code' | 'nodes' | 'severity' | 'checks'> {
   const finding = { code: 'W_LINK', nodes: [a, b] } as const;
-  if (!votes(a, view) || !votes(b, view)) return { ...finding, severity: 'warning' };
-  return { ...finding, severity: 'acts-now', checks: { quorum: 'warn' } };
+  if (!votes(a, view) || !votes(b, view)) return { ...finding, severity: 'warning', checks: { network: 'warn' } };
+  return { ...finding, severity: 'acts-now', checks: { network: 'warn', quorum: 'warn' } };
 }
 
 /** Why a node does not hear a peer. Undefined if it does, or has no link to it. */

@@ -102,7 +102,7 @@ export function judgeTimeout(view: ClusterView): { rttMs: number; limitMs: numbe
     evidence: ['a few lost packets can cause an election'],
     next: [tickAdvice(longestMs, { tickMs, electionTimeoutMs })],
     // This check does not block `wait healthy`, which the rolling restart needs.
-    checks: isCritical ? { configuration: 'warn' } : {},
+    checks: isCritical ? { network: 'warn' } : {},
     nodes: [from.id, to],
   };
   return { rttMs, limitMs, finding };

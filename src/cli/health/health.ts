@@ -68,6 +68,8 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
   const answering = members.length - findings.filter(({ checks }) => checks?.members).length;
   yield { id: 'members', ok: `all ${members.length} answer`, value: answering, threshold: members.length };
   yield replication(assessment);
+  // etcd does not test new connections. Its broken links count against `quorum`.
+  if (!view.etcd) yield { id: 'network', ok: 'no broken link between running members', value: null };
   yield {
     id: 'configuration',
     ok: `${phaseText(config)}${change === null ? '' : `; change ${change} waits: ${changeState?.text}`}`,

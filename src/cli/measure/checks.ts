@@ -71,11 +71,11 @@ export async function checkText(
     const word = result.pass ? (result.warning ? 'warn' : 'ok') : 'FAIL';
     return [result.name, valueText(result), limitText(result), isJudged ? word : '-'];
   });
+  const problemLine = (text: string, pass: boolean) =>
+    `${pass ? style.yellow('warn:') : style.red('FAIL:')} ${escapeControl(text)}`;
   const lines = [
-    verdict instanceof Error
-      ? `${style.red('FAIL:')} ${escapeControl(verdict.message)}`
-      : `${style.bold('ok:')} ${verdict}`,
-    ...results.flatMap(({ warning }) => (warning ? `${style.yellow('warn:')} ${escapeControl(warning)}` : [])),
+    verdict instanceof Error ? problemLine(verdict.message, false) : `${style.bold('ok:')} ${verdict}`,
+    ...results.flatMap(({ warning, pass }) => (warning ? problemLine(warning, pass) : [])),
     ...adviceOf(results).map((advice) => `  do: ${escapeControl(advice)}`),
   ];
   const table = await renderTable(['CHECK', 'MEASURED', 'LIMIT', 'RESULT'], rows, options);

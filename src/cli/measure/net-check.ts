@@ -3,6 +3,7 @@ import type { RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { membersIn } from '../cluster/configuration.js';
+import { linkProblem } from '../findings/network-rules.js';
 import { judgeTimeout } from '../findings/region-rules.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
@@ -107,8 +108,9 @@ function seenBy(from: number, to: number, { nodes }: ClusterView) {
   const status = nodes.find(({ id }) => id === from)?.status;
   if (status === undefined) return [];
   const { connected = false, rttMs, error, dialError } = status.links.find(({ id }) => id === to) ?? {};
-  const reason = dialError === undefined ? error || 'not connected' : `${status.name} cannot connect: ${dialError}`;
-  return [{ by: from, connected: connected && dialError === undefined, rttMs, error: reason }];
+  const dialProblem = dialError === undefined ? undefined : `${status.name} cannot connect: ${dialError}`;
+  const problem = connected ? (linkProblem(status, { id: to }) ?? dialProblem) : error || 'not connected';
+  return [{ by: from, connected: problem === undefined, rttMs, error: problem }];
 }
 
 /** The error to exit with, unless the network is good enough. */
