@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { localUser } from '../../src/cli/command/connection.js';
 import { addressFlag, idArg, nameFlag, numberFlag, reasonFlag } from '../../src/cli/command/flags.js';
 import { planFlags } from '../../src/cli/member/change-flags.js';
-import { updateMember, zoneWarning } from '../../src/cli/member/members.js';
+import { updateMember, zoneWarnings } from '../../src/cli/member/members.js';
 import { MemberCommand } from '../../src/cli/member/single-steps/member-command.js';
 import { confirm } from '../../src/cli/terminal/confirm.js';
 
@@ -35,12 +35,12 @@ export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
     const request = { id: this.args.id, address, name, zone, priority, ifConfigIndex, by: localUser(), reason };
     const client = await this.connect();
     this.requireReason(reason);
-    const fatal = zone && zoneWarning(await client.listMembers(), request.id, zone);
+    const warnings = zone === undefined ? [] : await zoneWarnings(client, request.id, zone);
     const output = await updateMember(client, request, async (warning) => {
       this.caution(warning);
       if (!this.flags.yes) await confirm('Nodes that start later would not find it. Change it anyway?');
     });
-    if (fatal) this.caution(fatal);
+    for (const warning of warnings) this.caution(warning);
     return output;
   }
 }

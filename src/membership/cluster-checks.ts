@@ -210,8 +210,10 @@ export function leaderRemoved(input: CheckInput): Verdict {
 }
 
 function zoneLosses(input: CheckInput): string[] {
-  const { facts, now } = input;
+  const { facts, now, target } = input;
   const hadPreferred = idsIn(facts, facts.preferredZone).some((id) => now.voters.includes(id));
   if (!hadPreferred || preferredVoters(input).length > 0) return [];
-  return [`no voter remains in the preferred zone ${facts.preferredZone}`];
+  const loss = `no voter remains in the preferred zone ${facts.preferredZone}`;
+  const unplaced = target.members.filter(({ id, zone }) => !zone && target.voters.includes(id)).map(({ id }) => id);
+  return unplaced.length === 0 ? [loss] : [loss, `no zone is set for ${nounWithIds('voter', unplaced)}`];
 }

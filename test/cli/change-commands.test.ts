@@ -381,7 +381,9 @@ describe('member change revert', () => {
   test('refuses a running change, and suggests abort', async () => {
     nodes[0].on('getChange', () => answer(record()));
     nodes[0].on('listMembers', () => listing([1, 2, 3], []));
-    expect(await revert()).toMatchObject({ exitCode: 10, stderr: expect.stringContaining('member change abort') });
+    const stderr = expect.stringContaining('member change abort');
+    expect(await revert()).toMatchObject({ exitCode: 10, stderr });
+    expect(await revert('--dry-run')).toMatchObject({ exitCode: 9, stderr });
   });
 });
 

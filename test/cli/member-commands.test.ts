@@ -244,6 +244,20 @@ describe('member update', () => {
     expect(await update('2', '--zone', zone)).toMatchObject({ exitCode: 0, stderr });
   });
 
+  test.each([
+    ['2', 'd', true],
+    ['2', '', true],
+    ['2', 'b', false],
+    ['3', 'd', false],
+  ])('moving node %s to the zone "%s" empties the preferred zone: %s', async (id, zone, warns) => {
+    const members = [...'abc'].map((zone, at) => ({ id: at + 1, name: '', address: '', addedIndex: 1, zone }));
+    nodes[0].status.preferredZone = 'b';
+    nodes[0].on('listMembers', () => ListMembersResponse.create({ confState, members }));
+    nodes[0].on('updateMember', () => ({ member: { ...members[1]!, zone }, changed: true }));
+    const { exitCode, stderr } = await update(id, '--zone', zone);
+    expect([exitCode, stderr.includes('no voter remains in the preferred zone b')]).toEqual([0, warns]);
+  });
+
   test('refuses the address of another node, and an empty update', async () => {
     expect(await update('4', '--address', nodes[1].address)).toMatchObject({
       exitCode: 3,

@@ -190,6 +190,13 @@ export const nodeCheckRows: CheckRow[] = [
     `ok: 0 new nodes, with data format ${DATA_FORMAT}`,
   ],
 
+  [
+    'leader-removed',
+    three,
+    { ...zones({ 1: 'a', 2: 'b', 3: 'c' }), preferredZone: 'c' },
+    { voters: [1, 2, 4], peers: [4] },
+    'warn: the leader, n1, stays a voter; no voter remains in the preferred zone c; no zone is set for voter 4',
+  ],
   ['zone-spof', three, {}, { voters: [1, 3] }, 'ok: the zones of the new voters are not known'],
   [
     'zone-spof',

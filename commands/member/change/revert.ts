@@ -1,4 +1,5 @@
 import { Args } from '@oclif/core';
+import { RaftctlError } from '../../../src/base/errors.js';
 import { ChangeCommand } from '../../../src/cli/member/change-command.js';
 import { recordedChange, toSets } from '../../../src/cli/member/change-data.js';
 import { setsText } from '../../../src/cli/member/change-progress.js';
@@ -24,8 +25,18 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
       return this.flags['dry-run'] ? this.output({ ...recordedChange(begun), dryRun: true }) : this.resume(begun);
     }
     const { record } = await fetchChange(client, this.args.id ?? '');
-    const target = reversal(record, await client.listMembersOfLeader());
+    const target = this.#reversal(record, await client.listMembersOfLeader());
     this.progress(`back from change ${record.id}: ${setsText(toSets(record.to), toSets(record.from))}`);
     return this.change(target);
+  }
+
+  /** A dry run has one exit code for every refusal. */
+  #reversal(...facts: Parameters<typeof reversal>) {
+    try {
+      return reversal(...facts);
+    } catch (thrown) {
+      if (!this.flags['dry-run'] || !(thrown instanceof RaftctlError)) throw thrown;
+      throw new RaftctlError('E_REFUSED', thrown.message, { facts: thrown.facts, hint: thrown.hint });
+    }
   }
 }

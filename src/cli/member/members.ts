@@ -8,7 +8,7 @@ import type {
   Tombstone,
   UpdateMemberRequest,
 } from '../../client/index.js';
-import { fatalZone } from '../../membership/placement/distances.js';
+import { fatalZone, idsIn } from '../../membership/placement/distances.js';
 import { braces, nounWithIds } from '../../membership/words.js';
 import { type ClusterStatusData, toStatusData } from '../cluster/cluster-data.js';
 import { type ConfigData, setOf, toConfigData } from '../cluster/configuration.js';
@@ -169,21 +169,26 @@ export async function updateMember(
 }
 
 /**
- * Warns if the update makes one zone a single point of failure. It needs no confirmation, because a zone only
- * records where the node already is.
+ * Warns if a new zone for node `id` makes one zone a single point of failure, or takes the last voter from the
+ * preferred zone. This needs no confirmation, because a zone only records where the node already is.
  */
-export function zoneWarning(
-  { members, confState }: ListMembersResponse,
-  id: number,
-  zone: string,
-): Warning | undefined {
-  const voters = confState?.voters ?? [];
-  const after = fatalZone(
-    { members: members.map((member) => (member.id === id ? { ...member, zone } : member)) },
-    voters,
-  );
-  if (after === undefined || after.ids.length === 1 || fatalZone({ members }, voters)?.zone === after.zone)
-    return undefined;
-  const holds = `zone ${after.zone} has ${nounWithIds('node', after.ids)} of the voters ${braces(voters)}`;
-  return { code: 'W_ZONE_SPOF', message: `${holds}: its loss stops writes`, nodes: after.ids };
+export async function zoneWarnings(client: Client, id: number, zone: string): Promise<Warning[]> {
+  const [before, { status }] = await Promise.all([client.listMembers(), client.leader()]);
+  const after = { members: before.members.map((member) => (member.id === id ? { ...member, zone } : member)) };
+  const voters = before.confState?.voters ?? [];
+  const warnings: Warning[] = [];
+
+  const fatal = fatalZone(after, voters);
+  if (fatal !== undefined && fatal.ids.length > 1 && fatalZone(before, voters)?.zone !== fatal.zone) {
+    const holds = `zone ${fatal.zone} has ${nounWithIds('node', fatal.ids)} of the voters ${braces(voters)}`;
+    warnings.push({ code: 'W_ZONE_SPOF', message: `${holds}: its loss stops writes`, nodes: fatal.ids });
+  }
+
+  const { preferredZone = '' } = status;
+  const hasPreferred = (side: typeof after) => idsIn(side, preferredZone).some((other) => voters.includes(other));
+  if (hasPreferred(before) && !hasPreferred(after)) {
+    const message = `no voter remains in the preferred zone ${preferredZone}; choose another: raftctl leader prefer --help`;
+    warnings.push({ code: 'W_LEADER_ZONE', message, nodes: [id] });
+  }
+  return warnings;
 }
