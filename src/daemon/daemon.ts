@@ -313,7 +313,7 @@ class RunningDaemon implements Daemon {
     this.#announcer?.stop();
     this.#sweeper?.stop();
     this.#control?.endWatches();
-    await this.#server.admission.untilAnswered(answerMs);
+    await this.#server.untilAnswered(answerMs);
     await this.#step('node', () => this.#node?.stop({ signal }));
     this.#relay?.close();
     this.#forwardChannels.keep([]);

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Daemon } from '../../src/daemon/index.js';
@@ -72,4 +73,21 @@ test('no call of a plain gRPC client fails while each node is restarted', async 
   }
   await readers.stop();
   expect(readers.failures).toEqual([]);
+});
+
+test('a call that is already in the socket of an idle follower is answered before it stops', async () => {
+  const nodes = await Promise.all([1, 2, 3].map((id) => running.start(id, { config })));
+  await running.bootstrap(nodes);
+  const statuses = await Promise.all(nodes.map((node) => running.until(node, ({ leader }) => leader !== 0)));
+  const follower = nodes[statuses.findIndex(({ id, leader }) => id !== leader)]!;
+  const client = new KvServiceClient(follower.address, ChannelCredentials.createInsecure());
+  const read = () => new Promise((resolve) => client.get({ key: 'key', consistency: 0 }, resolve));
+  expect(await read()).toBeNull();
+
+  const failure = read();
+  // The client writes its request in this turn of the event loop, and the node reads it in the next.
+  await setImmediate();
+  await follower.stop();
+  expect(await failure).toBeNull();
+  client.close();
 });

@@ -1,4 +1,5 @@
 import type { RequestListener } from 'node:http';
+import type { Http2Session } from 'node:http2';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { hostOf, networkOf } from '../../base/address.js';
@@ -52,6 +53,7 @@ export class GrpcServer {
   readonly #http2Servers = http2ServersOf(this.#server);
   readonly #windows = new ReceiveWindows(this.#http2Servers);
   readonly #pacer = new ReadPacer(monotonicClock);
+  readonly #sessions = new Set<Http2Session>();
   readonly #isPlain: boolean;
   #http: HttpConnections | undefined;
   #drained: Promise<void> | undefined;
@@ -66,6 +68,9 @@ export class GrpcServer {
     for (const server of this.#http2Servers) {
       superviseSessions(server);
       superviseStreams(server);
+      server.on('session', (session) =>
+        this.#sessions.add(session.once('close', () => this.#sessions.delete(session))),
+      );
     }
     const { tls } = credentials;
     this.#isPlain = tls === undefined;
@@ -128,6 +133,18 @@ export class GrpcServer {
     this.#injector.drain(drainMs);
     this.#http?.drain();
     this.#drained = new Promise((resolve) => this.listener.close(resolve));
+  }
+
+  /**
+   * Resolves when the drained connections have no open calls and take no new ones, or after the timeout. A connection
+   * still takes calls until its GOAWAY is sent, so an idle server must wait too.
+   */
+  async untilAnswered(timeoutMs: number): Promise<void> {
+    const untilMs = performance.now() + timeoutMs;
+    const sessions = [...this.#sessions];
+    while (sessions.some(({ closed, destroyed }) => !closed && !destroyed) && performance.now() < untilMs)
+      await pause(1);
+    await this.admission.untilAnswered(untilMs - performance.now());
   }
 
   /** Waits for drained connections to end, and destroys those that are left after the timeout. */
