@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { reversal } from '../../src/cli/member/target.js';
 import { MessageType } from '../../src/gen/raft/v1/raft.js';
 import { ChangePhase, PromoteWhen, UpdateMemberRequest } from '../../src/gen/raftctl/v1/member.js';
@@ -104,6 +104,33 @@ describe('a voter that cannot be dialled', () => {
   it('may lead if the same node cannot dial the present leader either', async () => {
     await inZones('abc');
     for (const to of [1, 2]) cluster.network.blockDialling(3, to);
+    expect(await node(1).transferLeader(2, undefined)).toMatchObject({ to: 2 });
+  });
+});
+
+describe('a voter that is cut off from a learner', () => {
+  beforeEach(async () => {
+    await inZones('abcc');
+    await change(cluster.at(1), { voters: sets(1, 2, 3), learners: sets(4) });
+    cluster.network.cut(2, 4);
+    await leaderAfter(1);
+  });
+
+  it('gets the leadership only after the repair', async () => {
+    await expect(node(1).transferLeader(2, undefined)).rejects.toMatchObject({ facts: ['from node 4: no connection'] });
+    await prefer('b');
+    expect(await leaderAfter(13)).toBe(1);
+    cluster.network.heal();
+    await leads(2);
+  });
+
+  it('is passed over by a leader that drains', async () => {
+    await node(1).drain();
+    expect(await leaderAfter(1)).toBe(3);
+  });
+
+  it('may lead if the learner is down anyway', async () => {
+    await cluster.crash(4);
     expect(await node(1).transferLeader(2, undefined)).toMatchObject({ to: 2 });
   });
 });

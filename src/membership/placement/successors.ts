@@ -2,7 +2,15 @@ import type { PlanLatency } from '../../gen/raftctl/v1/member.js';
 import type { CheckInput } from '../check-input.js';
 import { lagOf } from '../planning-facts.js';
 import { memberIds } from '../target.js';
-import { commitMs, idsIn, reachesMajority, type Topology, unreached, writeLatency } from './distances.js';
+import {
+  brokenLinksOf,
+  commitMs,
+  idsIn,
+  reachesMajority,
+  type Topology,
+  unreached,
+  writeLatency,
+} from './distances.js';
 
 /** The input for the choice of a leader. */
 export interface Succession extends Topology {
@@ -25,13 +33,19 @@ function liveLinks({ staying, live, distances }: Succession) {
   return reporters.flatMap((from) => (distances.get(from) ?? []).map((link) => ({ ...link, from, to: link.id })));
 }
 
-/** The live members that cannot dial `target`. One that cannot dial the present leader loses nothing, and is left out. */
+/**
+ * The live voters and learners that have no link to `target`, or cannot open another connection to it. One that has
+ * a link and cannot dial the present leader either loses nothing, and is left out.
+ */
 export function dialFailures(facts: Succession, target: number): { from: number; error: string }[] {
+  if (!facts.live.has(target)) return [];
+  const unlinked = facts.staying.filter((id) => facts.live.has(id) && brokenLinksOf(facts, [id, target]).length > 0);
   const links = liveLinks(facts);
   const cutOff = links.filter(({ to, dialError }) => to === facts.leader && dialError).map(({ from }) => from);
-  return links.flatMap(({ from, to, dialError: error }) =>
+  const failed = links.flatMap(({ from, to, dialError: error }) =>
     to === target && error && !cutOff.includes(from) ? { from, error } : [],
   );
+  return [...unlinked.map((from) => ({ from, error: 'no connection' })), ...failed];
 }
 
 /** Whether a live member has not yet found out if it can dial `target`. */
@@ -39,7 +53,10 @@ export function isDialUntested(facts: Succession, target: number): boolean {
   return liveLinks(facts).some(({ to, dialUntested }) => to === target && dialUntested);
 }
 
-/** How many live members would lose service under this leader. They need its stream, and dial it to pass on writes. */
+/**
+ * How many live members would lose service under this leader. They need its stream, and dial it to pass on writes.
+ * A voter without a link counts twice, because the quorum loses it too.
+ */
 export function countCutOff(facts: Succession, leader: number): number {
   const voters = facts.voters.filter((id) => facts.live.has(id));
   return unreached(facts, { leader, voters }).length + dialFailures(facts, leader).length;

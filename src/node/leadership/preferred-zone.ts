@@ -12,6 +12,8 @@ const healthyElections = 10;
 const doublingsMax = 5;
 /** Election timeouts after the last attempt at which the time is short again. */
 const forgetElections = 600;
+/** The time that a named leader gets to connect to all members. */
+const connectWaitMs = 1000;
 
 /** Returns the leadership to the preferred zone. It uses ordinary transfers, so a lost zone never delays an election. */
 export class PreferredZone {
@@ -52,11 +54,7 @@ export class PreferredZone {
     const { context } = this;
     context.requireLeader();
     await untilLinked(context, target === 0 ? undefined : [target]);
-    const facts = dialFailures(successionOf(context), target).map(({ from, error }) => `from node ${from}: ${error}`);
-    if (facts.length > 0) {
-      const message = `new connections to node ${target} fail: writes that others pass on to it would fail too`;
-      throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl check net' });
-    }
+    await requireDialable(context, target);
     if (target !== 0 && this.isOutside(target)) {
       context.requireLeader();
       const stays = target === context.options.id;
@@ -127,6 +125,20 @@ export class PreferredZone {
       logger.warn('could not hand over the leadership', { reason, error: messageOf(thrown) });
     }
   }
+}
+
+/** Refuses a leader that some members cannot connect to. A member that has just started gets a moment to do so. */
+async function requireDialable(context: NodeContext, target: number): Promise<void> {
+  const failures = () => dialFailures(successionOf(context), target);
+  const untilMs = context.options.clock() + connectWaitMs;
+  await context.conditions.until(() => failures().length === 0 || context.options.clock() >= untilMs);
+  const facts = failures().map(({ from, error }) => `from node ${from}: ${error}`);
+  if (facts.length === 0) return;
+  // Other reasons come first, such as a target without a majority.
+  context.requireLeader();
+  checkTarget(context, target, Infinity);
+  const message = `some members cannot connect to node ${target}: if it led, writes through them would fail`;
+  throw new RaftctlError('E_REFUSED', message, { facts, hint: 'raftctl check net' });
 }
 
 function unknownZone({ members }: NodeContext, zone: string): RaftctlError {
