@@ -19,7 +19,7 @@ export default class MemberUpdate extends MemberCommand<typeof MemberUpdate> {
   static override flags = {
     address: addressFlag({ description: 'new address; on etcd, the peer URL' }),
     name: nameFlag({ description: 'new name' }),
-    zone: Flags.string({ description: 'new failure zone', helpValue: 'ZONE' }),
+    zone: Flags.string({ description: "new failure zone; '' removes it", helpValue: 'ZONE' }),
     priority: numberFlag({ min: -(2 ** 31), max: 2 ** 31 - 1, description: 'the higher one wins ties and hand-overs' }),
     'if-config-index': planFlags['if-config-index'],
     yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),

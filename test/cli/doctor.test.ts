@@ -225,6 +225,13 @@ describe('single nodes', () => {
     ]);
   });
 
+  test('a leader that is cut off from a running majority is not a reason to recover', () => {
+    const view = saying(steady(), 1, { links: [2, 3].map((id) => link(id, { connected: false })) });
+    const { findings } = examined(view);
+    expect(findings[0]).toMatchObject({ id: 'isolated-leader', severity: 'acts-now', nodes: [2, 3] });
+    expect(findings.flatMap(({ next }) => next).join()).not.toMatch(/recover|lost-quorum/);
+  });
+
   test('a node that only the leader does not hear: another voter could lead all', () => {
     const progress = (steady().leader?.progress ?? []).map((peer) => ({ ...peer, recentActive: peer.id !== 3 }));
     const cut = saying(steady(), 1, { progress, links: [link(3, { connected: false })] });
@@ -295,6 +302,15 @@ describe('between nodes', () => {
     expect(advice(failing(steady(), 3, 1))).toEqual(['until then: raftctl leader step-down']);
     expect(advice(failing(steady(), 3, 1, 2))).toEqual(['until then: raftctl leader transfer 3']);
     expect(advice(failing(failing(steady(), 3, 1, 2), 2, 3))).toEqual([]);
+    const cut = saying(failing(steady(), 3, 1), 2, { links: [link(4, { connected: false })] });
+    expect(advice(cut)).toEqual(['until then: raftctl leader transfer 3']);
+  });
+
+  test('a learner that cannot dial a follower is not said to send snapshots', () => {
+    const view = saying(steady(), 4, { links: [link(2, { dialError: 'no answer' })] });
+    expect(examined(view).findings[0]?.what).toBe(
+      'new connections to n2 fail: if it led, writes through n4 would fail',
+    );
   });
 
   test('a cut between a follower and a learner is only a warning', () => {

@@ -167,6 +167,10 @@ describe('a check', () => {
     expect([health(view).verdict, assess(view).health]).toEqual(['degraded', 'healthy']);
   });
 
+  test('of the network is unknown if a member does not answer', () => {
+    expect(found(oneDown(), 'network')).toMatchObject({ status: 'unknown', nodes: [3] });
+  });
+
   test('wraps its message to fit the terminal', async () => {
     const text = await healthText(health(leaderless()), false, plainStyle, { headers: true, width: 80 });
     expect(text).toMatch(/^members +warn +n2 is unreachable .*\n {24}\S/m);

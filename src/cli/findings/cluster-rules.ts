@@ -24,7 +24,12 @@ export const clusterRules = {
   *unavailable(facts) {
     const { leader, quorum } = facts.data;
     if (leader !== null && quorum.available) return;
-    const cause = laterIncarnation(facts) ?? changedAddresses(facts) ?? missingVoters(facts) ?? failedElection(facts);
+    const cause =
+      laterIncarnation(facts) ??
+      changedAddresses(facts) ??
+      isolatedLeader(facts) ??
+      missingVoters(facts) ??
+      failedElection(facts);
     yield {
       id: 'no-leader',
       code: 'W_NO_LEADER',
@@ -166,6 +171,22 @@ function changedAddresses({ view, data }: Facts): Cause | undefined {
     ],
     nodes: moved.map(({ id }) => id),
     explains: shutOut,
+  };
+}
+
+/** A majority runs with its data, but does not follow the leader. It needs an election, and never a recovery. */
+function isolatedLeader({ view, members, data: { leader, quorum } }: Facts): Cause | undefined {
+  if (leader === null || quorum.available) return undefined;
+  const { sets, live } = situationOf(view);
+  const running = situationOf({ ...view, leader: undefined, ledBy: undefined }).live;
+  if (tolerance(sets, new Set([...live, ...running])) === STOPPED) return undefined;
+  const apart = members.filter(({ id }) => votes(id, view) && running.has(id) && !live.has(id));
+  return {
+    id: 'isolated-leader',
+    what: `enough voters run, but too few of them answer the leader ${nameOf(leader.id, view)}`,
+    evidence: apart.map(nodeLine),
+    next: ['raftctl check net', 'raftctl wait healthy --timeout 30s'],
+    nodes: apart.map(({ id }) => id),
   };
 }
 

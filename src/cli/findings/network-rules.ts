@@ -5,6 +5,7 @@ import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { compareClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
+import { situationOf } from '../cluster/configuration.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;
@@ -79,8 +80,11 @@ export const networkRules: Rules = {
       const leads = id === view.ledBy?.id;
       const needsSnapshot = progress?.needsSnapshot || progress?.state === 'snapshot';
       const isStuck = needsSnapshot && failures.some(({ from }) => from.id === view.ledBy?.id);
-      const names = failures.map(({ from }) => nameOf(from.id, view)).join(', ');
-      const effect = leads ? `writes through ${names} fail` : `it cannot get a snapshot from ${names}`;
+      const effect = dialEffect(
+        failures.map(({ from }) => from.id),
+        leads,
+        view,
+      );
       const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
       const [cause, remedy] = advertised
         ? [movedText({ id, name, address: advertised, listed: address }), updateHint(id, advertised)]
@@ -163,6 +167,22 @@ export function dialFailures(id: number, view: ClusterView) {
   });
 }
 
+/** The harm if the nodes `from` cannot dial a node. Only a voter can lead, and so send a snapshot. */
+function dialEffect(from: readonly number[], leads: boolean, view: ClusterView): string {
+  const names = (ids: readonly number[]) => ids.map((id) => nameOf(id, view)).join(', ');
+  if (leads) return `writes through ${names(from)} fail`;
+  const voters = from.filter((id) => votes(id, view));
+  if (voters.length > 0) return `it cannot get a snapshot from ${names(voters)}`;
+  return `if it led, writes through ${names(from)} would fail`;
+}
+
+/** Whether every live member has a link to node `id`, and can open another connection to it. */
+export function isReachedByAll(id: number, view: ClusterView): boolean {
+  const { live, brokenLinks = [] } = situationOf(view);
+  const isCut = brokenLinks.some((pair) => pair.includes(id) && pair.every((end) => live.has(end)));
+  return !isCut && dialFailures(id, view).length === 0;
+}
+
 export function updateHint(id: number, address: string): string {
   return `raftctl member update ${id} --address ${address}`;
 }
@@ -173,7 +193,7 @@ function handOverHint(members: readonly NodeData[], view: ClusterView): string[]
     ({ id, running, drained, electionsPaused }) =>
       id !== view.ledBy?.id && votes(id, view) && running && !drained && !electionsPaused,
   );
-  const dialable = willing.filter(({ id }) => dialFailures(id, view).length === 0);
+  const dialable = willing.filter(({ id }) => isReachedByAll(id, view));
   if (dialable[0] === undefined) return [];
   // A named successor would stay outside the preferred zone after the repair.
   const command = dialable.length === willing.length ? 'step-down' : `transfer ${dialable[0].id}`;

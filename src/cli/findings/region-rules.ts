@@ -2,10 +2,9 @@ import { formatDuration } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { roundTripLimits, tickAdvice } from '../../membership/placement/election-timeout.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
-import { situationOf } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { type Facts, type Finding, type Rules, votes } from './finding.js';
-import { dialFailures } from './network-rules.js';
+import { dialFailures, isReachedByAll } from './network-rules.js';
 
 /** Findings about distance: election timeouts, and the zone of the leader. */
 export const regionRules: Rules = {
@@ -53,9 +52,7 @@ function whyOutside(facts: Facts, zone: string): Pick<Finding, 'severity' | 'wha
   if (willing.every(({ id }) => dialFailures(id, view).length > 0)) {
     return { severity: 'note', what: 'new connections to its voters fail', next: ['raftctl check net'] };
   }
-  const { live, brokenLinks = [] } = situationOf(view);
-  const cutOff = brokenLinks.filter((pair) => pair.every((id) => live.has(id) && votes(id, view))).flat();
-  if (willing.every(({ id }) => cutOff.includes(id) || dialFailures(id, view).length > 0)) {
+  if (!willing.some(({ id }) => isReachedByAll(id, view))) {
     return { severity: 'note', what: 'its voters have broken links', next: ['raftctl check net'] };
   }
   if (data.changeState && data.changeState.phase !== 'ready') return { severity: 'note', what: 'a change is running' };

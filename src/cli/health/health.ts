@@ -69,7 +69,7 @@ function* measurements(assessment: Assessment): Iterable<Measurement> {
   yield { id: 'members', ok: `all ${members.length} answer`, value: answering, threshold: members.length };
   yield replication(assessment);
   // etcd does not test new connections. Its broken links count against `quorum`.
-  if (!view.etcd) yield { id: 'network', ok: 'no broken link between running members', value: null };
+  if (!view.etcd) yield network(assessment);
   yield {
     id: 'configuration',
     ok: `${phaseText(config)}${change === null ? '' : `; change ${change} waits: ${changeState?.text}`}`,
@@ -108,6 +108,12 @@ function replication({ view, members, maxLag }: Facts): Measurement {
     value: Math.max(0, ...members.map(({ progress }) => progress?.lag ?? 0)),
     nodes: unheard.map(({ id }) => id),
   };
+}
+
+function network({ members }: Facts): Measurement {
+  const hidden = members.filter(({ reachable }) => !reachable);
+  const unknown = hidden.length > 0 && `the links of ${hidden.map(({ name }) => name).join(', ')} are not known`;
+  return { id: 'network', ok: 'no broken link was found', unknown, value: null, nodes: hidden.map(({ id }) => id) };
 }
 
 /** The checks as a table, followed by the verdict. */

@@ -70,7 +70,12 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   protected async send(request: ChangeMembersRequest): Promise<Output> {
     const client = await this.connect();
     if (this.verbose) this.progress(`request ${request.requestId}`);
-    await client.checkJoiners(request.peers);
+    const silent = await client.checkJoiners(request.peers);
+    if (this.#startHint.length === 0) {
+      this.#startHint.push(
+        ...silent.map(({ id, address }) => `no node answers at ${address} yet; start node ${id} there`),
+      );
+    }
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
     const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');

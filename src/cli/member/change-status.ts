@@ -24,7 +24,10 @@ export async function fetchChange(client: Client, id: string) {
   const answer = await askForChange(client, id);
   const record = answer.change;
   if (record === undefined) {
-    throw new RaftctlError('E_NOT_FOUND', id === '' ? 'there was no change yet' : `no node remembers a change ${id}`);
+    throw new RaftctlError(
+      'E_NOT_FOUND',
+      id === '' ? 'there was no membership change yet' : `no node remembers a change ${id}`,
+    );
   }
   const data = toChangeStatusData(record, answer);
   return { record, data, end: data.stuck ? stuckError(record, data) : endOf(record) };

@@ -105,6 +105,7 @@ export class MembershipChanges {
   get(id: string): GetChangeResponse {
     const { context, records } = this;
     const latest = id === '' ? (this.steps.unmanagedJoint() ?? records.list(1)[0]) : undefined;
+    if (id === '' && latest === undefined) throw new RaftctlError('E_NOT_FOUND', 'there was no membership change yet');
     return situationOf(context, latest ?? records.require(id), records.stillMs, this.executor.catchUp);
   }
 
