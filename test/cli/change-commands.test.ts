@@ -313,7 +313,7 @@ describe('member change abort', () => {
   test('exits with 5 if it needs unreachable nodes', async () => {
     nodes[0].on('getChange', () => ({ ...stuckChange(), change: record({ abortRequested: true }) }));
     nodes[0].on('abortChange', () => ({ change: record(), notedOnly: false }));
-    const run = await abort();
+    const run = await abort('--yes');
     expect(run.exitCode).toBe(5);
     expect(run.stderr).toContain('is stuck: it waits for n3, n4');
     expect(run.stdout).toContain('  abort requested\n');

@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
 import { reasonFlag } from '../../../src/cli/command/flags.js';
-import { waitFlags } from '../../../src/cli/member/change-flags.js';
+import { needlessYesFlag, waitFlags } from '../../../src/cli/member/change-flags.js';
 import { abortChange, changeStatusOutput } from '../../../src/cli/member/change-status.js';
 
 export default class MemberChangeAbort extends ClusterCommand<typeof MemberChangeAbort> {
@@ -14,7 +14,7 @@ export default class MemberChangeAbort extends ClusterCommand<typeof MemberChang
     'raftctl member change abort --no-wait --json',
   ];
   static override args = { id: Args.string({ description: 'id of the change' }) };
-  static override flags = { reason: reasonFlag, ...waitFlags };
+  static override flags = { reason: reasonFlag, yes: needlessYesFlag, ...waitFlags };
   static override kind = 'ChangeStatus';
   static override mutating = true;
 

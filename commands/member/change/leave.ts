@@ -1,6 +1,7 @@
 import { Args } from '@oclif/core';
 import { configText, toConfigData } from '../../../src/cli/cluster/configuration.js';
 import { ClusterCommand } from '../../../src/cli/command/cluster-command.js';
+import { needlessYesFlag } from '../../../src/cli/member/change-flags.js';
 
 export default class MemberChangeLeave extends ClusterCommand<typeof MemberChangeLeave> {
   static override summary = 'leave the joint configuration after --explicit-leave';
@@ -12,6 +13,7 @@ export default class MemberChangeLeave extends ClusterCommand<typeof MemberChang
     'raftctl member change --voters 1,3,4 --explicit-leave',
   ];
   static override args = { id: Args.string({ description: 'id of the change' }) };
+  static override flags = { yes: needlessYesFlag };
   static override kind = 'Configuration';
   static override mutating = true;
 

@@ -23,6 +23,9 @@ export const waitFlags = inGroup('CHANGE', {
   }),
 });
 
+/** For commands that end a change. Scripts give `--yes` to all member commands, and an abort must not fail on it. */
+export const needlessYesFlag = Flags.boolean({ char: 'y', description: 'has no effect: this command never asks' });
+
 /** Flags that become part of a plan. */
 export const planFlags = inGroup('CHANGE', {
   'accept-risk': riskFlag({ description: 'id of a check that may fail', helpValue: 'CHECK' }),
