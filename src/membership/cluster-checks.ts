@@ -198,7 +198,7 @@ export function leaderRemoved(input: CheckInput): Verdict {
     }
     const cutOff = dialFailures(expected(input), transferee).map(({ from }) => from);
     if (cutOff.length > 0) {
-      const message = `${does}; ${name}, the successor, takes no new connection from ${nounWithIds('node', cutOff)}`;
+      const message = `${does}; ${nounWithIds('node', cutOff)} cannot connect to ${name}, the successor`;
       return transferee === input.request.leaderAfter ? fail(message) : warnOfAll(message);
     }
     return pass(

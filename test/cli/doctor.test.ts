@@ -237,6 +237,8 @@ describe('single nodes', () => {
     const cut = saying(steady(), 1, { progress, links: [link(3, { connected: false })] });
     const view = saying(cut, 2, { links: [1, 3, 4].map((id) => link(id)) });
     expect(examined(view).findings[0]?.next).toContain('until the link is repaired: raftctl leader transfer 2');
+    const undialable = saying(view, 4, { links: [link(2, { dialError: 'no answer' })] });
+    expect(examined(undialable).findings[0]?.next.join()).not.toContain('leader transfer');
   });
 
   test('a node of another cluster or incarnation at a member’s address', () => {

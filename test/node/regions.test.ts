@@ -74,7 +74,7 @@ describe('a voter that cannot be dialled', () => {
     cluster.network.blockDialling(3, 2);
     const refused = change(cluster.at(1), { ...demoteLeader, leaderAfter: 2 });
     await expect(refused).rejects.toMatchObject({
-      facts: [expect.stringContaining('takes no new connection from node 3')],
+      facts: [expect.stringContaining('node 3 cannot connect to n2')],
     });
   });
 

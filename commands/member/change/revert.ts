@@ -30,7 +30,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
     return this.change(target);
   }
 
-  /** A dry run has one exit code for every refusal. */
+  /** A dry run reports these refusals as it does a failed check. */
   #reversal(...facts: Parameters<typeof reversal>) {
     try {
       return reversal(...facts);

@@ -185,7 +185,7 @@ function isolatedLeader({ view, members, data: { leader, quorum } }: Facts): Cau
     id: 'isolated-leader',
     what: `enough voters run, but too few of them answer the leader ${nameOf(leader.id, view)}`,
     evidence: apart.map(nodeLine),
-    next: ['raftctl check net', 'raftctl wait healthy --timeout 30s'],
+    next: ['raftctl check net', 'to wait until a majority has a leader again: raftctl wait tolerance=0'],
     nodes: apart.map(({ id }) => id),
   };
 }

@@ -5,7 +5,7 @@ import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/
 import { shellWord } from '../terminal/shell.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules, votes } from './finding.js';
-import { linkProblem } from './network-rules.js';
+import { isReachedByAll, linkProblem } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;
@@ -243,7 +243,8 @@ function betterLeaderHint(id: number, view: ClusterView): string[] {
   const hearsAll = (node: NodeStatus) =>
     statuses.every((peer) => peer === node || node.links.some((link) => link.id === peer.id && link.connected));
   if (view.etcd || view.leader === undefined || linkProblem(view.leader, { id }) === undefined) return [];
-  const better = statuses.find((node) => node.id !== view.ledBy?.id && votes(node.id, view) && hearsAll(node));
+  const others = statuses.filter((node) => node.id !== view.ledBy?.id && votes(node.id, view));
+  const better = others.find((node) => hearsAll(node) && isReachedByAll(node.id, view));
   return better === undefined ? [] : [`until the link is repaired: raftctl leader transfer ${better.id}`];
 }
 

@@ -44,14 +44,17 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   #hasShownPlan = false;
   /** How to start a new node. These lines wait for a plan that can run. */
   readonly #startHint: string[] = [];
+  /** The node for which `joiner` has chosen that hint already. */
+  #joinerId: number | undefined;
 
   /** A new node, from its address and `joinerFlags`. Fills in a missing id and name. */
   protected async joiner(node: Joiner, { id = node.id, name, zone }: Omit<Joiner, 'address'>): Promise<Member> {
     if (id !== (node.id ?? id)) throw usageError(`--id ${id} contradicts ${node.id}=${node.address}`);
     const given = { ...node, id, name, zone };
-    return resolveJoiner(await this.connect(), given, await this.#currentMembers(), (line) =>
-      this.#startHint.push(line),
-    );
+    const log = (line: string) => this.#startHint.push(line);
+    const member = await resolveJoiner(await this.connect(), given, await this.#currentMembers(), log);
+    this.#joinerId = member.id;
+    return member;
   }
 
   /** Changes the members to a target that is derived from the current ones. */
@@ -71,10 +74,8 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
     const client = await this.connect();
     if (this.verbose) this.progress(`request ${request.requestId}`);
     const silent = await client.checkJoiners(request.peers);
-    if (this.#startHint.length === 0) {
-      this.#startHint.push(
-        ...silent.map(({ id, address }) => `no node answers at ${address} yet; start node ${id} there`),
-      );
+    for (const { id, address } of silent.filter(({ id }) => id !== this.#joinerId)) {
+      this.#startHint.push(`no node answers at ${address} yet; start node ${id} there`);
     }
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
     const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
