@@ -238,8 +238,8 @@ describe('member update', () => {
     ['a', 'warning: zone a has nodes 1,2 of the voters {1,2,3}: its loss stops writes\n'],
     ['d', ''],
   ])('warns only if the zone %s gets a majority', async (zone, stderr) => {
-    const members = [...'abc'].map((zone, at) => ({ id: at + 1, name: '', address: '', addedIndex: 1, zone }));
-    nodes[0].on('listMembers', () => ListMembersResponse.create({ confState, members }));
+    const members = nodes[0].status.members.map((member, at) => ({ ...member, zone: 'abc'[at] }));
+    nodes[0].status.members = members;
     nodes[0].on('updateMember', () => ({ member: { ...members[1]!, zone }, changed: true }));
     expect(await update('2', '--zone', zone)).toMatchObject({ exitCode: 0, stderr });
   });
@@ -250,9 +250,9 @@ describe('member update', () => {
     ['2', 'b', false],
     ['3', 'd', false],
   ])('moving node %s to the zone "%s" empties the preferred zone: %s', async (id, zone, warns) => {
-    const members = [...'abc'].map((zone, at) => ({ id: at + 1, name: '', address: '', addedIndex: 1, zone }));
+    const members = nodes[0].status.members.map((member, at) => ({ ...member, zone: 'abc'[at] }));
     nodes[0].status.preferredZone = 'b';
-    nodes[0].on('listMembers', () => ListMembersResponse.create({ confState, members }));
+    nodes[0].status.members = members;
     nodes[0].on('updateMember', () => ({ member: { ...members[1]!, zone }, changed: true }));
     const { exitCode, stderr } = await update(id, '--zone', zone);
     expect([exitCode, stderr.includes('no voter remains in the preferred zone b')]).toEqual([0, warns]);

@@ -30,7 +30,7 @@ export default class MemberChangeRevert extends ChangeCommand<typeof MemberChang
     return this.change(target);
   }
 
-  /** A dry run reports these refusals as it does a failed check. */
+  /** In a dry run, a refusal exits with 9, like a failed check. */
   #reversal(...facts: Parameters<typeof reversal>) {
     try {
       return reversal(...facts);

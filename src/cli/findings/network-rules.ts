@@ -80,11 +80,7 @@ export const networkRules: Rules = {
       const leads = id === view.ledBy?.id;
       const needsSnapshot = progress?.needsSnapshot || progress?.state === 'snapshot';
       const isStuck = needsSnapshot && failures.some(({ from }) => from.id === view.ledBy?.id);
-      const effect = dialEffect(
-        failures.map(({ from }) => from.id),
-        leads,
-        view,
-      );
+      const dialers = failures.map(({ from }) => from.id);
       const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
       const [cause, remedy] = advertised
         ? [movedText({ id, name, address: advertised, listed: address }), updateHint(id, advertised)]
@@ -96,7 +92,7 @@ export const networkRules: Rules = {
         id: 'undialable',
         code: 'W_LINK',
         severity: leads || isStuck ? 'acts-now' : 'warning',
-        what: `${cause}: ${effect}`,
+        what: `${cause}: ${dialEffect(dialers, leads, view)}`,
         evidence: failures.map(({ from, error }) => `${nameOf(from.id, view)} to ${name}: ${error}`),
         next: [remedy, ...(leads && !advertised ? handOverHint(members, view) : [])],
         checks: { network: 'warn', ...(leads && { leader: 'warn' }) },

@@ -61,7 +61,8 @@ export async function waitFor(
 }
 
 function unmetError(unmet: readonly (State & { text: string })[], timeoutMs: number, last?: Assessment | RaftctlError) {
-  const { facts = [], data } = last instanceof RaftctlError ? { facts: last.facts } : { data: last?.data };
+  const facts = last instanceof RaftctlError ? last.facts : [];
+  const data = last instanceof RaftctlError ? undefined : last?.data;
   const never = unmet.filter(({ impossible }) => impossible).map(({ text }) => text);
   if (never.length > 0) return new RaftctlError('E_UNHEALTHY', `can no longer be met: ${never.join(', ')}`, { facts });
   const within = timeoutMs === 0 ? '' : ` within ${formatDuration(timeoutMs)}`;

@@ -44,7 +44,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   #hasShownPlan = false;
   /** How to start a new node. These lines wait for a plan that can run. */
   readonly #startHint: string[] = [];
-  /** The node for which `joiner` has chosen that hint already. */
+  /** The new node of `joiner`, which writes its own start hint. */
   #joinerId: number | undefined;
 
   /** A new node, from its address and `joinerFlags`. Fills in a missing id and name. */

@@ -173,7 +173,7 @@ export async function updateMember(
  * preferred zone. This needs no confirmation, because a zone only records where the node already is.
  */
 export async function zoneWarnings(client: Client, id: number, zone: string): Promise<Warning[]> {
-  const [before, { status }] = await Promise.all([client.listMembers(), client.leader()]);
+  const { status: before } = await client.leader();
   const after = { members: before.members.map((member) => (member.id === id ? { ...member, zone } : member)) };
   const voters = before.confState?.voters ?? [];
   const warnings: Warning[] = [];
@@ -184,7 +184,7 @@ export async function zoneWarnings(client: Client, id: number, zone: string): Pr
     warnings.push({ code: 'W_ZONE_SPOF', message: `${holds}: its loss stops writes`, nodes: fatal.ids });
   }
 
-  const { preferredZone = '' } = status;
+  const { preferredZone = '' } = before;
   const hasPreferred = (side: typeof after) => idsIn(side, preferredZone).some((other) => voters.includes(other));
   if (hasPreferred(before) && !hasPreferred(after)) {
     const message = `no voter remains in the preferred zone ${preferredZone}; choose another: raftctl leader prefer --help`;

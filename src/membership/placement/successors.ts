@@ -34,8 +34,8 @@ function liveLinks({ staying, live, distances }: Succession) {
 }
 
 /**
- * The live voters and learners that have no link to `target`, or cannot open another connection to it. One that has
- * a link and cannot dial the present leader either loses nothing, and is left out.
+ * The live voters and learners that have no link to `target`, or cannot open another connection to it.
+ * A failed dial does not count if that member cannot dial the present leader either.
  */
 export function dialFailures(facts: Succession, target: number): { from: number; error: string }[] {
   if (!facts.live.has(target)) return [];
