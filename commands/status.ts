@@ -5,7 +5,7 @@ import { WatchCommand, watchFlags } from '../src/cli/status/watch-command.js';
 export default class Status extends WatchCommand<typeof Status> {
   static override summary = 'show the cluster on one screen';
   static override description =
-    'Asks every member, and lists warnings and alarms such as a full disk. Works without a leader too, and then exits with 6. Less important columns are dropped to fit the terminal, or 80 characters in a pipe. -o wide shows all of them, and adds state machine, incarnation and timeouts. --node is the same as raftctl node show. For a verdict as exit code: raftctl cluster health. For causes and advice: raftctl doctor.';
+    'Asks every member, and lists warnings and alarms such as a full disk. Works without a leader or a majority too, and then exits with 6. Less important columns are dropped to fit the terminal, or 80 characters in a pipe. -o wide shows all of them, and adds state machine, incarnation and timeouts. --node is the same as raftctl node show. For a verdict as exit code: raftctl cluster health. For causes and advice: raftctl doctor.';
   static override examples = [
     'raftctl status',
     'raftctl status -o wide --watch=5s',
@@ -21,14 +21,12 @@ export default class Status extends WatchCommand<typeof Status> {
       this.kind = 'Node';
       return nodeOutput(await this.ownView(node), await this.connect(), this.tableOptions);
     }
-    const view = await this.view();
-    const screen = this.renderStatus(view);
+    const { error, ...screen } = this.renderStatus(await this.view());
     // view() has already warned of nodes of another cluster.
     for (const warning of screen.warnings) if (warning.code !== 'W_WRONG_CLUSTER') this.note(warning);
-    // The screen already says why there is no leader.
-    const { absence, ledBy } = view;
-    const isShown = absence && ledBy === undefined && (this.format === 'table' || this.wide);
-    this.fail(isShown ? new RaftctlError(absence.code, 'the cluster is unavailable', { hint: absence.hint }) : absence);
+    // The screen already says why the cluster is unavailable.
+    const isShown = error && screen.data.health === 'unavailable' && (this.format === 'table' || this.wide);
+    this.fail(isShown ? new RaftctlError(error.code, 'the cluster is unavailable', { hint: error.hint }) : error);
     return screen;
   }
 }

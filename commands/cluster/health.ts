@@ -1,13 +1,13 @@
 import { MAX_LAG_DEFAULT } from '../../src/base/limits.js';
 import { ClusterCommand } from '../../src/cli/command/cluster-command.js';
 import { numberFlag, wholeClusterFlags } from '../../src/cli/command/flags.js';
-import { assess } from '../../src/cli/findings/assess.js';
+import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import { healthError, healthText, toHealthData } from '../../src/cli/health/health.js';
 
 export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> {
   static override summary = 'check the cluster, with the verdict as exit code';
   static override description =
-    'Exits with 0 if the cluster is healthy, 5 if a check is not ok, and 6 if writes have stopped. -o wide adds the start time, observed value, threshold and warning code of each check.';
+    'Exits with 0 if the cluster is healthy, 5 if a check is not ok, and 6 if it has no leader or no majority. -o wide adds the start time, observed value, threshold and warning code of each check.';
   static override examples = [
     'raftctl cluster health',
     'raftctl cluster health --require-tolerance 1 -q',
@@ -23,9 +23,9 @@ export default class ClusterHealth extends ClusterCommand<typeof ClusterHealth> 
 
   async execute() {
     const { 'require-tolerance': requireTolerance, 'max-lag': maxLag } = this.flags;
-    const view = await this.view();
-    const data = toHealthData(assess(view, { requireTolerance, maxLag }));
-    this.fail(healthError(data, view.absence));
+    const cluster = assess(await this.view(), { requireTolerance, maxLag });
+    const data = toHealthData(cluster);
+    this.fail(healthError(data, outageOf(cluster)));
     return { data, text: () => healthText(data, this.wide, this.style, this.tableOptions) };
   }
 }

@@ -110,29 +110,6 @@ export function replaceCommand(id: number, address = 'HOST:PORT'): string {
   return `raftctl member replace ${id} --with ${address}`;
 }
 
-/** The advice to start `count` of these nodes. */
-export function startAdvice(names: readonly string[], count: number): string {
-  if (count >= names.length) return `start ${names.join(' and ')}`;
-  return count === 1 ? `start ${names.join(' or ')}` : `start ${count} of ${names.join(', ')}`;
-}
-
-/** A node may have missed a membership change. Only a leader is known to have them all. */
-export const mayBeOutdated = 'there is no leader, so the member list may be outdated';
-
-/** The first advice if a majority is silent. Recovering one side of a partition would make a second cluster. */
-export const cutHint = 'the network may be cut: check first whether the other side has a leader';
-
-/** The last advice if a majority may still have its data, at other addresses or out of reach. */
-export const destroyedHint = 'only if their machines are destroyed: see docs/lost-quorum.md';
-
-/** Replaces the advice to recover if enough voters run, but only some have applied the plan of a recovery or restore. */
-export const mixedIncarnationsHint = 'enough voters run, but in different incarnations: raftctl doctor';
-
-/** Whether a node may be running although a connection to it failed with this code. A cut can also hide its name. */
-export function mayBeCutOff(code: string | undefined): boolean {
-  return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
-}
-
 /** Describes a fresh node that has found its cluster at this address. */
 export function foundClusterText(id: number, address: string): string {
   return `node ${id} is a new or wiped node of the cluster at ${address}`;

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../base/errors.js';
+import { cutHint, mayBeCutOff } from '../base/lost-quorum.js';
 import { majority } from '../base/majority.js';
-import { cutHint, mayBeCutOff } from '../base/peer-facts.js';
 import { shownId, standInFor } from '../base/wide-ids.js';
 import { quorumShortage } from '../base/words.js';
 import type { ClusterView, NodeView } from '../client/index.js';

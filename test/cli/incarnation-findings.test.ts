@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { mixedIncarnationsHint } from '../../src/base/peer-facts.js';
 import { assess } from '../../src/cli/findings/assess.js';
 import { diagnose } from '../../src/cli/health/doctor.js';
 import type { ClusterView } from '../../src/client/index.js';
@@ -30,8 +29,7 @@ describe('a later incarnation', () => {
   ])('causes no advice to recover if a voter %s', (_, incarnation, wanted) => {
     const view = leaderless();
     const strangers = [{ id: 2, address: '10.0.0.2:7400', clusterId: view.clusterId, incarnation, hasLeader: false }];
-    const absence = view.absence?.with({ hint: mixedIncarnationsHint });
-    const advice = examined({ ...view, incarnation: 70_000, strangers, absence }).findings.flatMap(({ next }) => next);
+    const advice = examined({ ...view, incarnation: 70_000, strangers }).findings.flatMap(({ next }) => next);
     expect(advice.join()).toContain(wanted);
     expect(advice.join()).not.toContain('raftctl recover');
   });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
-import { startAdvice } from '../../src/base/peer-facts.js';
+import { startAdvice } from '../../src/base/lost-quorum.js';
 import { toQuorumData } from '../../src/cli/cluster/configuration.js';
 import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
 import { assess } from '../../src/cli/findings/assess.js';

@@ -18,6 +18,7 @@ import Wait from '../../commands/wait.js';
 import Watch from '../../commands/watch.js';
 import WhatIf from '../../commands/what-if.js';
 import { RaftctlError } from '../../src/base/errors.js';
+import { PeerProgress } from '../../src/gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent, type ListEventsRequest } from '../../src/gen/raftctl/v1/history.js';
 import { ChangeRecord, ChangeResult, GetChangeResponse } from '../../src/gen/raftctl/v1/member.js';
 import { type FakeNode, startTrio, withoutLeader } from '../client/fake-node.js';
@@ -302,6 +303,16 @@ describe('without a quorum', () => {
     const { errors } = documentOf(await runCommand(command, id, [...argv, ...at, '--json']));
     expect(errors[0]?.hint).toMatch(hint);
   });
+});
+
+test('a leader that has lost its majority, but has not stepped down yet, makes status and health exit with 6', async () => {
+  nodes[0].status.progress = [2, 3].map((id) => PeerProgress.fromPartial({ id, recentActive: false }));
+  const status = await runCommand(Status, 'status', at);
+  expect(status).toMatchObject({ exitCode: 6, stdout: expect.stringMatching(/HEALTH +unavailable\s+LEADER +n1/) });
+  const health = await runCommand(ClusterHealth, 'cluster:health', [...at, '--json']);
+  expect(health.exitCode).toBe(6);
+  expect(documentOf(health).errors).toMatchObject([{ code: 'E_NO_QUORUM', hint: expect.stringContaining('doctor') }]);
+  expect(documentOf(await runCommand(Status, 'status', [...at, '--json'])).errors).toEqual(documentOf(health).errors);
 });
 
 test('commands that ask all nodes refuse --node', async () => {

@@ -1,4 +1,5 @@
 import { isSilent } from '../../base/limits.js';
+import { causeOfShortage, runsInOtherIncarnation } from '../../base/lost-quorum.js';
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
 import { spaceNames } from '../../client/wire-names.js';
 import { quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
@@ -81,6 +82,20 @@ export function toQuorumData(view: ClusterView) {
     /** The smallest sets of live voters whose loss stops writes. */
     minimalCuts: margin.minimalCuts,
   };
+}
+
+/** The sets of voters that have no live majority, the voters that they lack, and why. Undefined if there is a quorum. */
+export function shortageOf(view: ClusterView) {
+  const { sets, live } = situationOf(view);
+  const short = quorumSets(sets, live).filter((set) => set.live < set.needed);
+  if (short.length === 0) return undefined;
+  const missing = view.nodes.filter(({ id }) => !live.has(id) && short.some(({ voters }) => voters.includes(id)));
+  const shortfall = Math.max(...short.map((set) => set.needed - set.live));
+  const missingVoters = missing.map(({ id, error }) => ({
+    errorCode: error?.code,
+    isOtherIncarnation: runsInOtherIncarnation(id, view, view.strangers),
+  }));
+  return { sets: short, missing, shortfall, cause: causeOfShortage(missingVoters, shortfall) } as const;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Command } from '@oclif/core';
 import { RaftctlError, usageError } from '../../base/errors.js';
 import { isOpenSecret } from '../../base/file-access.js';
-import { mayBeOutdated } from '../../base/peer-facts.js';
+import { mayBeOutdated } from '../../base/lost-quorum.js';
 import type { Client, ClientOptions, ClusterSight, ClusterView, NodeStatus } from '../../client/index.js';
 import { notForEtcd, otherToolFor } from '../etcd/other-tools.js';
 import type { Context } from '../files/contexts.js';

@@ -6,6 +6,7 @@
  * `etcdRules`.
  */
 
+import { RaftctlError } from '../../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../../base/limits.js';
 import type { ClusterView } from '../../client/index.js';
 import { toStatusData } from '../cluster/cluster-data.js';
@@ -62,12 +63,25 @@ export function assess(view: ClusterView, { now = new Date(), ...options }: Asse
   return { ...facts, findings, causes, health: healthOf(findings, facts) };
 }
 
+/** The error of `status` and `cluster health` if the cluster is unavailable, or its leader does not answer. */
+export function outageOf({ view, findings }: Assessment): RaftctlError | undefined {
+  const outage = findings.find(isOutage);
+  if (view.absence !== undefined || outage === undefined) return view.absence;
+  // A leader that has lost its majority takes an election timeout to step down.
+  const details = { facts: outage.evidence ?? [], retryable: true, hint: 'raftctl doctor' };
+  return new RaftctlError('E_NO_QUORUM', outage.what, details);
+}
+
+function isOutage({ code }: Finding): boolean {
+  return code === 'W_NO_LEADER';
+}
+
 function explains(cause: Finding, { code, nodes = [] }: Finding): boolean {
   return cause.explains?.includes(code) === true && nodes.some((id) => cause.nodes?.includes(id));
 }
 
 function healthOf(findings: readonly Finding[], { data: { quorum } }: Facts): Assessment['health'] {
-  if (findings.some(({ code }) => code === 'W_NO_LEADER')) return 'unavailable';
+  if (findings.some(isOutage)) return 'unavailable';
   return findings.some(degrades) || quorum.tolerates < quorum.toleratesNominal ? 'degraded' : 'healthy';
 }
 

@@ -1,18 +1,12 @@
-import {
-  cutHint,
-  destroyedHint,
-  mayBeCutOff,
-  mixedIncarnationsHint,
-  sameReleaseHint,
-  startAdvice,
-} from '../../base/peer-facts.js';
+import { cutHint, destroyedHint, startAdvice } from '../../base/lost-quorum.js';
+import { sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
 import { joinHint, movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation } from '../../membership/what-if.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
-import { membersIn, situationOf } from '../cluster/configuration.js';
+import { membersIn, shortageOf, situationOf } from '../cluster/configuration.js';
 import { formatIds } from '../terminal/units.js';
 import { type Facts, type Finding, nodeLine, type Rules, shutOut, votes } from './finding.js';
 
@@ -190,33 +184,29 @@ function isolatedLeader({ view, members, data: { leader, quorum } }: Facts): Cau
   };
 }
 
-function missingVoters({ view, members, data: { quorum, config } }: Facts): Cause | undefined {
-  if (quorum.available) return undefined;
-  const situation = situationOf(view);
-  const short = judgeSituation(situation).quorums.filter(({ live, needed }) => live < needed);
-  const missing = members.filter(({ id }) => !situation.live.has(id) && short.some((set) => set.voters.includes(id)));
-  const counts = short.map(({ voters, live }) => {
+function missingVoters({ view, members, data: { config } }: Facts): Cause | undefined {
+  const shortage = shortageOf(view);
+  if (shortage === undefined) return undefined;
+  const nodes = shortage.missing.map(({ id }) => id);
+  const counts = shortage.sets.map(({ voters, live }) => {
     const set = config.joint ? ` of {${voters.toSorted((a, b) => a - b)}}` : '';
     return quorumShortage(live, voters.length, set);
   });
-  const startable = missing.filter(({ error }) => error !== null).map(({ name }) => name);
-  const shortfall = Math.max(...short.map(({ live, needed }) => needed - live));
-  const mayBeCut = missing.some(({ error }) => mayBeCutOff(error?.code));
-  const isMixed = view.absence?.hint === mixedIncarnationsHint;
-  // A recovery beside a majority that is only cut off would make a second cluster.
-  const recovery = mayBeCut ? destroyedHint : 'gone for good? raftctl recover --help';
+  const startable = shortage.missing.filter(({ error }) => error !== undefined).map(({ name }) => name);
+  const start = startable.length === 0 ? [] : [startAdvice(startable, shortage.shortfall)];
+  const advice = {
+    incarnations: [...start, 'see the voters of another incarnation, below'],
+    network: [cutHint, ...start, destroyedHint],
+    stopped: [...start, 'gone for good? raftctl recover --help'],
+  };
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];
   return {
     id: config.joint ? 'joint-without-majorities' : 'no-quorum',
     what: counts.join('; '),
-    evidence: [...joint, ...missing.map(nodeLine)],
-    next: [
-      ...(mayBeCut ? [cutHint] : []),
-      ...(startable.length === 0 ? [] : [startAdvice(startable, shortfall)]),
-      isMixed ? 'see the voters of another incarnation, below' : recovery,
-    ],
+    evidence: [...joint, ...members.filter(({ id }) => nodes.includes(id)).map(nodeLine)],
+    next: advice[shortage.cause],
     explains: ['W_UNREACHABLE'],
-    nodes: missing.map(({ id }) => id),
+    nodes,
   };
 }
 

@@ -1,4 +1,4 @@
-import { mayBeCutOff } from '../../base/peer-facts.js';
+import { mayBeCutOff } from '../../base/lost-quorum.js';
 import { quorumShortage } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { evenVotersWarning } from '../../membership/tolerance.js';

@@ -1,5 +1,5 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { mayBeOutdated } from '../../base/peer-facts.js';
+import { mayBeOutdated } from '../../base/lost-quorum.js';
 import { isWideId, standInFor, standInForName } from '../../base/wide-ids.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';

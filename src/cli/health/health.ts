@@ -1,5 +1,5 @@
 import { RaftctlError } from '../../base/errors.js';
-import { cutHint, replaceCommand } from '../../base/peer-facts.js';
+import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes } from '../../base/words.js';
 import { nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { phaseText } from '../cluster/configuration.js';
@@ -130,16 +130,11 @@ export async function healthText({ checks, verdict }: HealthData, wide: boolean,
   return `${await renderTable(heads, rows, options)}\n\n${color(verdict)}`;
 }
 
-/** The error to exit with, unless the cluster is healthy. @param absence why no leader answers */
-export function healthError({ verdict, checks }: HealthData, absence: RaftctlError | undefined) {
+/** The error to exit with, unless the cluster is healthy. @param outage from `outageOf` */
+export function healthError({ verdict, checks }: HealthData, outage: RaftctlError | undefined) {
   if (verdict === 'healthy') return undefined;
-  if (absence !== undefined) return absence;
+  if (outage !== undefined) return outage;
   const facts = checks.filter(({ status }) => status !== 'ok').map(({ id, message }) => `${id}: ${message}`);
-  if (verdict === 'unavailable')
-    return new RaftctlError('E_NO_QUORUM', 'writes have stopped', {
-      facts,
-      hint: `${cutHint}; if not, run raftctl doctor`,
-    });
   const lost = checks.find(({ code }) => code === 'W_LOST_ENTRIES')?.nodes[0];
   const hint = lost === undefined ? 'raftctl status' : replaceCommand(lost);
   return new RaftctlError('E_UNHEALTHY', 'the cluster is not healthy', { facts, hint });

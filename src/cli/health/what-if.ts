@@ -1,14 +1,14 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
 import { MISSED_PING_MS } from '../../base/limits.js';
-import { cutHint } from '../../base/peer-facts.js';
+import { cutHint } from '../../base/lost-quorum.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView } from '../../client/index.js';
 import { STOPPED, tolerance } from '../../membership/tolerance.js';
 import { judgeSituation, type Situation, smallLosses, without } from '../../membership/what-if.js';
 import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
-import { situationOf, writeSituationOf } from '../cluster/configuration.js';
+import { shortageOf, situationOf, writeSituationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
 import { votes } from '../findings/finding.js';
 import { escapeControl, type Style } from '../terminal/style.js';
@@ -153,7 +153,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
 
   const unchecked = uncheckedVoters(view).join(', ');
   if (unchecked !== '') return no(`cannot tell: this client reaches neither the leader nor ${unchecked}`);
-  if (view.absence?.hint?.startsWith(cutHint)) return no(`no majority answers here; ${cutHint}`);
+  if (shortageOf(view)?.cause === 'network') return no(`no majority answers here; ${cutHint}`);
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
   if (after.tolerates === null) return no(`without ${ids} there is no majority${whyUncounted(view, now)}`);

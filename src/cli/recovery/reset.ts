@@ -1,5 +1,6 @@
 import { RaftctlError, usageError } from '../../base/errors.js';
-import { mayBeOutdated, replaceCommand } from '../../base/peer-facts.js';
+import { mayBeOutdated } from '../../base/lost-quorum.js';
+import { replaceCommand } from '../../base/peer-facts.js';
 import type { ClusterView } from '../../client/index.js';
 import type { ResetFacts, ResetNode } from '../../daemon/offline/reset.js';
 import { areSiblings, type FencedNode } from '../../recovery/index.js';

@@ -6,7 +6,7 @@ import { pause } from '../../load/index.js';
 import { ClusterCommand } from '../command/cluster-command.js';
 import { documentText, identityOf, sourceOf, toEnvelope, type Warning } from '../command/documents.js';
 import { durationFlag } from '../command/flags.js';
-import { assess } from '../findings/assess.js';
+import { assess, outageOf } from '../findings/assess.js';
 import { LineWriter } from '../terminal/interrupted.js';
 import { escapeControl } from '../terminal/style.js';
 import { usualWidth } from '../terminal/table.js';
@@ -23,7 +23,13 @@ export const watchFlags = {
   }),
 };
 
-type Render = (view: ClusterView) => { data: object; warnings?: readonly Warning[]; text(): Promise<string> };
+type Render = (view: ClusterView) => {
+  data: object;
+  warnings?: readonly Warning[];
+  /** Default: the reason why no leader answers. */
+  error?: RaftctlError | undefined;
+  text(): Promise<string>;
+};
 
 const clearScreen = '\u001b[2J\u001b[H';
 
@@ -56,7 +62,8 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
     const { style, wide, tableOptions } = this;
     const width = wide ? undefined : (tableOptions.width ?? usualWidth);
     const hints = process.stdout.isTTY === true && !this.quiet;
-    return statusScreen(assess(view), { ...tableOptions, width, style, wide, hints });
+    const cluster = assess(view);
+    return { ...statusScreen(cluster, { ...tableOptions, width, style, wide, hints }), error: outageOf(cluster) };
   };
 
   async #screen(view: ClusterView | RaftctlError, render: Render): Promise<string> {
@@ -68,7 +75,7 @@ export abstract class WatchCommand<C extends typeof Command> extends ClusterComm
     const outcome =
       view instanceof RaftctlError
         ? { data: null, error: view }
-        : { ...render(view), error: view.absence, source: sourceOf(view), cluster: identityOf(view) };
+        : { error: view.absence, ...render(view), source: sourceOf(view), cluster: identityOf(view) };
     const envelope = toEnvelope({ kind: this.kind, warnings: [], ...outcome }, new Date());
     return (await documentText(envelope, 'ndjson')).trimEnd();
   }

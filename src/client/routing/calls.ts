@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftctlError } from '../../base/errors.js';
-import { mayBeOutdated } from '../../base/peer-facts.js';
+import { mayBeOutdated } from '../../base/lost-quorum.js';
 import type { Connection, Method } from './connection.js';
 import type { ClientContext, UnansweredChange } from './context.js';
 import type { KnownLeader } from './directory.js';

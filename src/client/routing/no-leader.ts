@@ -1,16 +1,15 @@
 import { ExitCode } from '../../base/error-codes.js';
 import { RaftctlError } from '../../base/errors.js';
-import { majority } from '../../base/majority.js';
 import {
+  causeOfShortage,
   cutHint,
-  describeLoss,
   destroyedHint,
-  foundClusterHint,
-  foundClusterText,
-  mayBeCutOff,
-  mixedIncarnationsHint,
+  type MissingVoter,
+  runsInOtherIncarnation,
   startAdvice,
-} from '../../base/peer-facts.js';
+} from '../../base/lost-quorum.js';
+import { majority } from '../../base/majority.js';
+import { describeLoss, foundClusterHint, foundClusterText } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
@@ -120,14 +119,17 @@ function noLeader(
     );
     const names = stopped.map((id) => memberOf(id, known).name);
     const start = hint ?? (up + stopped.length < needed ? 'raftctl doctor' : startAdvice(names, needed - up));
-    const mayBeCut = missing.some((id) => mayBeCutOff(errorAt(memberOf(id, known).address, probes)?.code));
-    const isMixed = up + missing.filter((id) => runsInOtherIncarnation(id, known, probes)).length >= needed;
+    const missingVoters = missing.map((id) => toMissingVoter(id, known, probes));
     const error = (hint: string) => new RaftctlError('E_NO_QUORUM', message, { facts, retryable: true, hint });
-    // A recovery beside a majority that runs elsewhere would make a second cluster.
+    // The majority of a fenced or moved node may be running elsewhere.
     if (statuses.some(({ supersededBy }) => supersededBy !== undefined)) return error(start);
     if (moved.length > 0) return error(`${start}; ${destroyedHint}`);
-    if (isMixed) return error(mixedIncarnationsHint);
-    return error(mayBeCut ? `${cutHint}; if not, ${start}` : `${start}; quorum lost? raftctl recover --help`);
+    const hints = {
+      incarnations: 'enough voters run, but in different incarnations: raftctl doctor',
+      network: `${cutHint}; if not, ${start}`,
+      stopped: `${start}; quorum lost? raftctl recover --help`,
+    };
+    return error(hints[causeOfShortage(missingVoters, needed - up)]);
   }
   const voters = statuses.filter(({ id }) => sets.flat().includes(id));
   const arePaused = everyVoterAsked && voters.every(({ electionsPaused }) => electionsPaused);
@@ -139,9 +141,12 @@ function noLeader(
   return new RaftctlError('E_NO_LEADER', 'no leader, although enough voters may be there to elect one', details);
 }
 
-function runsInOtherIncarnation(id: number, { clusterId, incarnation }: NodeStatus, probes: readonly Probe[]): boolean {
+function toMissingVoter(id: number, known: NodeStatus, probes: readonly Probe[]): MissingVoter {
   const statuses = probes.filter(isAnswer).map(({ status }) => status);
-  return statuses.some((node) => node.id === id && node.clusterId === clusterId && node.incarnation !== incarnation);
+  return {
+    errorCode: errorAt(memberOf(id, known).address, probes)?.code,
+    isOtherIncarnation: runsInOtherIncarnation(id, known, statuses),
+  };
 }
 
 function memberOf(id: number, { members }: NodeStatus) {

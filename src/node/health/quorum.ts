@@ -1,5 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
-import { cutHint, type Feature } from '../../base/peer-facts.js';
+import { cutHint } from '../../base/lost-quorum.js';
+import type { Feature } from '../../base/peer-facts.js';
 import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import { type Member, SpaceLevel } from '../../gen/raftctl/v1/member.js';
 import { ascending } from '../../membership/target.js';

@@ -1,0 +1,52 @@
+/**
+ * The judgement of a missing majority, and the advice for it. A recovery beside a majority that still runs makes a
+ * second cluster, so every command must take the same care before it suggests one.
+ */
+
+/** A voter that a majority lacks. */
+export interface MissingVoter {
+  /** The code of the error at its address; undefined if a node answers there. */
+  readonly errorCode: string | undefined;
+  /** It runs in another incarnation of the same cluster. */
+  readonly isOtherIncarnation: boolean;
+}
+
+/**
+ * Why a majority is missing. Only `stopped` allows the advice to recover.
+ * @param shortfall the number of voters that the majority lacks
+ * @returns `incarnations` if enough voters run, but only some have applied the plan of a recovery or restore;
+ * `network` if a voter may be running out of reach
+ */
+export function causeOfShortage(missing: readonly MissingVoter[], shortfall: number) {
+  if (missing.filter(({ isOtherIncarnation }) => isOtherIncarnation).length >= shortfall) return 'incarnations';
+  return missing.some(({ errorCode }) => mayBeCutOff(errorCode)) ? 'network' : 'stopped';
+}
+
+type Identity = { readonly clusterId: string; readonly incarnation: number };
+
+/** Whether one of these nodes has the id, and belongs to another incarnation of the cluster. */
+export function runsInOtherIncarnation(id: number, cluster: Identity, nodes: readonly (Identity & { id: number })[]) {
+  return nodes.some(
+    (node) => node.id === id && node.clusterId === cluster.clusterId && node.incarnation !== cluster.incarnation,
+  );
+}
+
+/** Whether a node may be running although a connection to it failed with this code. A cut can also hide its name. */
+export function mayBeCutOff(code: string | undefined): boolean {
+  return code === 'E_CONN_TIMEOUT' || code === 'E_DNS';
+}
+
+/** The advice to start `count` of these nodes. */
+export function startAdvice(names: readonly string[], count: number): string {
+  if (count >= names.length) return `start ${names.join(' and ')}`;
+  return count === 1 ? `start ${names.join(' or ')}` : `start ${count} of ${names.join(', ')}`;
+}
+
+/** The first advice if a majority is silent. */
+export const cutHint = 'the network may be cut: check first whether the other side has a leader';
+
+/** The last advice if a majority may still have its data, at other addresses or out of reach. */
+export const destroyedHint = 'only if their machines are destroyed: see docs/lost-quorum.md';
+
+/** A node may have missed a membership change. Only a leader is known to have them all. */
+export const mayBeOutdated = 'there is no leader, so the member list may be outdated';
