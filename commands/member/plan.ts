@@ -49,12 +49,14 @@ export default class MemberPlan extends MemberCommand<typeof MemberPlan> {
 
   async #askLeader() {
     const client = await this.connect();
-    const target = await plannedTarget(client, this.flags, this.progress);
-    const { data, file } = await makePlan(
+    const target = await plannedTarget(client, this.flags);
+    const { data, file, startHint } = await makePlan(
       client,
       toRequest({ ...target, explicitLeave: this.flags['explicit-leave'] }, this.flags, true),
     );
+    const refusal = planRefusal(data);
+    if (refusal === undefined) for (const line of startHint) this.progress(line);
     const text = await planText(data, { ...this.tableOptions, style: this.style });
-    return { data, file, refusal: planRefusal(data), text, names: [`change/${data.id}`] };
+    return { data, file, refusal, text, names: [`change/${data.id}`] };
   }
 }

@@ -347,7 +347,7 @@ describe('member change revert', () => {
     nodes[0].onStream('changeMembers', () => telling(...storyOf()));
     const run = await revert();
     expect(run.stderr).toContain('back from change 01J8Z3P2QK4T: {1,3,4} -> {1,2,3}   learners {5} -> {}\n');
-    expect(run.stderr).toContain('no node answers at 127.0.0.1:1 yet; start node 2 there\n');
+    expect(run.stderr).toContain('no node answers at 127.0.0.1:1 yet; the id is 2. Start it with:\n');
     expect(nodes[0].requests<ChangeMembersRequest>('changeMembers')[0]).toMatchObject({
       voters: { ids: [1, 2, 3] },
       learners: { ids: [] },

@@ -1,7 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import MemberAdd from '../../commands/member/add.js';
+import MemberChange from '../../commands/member/change.js';
 import MemberDemote from '../../commands/member/demote.js';
 import MemberList from '../../commands/member/list.js';
+import MemberPlan from '../../commands/member/plan.js';
 import MemberRemove from '../../commands/member/remove.js';
 import MemberReplace from '../../commands/member/replace.js';
 import MemberShow from '../../commands/member/show.js';
@@ -105,6 +107,21 @@ describe('a node that joins', () => {
     const run = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:2', '--voter', ...at]);
     expect(asked()).toMatchObject({ voters: { ids: [1, 2, 3, 10] }, peers: [{ id: 10, address: '127.0.0.1:2' }] });
     expect(run.stderr).toContain('raftctl node start --id 10 --data-dir DIR --listen 127.0.0.1:2 --join 127.0.0.1:');
+  });
+
+  test('is told to join through the voters that stay, whichever command adds it', async () => {
+    const start = `raftctl node start --id 5 --data-dir DIR --listen 127.0.0.1:2 --join ${nodes[0].address},${nodes[2].address}\n`;
+    const target = ['--voters', '1,3,5', '--peer', '5=127.0.0.1:2', ...at];
+    const replaced = await runCommand(MemberReplace, 'member:replace', ['2', '--with', '5=127.0.0.1:2', ...at]);
+    expect(replaced.stderr).toContain(start);
+    expect((await runCommand(MemberChange, 'member:change', target)).stderr).toContain(start);
+    expect((await runCommand(MemberPlan, 'member:plan', target)).stderr).toContain(start);
+  });
+
+  test('is told to keep its data directory if it has had one', async () => {
+    const { stderr } = await runCommand(MemberAdd, 'member:add', ['127.0.0.1:1', '--voter', ...at]);
+    expect(stderr).toContain('no node answers at 127.0.0.1:1; start node 4 there with its old data directory\n');
+    expect(stderr).not.toContain('raftctl node start');
   });
 
   test('gets no start command if the change is blocked', async () => {
@@ -232,6 +249,14 @@ describe('member update', () => {
     const [request] = nodes[0].requests<UpdateMemberRequest>('updateMember');
     expect(request).toMatchObject({ id: 4, name: 'four', zone: 'b', by: expect.stringContaining('@') });
     expect(request?.priority).toBeUndefined();
+  });
+
+  test('does not take "none" for the name of a zone', async () => {
+    expect(await update('2', '--zone', 'none')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining("--zone ''"),
+    });
+    expect(nodes[0].requests('updateMember')).toEqual([]);
   });
 
   test.each([

@@ -172,7 +172,7 @@ test('a wiped voter is neither added nor bootstrapped, and both errors say how t
   const { address } = await daemons.start(3, { dataDir: join(daemons.folder, 'wiped'), listen: third.address });
 
   const client = clientOf(first);
-  await expect(resolveJoiner(client, { address }, await client.listMembers(), () => {})).rejects.toMatchObject({
+  await expect(resolveJoiner(client, { address }, await client.listMembers())).rejects.toMatchObject({
     message: `node 3 at ${address} is a member, but its data is gone`,
     hint: `after that: raftctl member replace 3 --with ${address}`,
   });

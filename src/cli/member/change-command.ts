@@ -25,7 +25,7 @@ import {
 import { type ChangeFlagValues, type ChangeTarget, changeFlags, toRequest } from './change-flags.js';
 import { fetchChange } from './change-status.js';
 import { beginTimeoutMs, followChange, reportFor, restingPhases } from './follow.js';
-import { type Joiner, resolveJoiner } from './joiner.js';
+import { checkNewNodes, type Joiner, resolveJoiner } from './joiner.js';
 import { changeLine, planText } from './plan-text.js';
 import { MemberCommand } from './single-steps/member-command.js';
 import { targetFrom } from './target.js';
@@ -43,18 +43,12 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   #members: ListMembersResponse | undefined;
   #hasShownPlan = false;
   /** How to start a new node. These lines wait for a plan that can run. */
-  readonly #startHint: string[] = [];
-  /** The new node of `joiner`, which writes its own start hint. */
-  #joinerId: number | undefined;
+  #startHint: string[] = [];
 
   /** A new node, from its address and `joinerFlags`. Fills in a missing id and name. */
   protected async joiner(node: Joiner, { id = node.id, name, zone }: Omit<Joiner, 'address'>): Promise<Member> {
     if (id !== (node.id ?? id)) throw usageError(`--id ${id} contradicts ${node.id}=${node.address}`);
-    const given = { ...node, id, name, zone };
-    const log = (line: string) => this.#startHint.push(line);
-    const member = await resolveJoiner(await this.connect(), given, await this.#currentMembers(), log);
-    this.#joinerId = member.id;
-    return member;
+    return resolveJoiner(await this.connect(), { ...node, id, name, zone }, await this.#currentMembers());
   }
 
   /** Changes the members to a target that is derived from the current ones. */
@@ -73,10 +67,7 @@ export abstract class ChangeCommand<C extends typeof Command> extends MemberComm
   protected async send(request: ChangeMembersRequest): Promise<Output> {
     const client = await this.connect();
     if (this.verbose) this.progress(`request ${request.requestId}`);
-    const silent = await client.checkJoiners(request.peers);
-    for (const { id, address } of silent.filter(({ id }) => id !== this.#joinerId)) {
-      this.#startHint.push(`no node answers at ${address} yet; start node ${id} there`);
-    }
+    this.#startHint = await checkNewNodes(client, request);
     const asked = request.dryRun ? request : { ...request, refuseWarnings: !(await this.#isConfirmed(request)) };
     const { plan, last, detached } = await this.#follow((signal) => client.changeMembers(asked, signal), request);
     if (last === undefined) throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan');

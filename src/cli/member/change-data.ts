@@ -208,13 +208,18 @@ export function checkWarning({ id, message }: { readonly id: string; readonly me
   return { code: `W_${id.replaceAll('-', '_').toUpperCase()}`, message: `${id}: ${message}` };
 }
 
+/** Hints for failed checks that may pass later. The first match counts. */
+const refusalHints = [
+  ['no-change-in-flight', 'see what the running change waits for: raftctl member change status'],
+  ['learner-ready', 'see whether the learner catches up: raftctl progress --watch'],
+] as const;
+
 /** E_REFUSED if a check of the plan failed, and its risk is not accepted. */
 export function planRefusal({ checks }: ChangeData): RaftctlError | undefined {
   const failed = checks.filter(({ status, accepted }) => status === 'fail' && !accepted);
   const facts = failed.map(({ id, message }) => `${id}: ${message}`);
   if (facts.length === 0) return undefined;
-  const isBlocked = failed.some(({ id }) => id === 'no-change-in-flight');
-  const hint = isBlocked ? 'see what the running change waits for: raftctl member change status' : undefined;
+  const hint = refusalHints.find(([check]) => failed.some(({ id }) => id === check))?.[1];
   return new RaftctlError('E_REFUSED', 'the change would be refused', { facts, hint });
 }
 

@@ -1,6 +1,13 @@
 import { RaftctlError } from '../../base/errors.js';
 import { replaceCommand } from '../../base/peer-facts.js';
-import { type Client, isJoining, isTokenWithheld, type ListMembersResponse, type Member } from '../../client/index.js';
+import {
+  type ChangeMembersRequest,
+  type Client,
+  isJoining,
+  isTokenWithheld,
+  type ListMembersResponse,
+  type Member,
+} from '../../client/index.js';
 
 /** A new node, as the command line describes it. */
 export interface Joiner {
@@ -17,12 +24,7 @@ export interface Joiner {
  * the node gets an unused id. A replacement at the same address inherits the zone.
  * @throws RaftctlError E_CONFLICT if the node is a member that has lost its data
  */
-export async function resolveJoiner(
-  client: Client,
-  given: Joiner,
-  current: ListMembersResponse,
-  log: (line: string) => void,
-): Promise<Member> {
+export async function resolveJoiner(client: Client, given: Joiner, current: ListMembersResponse): Promise<Member> {
   const { address } = given;
   const old = current.members.find((member) => member.id === given.replaces && member.address === address);
   const status = await client.statusIfUp(address, given.id).catch((thrown: unknown) => {
@@ -30,8 +32,8 @@ export async function resolveJoiner(
     if (!old || given.id !== undefined || !isTokenWithheld(thrown)) throw thrown;
     throw thrown.with({ hint: `give the id of the new node: ${replaceCommand(old.id, `ID=${address}`)}` });
   });
-  const others = current.members.filter((member) => member.id !== given.replaces);
-  const id = given.id ?? status?.id ?? others.find((member) => member.address === address)?.id ?? freshId(current);
+  const resident = current.members.find((member) => member.id !== given.replaces && member.address === address);
+  const id = given.id ?? status?.id ?? resident?.id ?? freshId(current);
   const known = current.members.find((member) => member.id === id);
   if (status?.id === id && status.clusterId === '' && known?.address === address && !isJoining(status, known)) {
     throw new RaftctlError('E_CONFLICT', `node ${id} at ${address} is a member, but its data is gone`, {
@@ -42,18 +44,37 @@ export async function resolveJoiner(
       hint: `after that: ${replaceCommand(id, address)}`,
     });
   }
-  if (status === undefined && known?.instance === undefined) {
-    const seeds = others.map((member) => member.address).filter((seed) => seed !== address);
-    const join = seeds.length === 0 ? '' : ` --join ${seeds.slice(0, 3).join(',')}`;
-    const usesTls = (await client.whoAmI()).clusterId !== undefined;
-    const tls = usesTls ? ' --tls-ca FILE --tls-cert FILE --tls-key FILE' : '';
-    log(`no node answers at ${address} yet; the id is ${id}. Start it with:`);
-    log(`  raftctl node start --id ${id} --data-dir DIR --listen ${address}${join}${tls}`);
-  }
   // A member keeps its name, so that a repeated command makes the same request after the node has started.
   const name = given.name ?? (known === undefined ? status?.name : undefined) ?? '';
   const zone = given.zone ?? (old && (known?.zone || old.zone));
   return { id, name, address, addedIndex: 0, ...(zone === undefined ? {} : { zone }) };
+}
+
+/** The most addresses in a suggested `--join`. */
+const seedsMax = 3;
+
+/**
+ * Checks the new nodes of a request, and returns lines that say how to start those that do not answer.
+ * @throws RaftctlError as `Client.checkJoiners`
+ */
+export async function checkNewNodes(client: Client, { peers, voters }: ChangeMembersRequest): Promise<string[]> {
+  const silent = await client.checkJoiners(peers);
+  if (silent.length === 0) return [];
+  const [{ members, removed }, { clusterId }] = await Promise.all([client.listMembers(), client.whoAmI()]);
+  const known = [...members, ...removed.flatMap(({ member }) => member ?? [])];
+  const others = members.filter((member) => !silent.some(({ address }) => address === member.address));
+  const staying = others.filter(({ id }) => voters?.ids.includes(id));
+  const seeds = (staying.length > 0 ? staying : others).slice(0, seedsMax).map(({ address }) => address);
+  const join = seeds.length === 0 ? '' : ` --join ${seeds.join(',')}`;
+  const tls = clusterId === undefined ? '' : ' --tls-ca FILE --tls-cert FILE --tls-key FILE';
+  return silent.flatMap(({ id, address }) =>
+    known.some((member) => member.id === id && member.instance !== undefined)
+      ? `no node answers at ${address}; start node ${id} there with its old data directory`
+      : [
+          `no node answers at ${address} yet; the id is ${id}. Start it with:`,
+          `  raftctl node start --id ${id} --data-dir DIR --listen ${address}${join}${tls}`,
+        ],
+  );
 }
 
 /** An id above all that are in use, were in use, or were announced. */

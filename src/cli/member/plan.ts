@@ -7,6 +7,7 @@ import { isDeeperThan, isMapping } from '../files/yaml-file.js';
 import { type ChangeData, endOf, recordedChange, toChangeData, toSets } from './change-data.js';
 import { planFlags } from './change-flags.js';
 import { fetchChange } from './change-status.js';
+import { checkNewNodes } from './joiner.js';
 import { isStepPlanFile, type StepPlanFile } from './single-steps/plan-file.js';
 
 /** The file that `member plan` writes and `member apply` reads. */
@@ -14,12 +15,12 @@ type PlanFile = ReturnType<typeof toPlanFile>;
 
 /** Asks the leader for a plan. @param request a dry run */
 export async function makePlan(client: Client, request: ChangeMembersRequest) {
-  await client.checkJoiners(request.peers);
+  const startHint = await checkNewNodes(client, request);
   for await (const event of client.changeMembers(request)) {
     if (event.plan === undefined) continue;
     const data = toChangeData(event.plan, event, true);
     const { clusterId } = await client.listMembers();
-    return { data, file: toPlanFile(request, data, event.plan.hash, clusterId, new Date()) };
+    return { data, startHint, file: toPlanFile(request, data, event.plan.hash, clusterId, new Date()) };
   }
   throw new RaftctlError('E_CONN_TIMEOUT', 'timed out waiting for the plan', { retryable: true });
 }

@@ -195,14 +195,14 @@ export function plannedVerb(flags: TargetFlagValues) {
 }
 
 /** The target of `member plan`, for flags that `plannedVerb` accepts. */
-export async function plannedTarget(client: Client, flags: TargetFlagValues, log: (line: string) => void) {
+export async function plannedTarget(client: Client, flags: TargetFlagValues) {
   const { voters, learners, add, promote, demote, remove, replace } = flags;
   if (voters ?? learners) return targetOf(flags);
   const current = await client.listMembersOfLeader();
   if (promote !== undefined) return promotion(current, promote);
   if (demote !== undefined) return demotion(current, demote);
   if (remove !== undefined) return removal(current, remove);
-  const joiner = await resolveJoiner(client, add ?? { ...flags.with!, replaces: replace }, current, log);
+  const joiner = await resolveJoiner(client, add ?? { ...flags.with!, replaces: replace }, current);
   if (replace !== undefined) return replacement(current, replace, joiner, flags['keep-old-as-learner']);
   return addition(current, joiner, flags.voter && !flags['keep-spare']);
 }
