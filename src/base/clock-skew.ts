@@ -1,12 +1,12 @@
-/** The one judgement of wall clocks, for findings and for plans. */
+/** The one judgement of wall clocks, for findings, plans and the times in the log. */
 
 import { formatDuration } from './words.js';
 
-/** Raft does not depend on wall clocks, but history and certificates do. */
+/** Raft does not depend on wall clocks, but history, certificates and custom state machines do. */
 const CLOCK_SKEW_MS_MAX = 500;
 
 /** A reading of a clock, relative to a zero that all readings share. */
-interface ClockReading {
+export interface ClockReading {
   /** Negative if the clock is behind. */
   readonly aheadMs: number;
   /** The possible error from reading it over the network. */

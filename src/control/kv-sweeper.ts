@@ -58,9 +58,9 @@ const retainMsMax = 60_000;
  * Compacts the revisions that are older than `historyMs`, whenever this node leads. Returns a function that stops it.
  * @param historyMs 0 keeps all revisions
  */
-export function limitHistory(node: Node, historyMs: number, logger: Logger): () => void {
+export function limitHistory(node: Node & { clusterTimeMs(): number }, historyMs: number, logger: Logger): () => void {
   const check = async () => {
-    const value = { timeMs: Date.now(), historyMs };
+    const value = { timeMs: node.clusterTimeMs(), historyMs };
     try {
       if (!node.isLeader() || !isRetainDue(node.machineView(), value)) return;
       await node.propose({ kind: CommandKind.MACHINE, payload: encode(KvCommand, { op: { $case: 'retain', value } }) });

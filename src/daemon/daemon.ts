@@ -151,7 +151,7 @@ class RunningDaemon implements Daemon {
     const node = this.#makeNode(advertise ?? this.address, stateMachine);
     const forward = (leader: string, event: HistoryEvent) =>
       forwardAudit(leader, event, this.store.identity.instance, peerTls(this.credentials.tls));
-    const trail = new AuditTrail({ node, logger, wallClock: Date.now, forward });
+    const trail = new AuditTrail({ node, logger, wallClock: () => node.clusterTimeMs(), forward });
     this.#transport.addTo(dispatcher);
     const diagnostics = () => ({ settings: describeSettings(this.options), logLines: logger.lines() });
     this.#control = addControlServices(dispatcher, node, trail, diagnostics, credentials.tls?.identity.clusterId);

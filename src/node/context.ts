@@ -1,4 +1,5 @@
 import { isDialable } from '../base/address.js';
+import { trustedClock, ZERO_CLOCK } from '../base/clock-skew.js';
 import { RaftctlError } from '../base/errors.js';
 import { describeLoss, foundClusterHint, replaceCommand } from '../base/peer-facts.js';
 import type { Message } from '../gen/raft/v1/raft.js';
@@ -6,6 +7,7 @@ import type { LostEntries } from '../gen/raftctl/v1/cluster.js';
 import type { LeaderPreference } from '../gen/raftctl/v1/control.js';
 import type { Member, Tombstone } from '../gen/raftctl/v1/member.js';
 import type { PeerDistance } from '../gen/raftctl/v1/transport.js';
+import { voterSets } from '../membership/tolerance.js';
 import type { RawNode } from '../raft/raw-node.js';
 import { SpaceWatch } from './health/disk-space.js';
 import { PeerProgresses, type SnapshotTransfer } from './health/peer-progress.js';
@@ -91,6 +93,19 @@ export class NodeContext {
   /** The highest commit index that a connected peer reports. */
   get clusterCommit(): number {
     return Math.max(0, ...this.options.transport.links().map(({ commit = 0 }) => commit));
+  }
+
+  /**
+   * The time that dates records in the log, in Unix milliseconds. It is this node's wall clock, unless more voters
+   * agree with another one. A voter whose clock is unknown counts for this node's.
+   */
+  clusterTimeMs(): number {
+    const links = this.options.transport.links();
+    const readings = [...new Set(voterSets(this.applied.confState).flat())].map((voter) => {
+      const { clockOffsetMs: aheadMs, rttMs = 0 } = links.find(({ id }) => id === voter) ?? {};
+      return aheadMs === undefined ? ZERO_CLOCK : { aheadMs, uncertainMs: rttMs / 2 };
+    });
+    return Math.max(0, Math.floor(this.options.wallClock() + trustedClock(readings).aheadMs));
   }
 
   get isLeader(): boolean {

@@ -87,6 +87,11 @@ export class RaftNode implements NodeApi {
     return core.raft.leaderId === 0 && isBootstrapped && !quorum.isReachable;
   }
 
+  /** The time on which most voters agree, in Unix milliseconds. It may jump. */
+  clusterTimeMs(): number {
+    return this.context.clusterTimeMs();
+  }
+
   /** Why this node serves no data. Undefined if it does, or only waits for an election or a bootstrap. */
   absence(): Absence | undefined {
     return absenceOf(this.context);

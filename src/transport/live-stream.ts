@@ -168,9 +168,8 @@ export class LiveStream {
   }
 
   private onPing(ping: PeerPing): void {
-    const { wallClockMs } = this.context.identity;
     if (ping.echo) {
-      this.pulse.echoed(ping.nonce, this.lastSeenAt, { own: wallClockMs, other: ping.wallClockMs ?? wallClockMs });
+      this.pulse.echoed(ping.nonce, this.lastSeenAt, ping.wallClockMs);
       return;
     }
     // The peer may lead soon, and its maintenance may have changed a firewall.
@@ -179,7 +178,7 @@ export class LiveStream {
     if (ping.committed !== undefined) this.owner.onCommitted(ping.committed);
     for (const moved of ping.elsewhere) this.context.onPeerMoved(moved);
     if (ping.members !== undefined) this.context.events.onMembers?.(this.hello.from, ping.members);
-    this.pendingEcho = { nonce: ping.nonce, echo: true, elsewhere: [], wallClockMs };
+    this.pendingEcho = { nonce: ping.nonce, echo: true, elsewhere: [], wallClockMs: this.context.identity.wallClockMs };
     this.owner.flush();
   }
 

@@ -163,6 +163,8 @@ export class PeerLink {
   status(): LinkStatus {
     const { latest } = this;
     const live = this.isLive ? latest : undefined;
+    const nowMs = this.context.clock();
+    const peerClockMs = live?.pulse.wallClockAt(nowMs);
     return {
       id: this.id,
       address: this.addresses.listed ?? '',
@@ -172,14 +174,15 @@ export class PeerLink {
       dialError: live?.probe.error,
       dialUntested: (live?.probe.isUntested && this.isMember) || undefined,
       isUntried: !live && this.error === undefined,
-      lastSeenMs: latest && this.context.clock() - latest.lastSeenAt,
+      lastSeenMs: latest && nowMs - latest.lastSeenAt,
       abilities: latest && (latest.hello.abilities ?? { features: [], certificateNames: [] }),
       instance: live?.hello.instance,
       version: live?.hello.version,
       rttMs: live?.pulse.rttMs,
       baseRttMs: live?.pulse.baseRttMs,
       distances: live?.lastPing?.distances?.peers,
-      clockOffsetMs: live?.pulse.clockOffsetMs,
+      clockOffsetMs:
+        peerClockMs === undefined ? undefined : Math.round(peerClockMs - this.context.identity.wallClockMs),
       declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),
       electionsPaused: live?.lastPing?.electionsPaused,
       commit: live?.lastPing?.committed?.index,

@@ -20,14 +20,19 @@ export class Pulse {
   private heardInInterval = true;
   private silentIntervals = 0;
   private recentMs: number[] = [];
+  /** The peer's wall clock minus this node's monotonic clock. A jump of this node's wall clock does not affect it. */
+  private wallClockLeadMs: number | undefined;
   /** The smoothed round-trip time; undefined before the first echo. */
   rttMs: number | undefined;
-  /** How far the peer's wall clock is ahead, ± half a round trip. */
-  clockOffsetMs: number | undefined;
 
   /** The shortest recent round trip, in whole milliseconds: the distance without the load. */
   get baseRttMs(): number | undefined {
     return this.recentMs.length < baseSamples.min ? undefined : Math.round(Math.min(...this.recentMs));
+  }
+
+  /** The peer's wall clock at a monotonic time, ± half a round trip; undefined before the first fast echo. */
+  wallClockAt(nowMs: number): number | undefined {
+    return this.wallClockLeadMs === undefined ? undefined : nowMs + this.wallClockLeadMs;
   }
 
   /** Records that a frame has arrived. */
@@ -50,14 +55,15 @@ export class Pulse {
     return this.nonce;
   }
 
-  /** Records the echo of a recent ping, and ignores others. @param wallClocks Unix time in milliseconds */
-  echoed(nonce: number, nowMs: number, wallClocks: { readonly other: number; readonly own: number }): void {
+  /** Records the echo of a recent ping, and ignores others. @param wallClockMs the peer's Unix time */
+  echoed(nonce: number, nowMs: number, wallClockMs?: number): void {
     const sentMs = this.pingedAt.get(nonce);
     if (sentMs === undefined) return;
     this.pingedAt.delete(nonce);
     const measured = nowMs - sentMs;
-    if (measured <= clockSampleRttMaxMs)
-      this.clockOffsetMs = Math.round(wallClocks.other - (wallClocks.own - measured / 2));
+    if (wallClockMs !== undefined && measured <= clockSampleRttMaxMs) {
+      this.wallClockLeadMs = wallClockMs - (sentMs + measured / 2);
+    }
     this.recentMs = [...this.recentMs, measured].slice(-baseSamples.max);
     const before = this.rttMs ?? measured;
     this.rttMs = before + (measured - before) * newestWeight;

@@ -88,3 +88,14 @@ test('forged announcements do not keep a new node off the list', () => {
   expect(listed).toContain(4);
   expect(listed).toHaveLength(64);
 });
+
+test('the clock offset of a node that asked to join follows a jump of the local clock', () => {
+  const clocks = { monotonicMs: 0, wallMs: 5000 };
+  const announcements = new Announcements(
+    () => clocks.monotonicMs,
+    () => clocks.wallMs,
+  );
+  announcements.add(AnnounceRequest.fromPartial({ member: { id: 4 }, wallClockMs: 5000 }));
+  Object.assign(clocks, { monotonicMs: 1000, wallMs: 6000 + 60_000 });
+  expect(announcements.said().get(4)?.clockOffsetMs).toBe(-60_000);
+});

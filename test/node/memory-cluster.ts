@@ -28,6 +28,8 @@ export class MemoryCluster {
   readonly network = new MemoryNetwork();
   /** Free bytes of each node's disk; unlimited by default. */
   readonly freeBytes = new Map<number, number>();
+  /** How far the wall clock of a node is wrong. */
+  readonly clockAheadMs = new Map<number, number>();
   /** Settings for the next start of single nodes. */
   readonly configs = new Map<number, Partial<NodeConfig>>();
   private readonly dir = mkdtempSync(join(tmpdir(), 'raftctl-node-'));
@@ -35,7 +37,10 @@ export class MemoryCluster {
   private readonly startedAtMs = Date.now();
   private starts = 0;
 
-  constructor(private readonly config: Partial<NodeConfig> = {}) {}
+  constructor(
+    private readonly config: Partial<NodeConfig> = {},
+    private readonly newMachine = () => new KvMachine(),
+  ) {}
 
   static member(id: number): Member {
     return { id, name: `n${id}`, address: `127.0.0.1:${7000 + id}`, addedIndex: 0 };
@@ -48,9 +53,9 @@ export class MemoryCluster {
   static async bootstrapped(
     voters: readonly number[],
     config: Partial<NodeConfig> = {},
-    { withInstances = true } = {},
+    { withInstances = true, newMachine }: { withInstances?: boolean; newMachine?: () => KvMachine } = {},
   ): Promise<MemoryCluster> {
-    const cluster = new MemoryCluster(config);
+    const cluster = new MemoryCluster(config, newMachine);
     for (const id of voters) await cluster.start(id);
     const instanceOf = (id: number) => (withInstances ? cluster.at(id).store.identity.instance : undefined);
     const spec: BootstrapSpec = {
@@ -93,10 +98,10 @@ export class MemoryCluster {
       config: { ...defaultNodeConfig, tickMs, ...this.config, ...this.configs.get(id) },
       store,
       transport: new MemoryTransport(id, this.network, clock),
-      stateMachine: new KvMachine(),
+      stateMachine: this.newMachine(),
       ticker: clock.tickerOf(id),
       clock: () => clock.nowMs,
-      wallClock: () => this.startedAtMs + clock.nowMs,
+      wallClock: () => this.startedAtMs + clock.nowMs + (this.clockAheadMs.get(id) ?? 0),
       defer: (run) => clock.defer(run),
       // The timers of a crashed node must not fire: they would send its held appends.
       later: (run, delayMs) => clock.later(() => this.nodes.get(id)?.store === store && run(), delayMs),

@@ -124,7 +124,6 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/routing/download.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/routing/survey.ts': 'how far the clocks of nodes are apart',
-  'src/control/kv-sweeper.ts': 'the age of a revision must outlast restarts and leaders',
   'src/control/server/call.ts': 'gRPC gives deadlines by the wall clock',
   'src/daemon/peers.ts': 'gRPC takes deadlines by the wall clock',
   'src/daemon/daemon.ts': 'tells other nodes the time',

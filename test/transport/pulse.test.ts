@@ -4,8 +4,6 @@ import { seededRandom } from '../../src/base/random.js';
 import { Pulse } from '../../src/transport/pulse.js';
 import { BackOff } from '../../src/transport/reconnect.js';
 
-const clocks = { own: 0, other: 0 };
-
 describe('the pulse of a stream', () => {
   it('is lost after two whole intervals in which nothing came', () => {
     const pulse = new Pulse();
@@ -31,18 +29,18 @@ describe('the pulse of a stream', () => {
   it('measures a round trip that is longer than the interval, but forgets old pings', () => {
     const pulse = new Pulse();
     const nonces = [0, 1000, 2000, 3000, 4000].map((ms) => pulse.ping(ms));
-    for (const at of [0, 3]) pulse.echoed(nonces[at]!, 4200, clocks);
+    for (const at of [0, 3]) pulse.echoed(nonces[at]!, 4200);
     expect(pulse.rttMs).toBe(1200);
   });
 
   it('smooths the round-trip time, and counts each echo once', () => {
     const pulse = new Pulse();
     const nonce = pulse.ping(100);
-    pulse.echoed(nonce, 108, clocks);
+    pulse.echoed(nonce, 108);
     expect(pulse.rttMs).toBe(8);
-    pulse.echoed(nonce, 500, clocks);
+    pulse.echoed(nonce, 500);
     expect(pulse.rttMs).toBe(8);
-    pulse.echoed(pulse.ping(1000), 1016, clocks);
+    pulse.echoed(pulse.ping(1000), 1016);
     expect(pulse.rttMs).toBe(9);
   });
 });
@@ -50,10 +48,10 @@ describe('the pulse of a stream', () => {
 describe('the other wall clock', () => {
   it('is measured only with fast round trips', () => {
     const pulse = new Pulse();
-    pulse.echoed(pulse.ping(0), 20, { own: 1000, other: 1690 });
-    expect(pulse.clockOffsetMs).toBe(700);
-    pulse.echoed(pulse.ping(100), 8100, { own: 9000, other: 1790 });
-    expect(pulse.clockOffsetMs).toBe(700);
+    pulse.echoed(pulse.ping(0), 20, 1690);
+    expect(pulse.wallClockAt(20)).toBe(1700);
+    pulse.echoed(pulse.ping(100), 8100, 1790);
+    expect(pulse.wallClockAt(8100)).toBe(9780);
   });
 });
 

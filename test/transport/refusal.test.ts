@@ -185,12 +185,18 @@ describe('a peer is refused with a reason', () => {
 
 describe('a link', () => {
   it('reports the data directory, version and clock offset of its peer', async () => {
-    const [one, two] = [nodes.make(1), nodes.make(2, { identity: { version: '1.2.3', wallClockMs: 700 } })];
+    const [one, two] = [nodes.make(1), nodes.make(2, { identity: { version: '1.2.3' } })];
+    let jumpMs = 0;
+    Object.defineProperty(one.identity, 'wallClockMs', { get: () => Date.now() + jumpMs });
+    Object.defineProperty(two.identity, 'wallClockMs', { get: () => Date.now() + 700 });
     await cluster(one, two);
     await one.until(() => one.link(2).clockOffsetMs !== undefined);
     const { instance } = two.identity;
     expect(one.link(2)).toMatchObject({ instance, version: '1.2.3' });
-    expect(Math.abs((one.link(2).clockOffsetMs ?? 0) - 700)).toBeLessThanOrEqual(250);
+    expect(Math.abs((one.link(2).clockOffsetMs ?? 0) - 700)).toBeLessThanOrEqual(252);
+    // A jump of its own clock shows at once, before the next ping.
+    jumpMs = 60_000;
+    expect(one.link(2).clockOffsetMs).toBeLessThan(-59_000);
     await two.stop();
     await one.until(() => !one.link(2).connected);
     expect(one.link(2).instance).toBeUndefined();

@@ -78,8 +78,7 @@ export class Proposing {
   toEntries(proposals: readonly QueuedProposal[]): ProposedEntry[] {
     const mayShare = proposals.length > 1 && this.context.quorum.allUnderstand('command-batches');
     const { proposalBytesMax } = this.context.options.config;
-    const { stateMachine, wallClock } = this.context.options;
-    const timeMs = stateMachine.isStamped ? Math.max(0, Math.floor(wallClock())) : undefined;
+    const timeMs = this.context.options.stateMachine.isStamped ? this.context.clusterTimeMs() : undefined;
     const entries: ProposedEntry[] = [];
     for (let start = 0; start < proposals.length; ) {
       const count = mayShare ? batchLength(proposals, start, proposalBytesMax) : 1;

@@ -92,7 +92,7 @@ export class MembershipChanges {
     const watcher = events.subscribe(id);
     try {
       // A request with nothing to change is recorded too, so that a late retry cannot undo a later change.
-      const faster = await this.begin(newChange(id, request, planned, context.options.wallClock()), request, call);
+      const faster = await this.begin(newChange(id, request, planned, context.clusterTimeMs()), request, call);
       if (faster !== undefined) return yield* this.join(faster, id, request, call);
       yield first;
       if (!planned.unchanged) yield* events.follow(watcher, call, isPaused);

@@ -169,7 +169,7 @@ class ChangeRun {
    * `nextStep` in src/membership decides what the configuration is.
    */
   private proposeConfiguration(record: ChangeRecord, step: NextStep & { readonly kind: 'propose' }): void {
-    const { core, options } = this.context;
+    const { core } = this.context;
     if (core.confChangeRefusal(step.change) !== undefined) return;
     // A voter that leaves before its data directory is recorded could not return.
     const instance = unrecordedInstance(this.context);
@@ -182,7 +182,7 @@ class ChangeRun {
       members: record.members.filter(({ id }) => given.has(id) || this.context.memberById(id) === undefined),
       changeId: record.id,
       reason: record.request?.reason ?? '',
-      atMs: options.wallClock(),
+      atMs: this.context.clusterTimeMs(),
     }).finish();
     this.append(() => core.proposeConfChange(EMPTY, { ...step.change, context }));
   }
@@ -278,7 +278,7 @@ class ChangeRun {
   }
 
   private stamp(): { id: string; atMs: number } {
-    return { id: this.id, atMs: this.context.options.wallClock() };
+    return { id: this.id, atMs: this.context.clusterTimeMs() };
   }
 
   private propose(command: Control): boolean {

@@ -49,7 +49,7 @@ export class OperatorSteps {
     if (unmanaged) return { change: await this.rollBack(unmanaged, call), notedOnly: false };
     const record = records.require(request.id);
     if (!isRunning(record)) throw tooLate(record);
-    const value = { ...request, id: record.id, atMs: context.options.wallClock() };
+    const value = { ...request, id: record.id, atMs: context.clusterTimeMs() };
     if (!canPropose) {
       if (isBeyondAbort(record, context.applied.confState)) throw tooLate(record);
       if (!record.abortRequested) this.executor.notedAbort = value;
@@ -73,7 +73,7 @@ export class OperatorSteps {
     if (record.promotionRequested) return { change: record };
     if (!waitsForPromotion(record)) throw notWaiting(record);
     const text = `to be promoted${by && ` by ${by}`}${reason && `: ${reason}`}`;
-    const value = { id: record.id, text, reason, by, atMs: this.context.options.wallClock() };
+    const value = { id: record.id, text, reason, by, atMs: this.context.clusterTimeMs() };
     await this.proposing.proposeControl({ $case: 'requestPromotion', value }, call);
     return { change: this.records.find(record.id) };
   }
@@ -92,7 +92,7 @@ export class OperatorSteps {
     }
     if (staysJoint(record)) {
       const text = 'leaving the joint configuration';
-      const value = { id: record.id, phase: ChangePhase.LEAVING_JOINT, text, atMs: context.options.wallClock() };
+      const value = { id: record.id, phase: ChangePhase.LEAVING_JOINT, text, atMs: context.clusterTimeMs() };
       await this.proposing.proposeControl({ $case: 'advanceChange', value }, call);
     } else if (record.phase !== ChangePhase.LEAVING_JOINT) requireNoChange(record);
     return this.untilLeft(call);
@@ -112,7 +112,7 @@ export class OperatorSteps {
       phase: ChangePhase.JOINT,
       result: ChangeResult.RUNNING,
       configIndex,
-      startedMs: this.context.options.wallClock(),
+      startedMs: this.context.clusterTimeMs(),
       text: 'the configuration is joint, but no change is running: leave it or abort it',
     });
   }
@@ -120,13 +120,15 @@ export class OperatorSteps {
   private async rollBack(unmanaged: ChangeRecord, call: CallOptions): Promise<ChangeRecord> {
     const { confState, configIndex } = await this.leaveUnmanaged(ConfChangeTransition.ROLLBACK, call);
     const text = `rolled back: the voters are {${confState.voters.join(',')}} again`;
-    const endedMs = this.context.options.wallClock();
+    const endedMs = this.context.clusterTimeMs();
     return { ...unmanaged, phase: ChangePhase.ABORTED, result: ChangeResult.ABORTED, endedMs, text, configIndex };
   }
 
   private leaveUnmanaged(transition: ConfChangeTransition, call: CallOptions): Promise<Configuration> {
-    const { core, options, wake } = this.context;
-    const context = MembershipContext.encode(MembershipContext.fromPartial({ atMs: options.wallClock() })).finish();
+    const { core, wake } = this.context;
+    const context = MembershipContext.encode(
+      MembershipContext.fromPartial({ atMs: this.context.clusterTimeMs() }),
+    ).finish();
     const change = ConfChangeV2.fromPartial({ transition, context });
     const refusal = core.confChangeRefusal(change) ?? dropReason(() => core.proposeConfChange(EMPTY, change));
     if (refusal !== undefined) {

@@ -60,7 +60,7 @@ export class HistoryRecording {
       this.snapshotRates.clear();
     } else if (before.raftState !== 'leader') {
       const { term, electedBy } = core.raft;
-      this.won = { ...this.whyElected(), term, atMs: options.wallClock(), votes: [...electedBy] };
+      this.won = { ...this.whyElected(), term, atMs: this.context.clusterTimeMs(), votes: [...electedBy] };
     }
     if (now.leaderId !== 0) this.lastLeader = now.leaderId;
     if (now.leaderId !== 0 || before.raftState === 'leader') this.heardMs = options.clock();
@@ -147,7 +147,7 @@ export class HistoryRecording {
   private record(fields: NewEvent): void {
     const { core, options, stopping, isLeader, wake } = this.context;
     if (stopping || !isLeader) return;
-    const event = HistoryEvent.create({ atMs: options.wallClock(), term: core.raft.term, ...fields });
+    const event = HistoryEvent.create({ atMs: this.context.clusterTimeMs(), term: core.raft.term, ...fields });
     const data = encodeCommands([controlProposal({ $case: 'recordEvent', value: { event } })]);
     const reason = dropReason(() => core.propose(EMPTY, data));
     if (reason === undefined) wake();

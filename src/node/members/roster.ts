@@ -66,7 +66,10 @@ const announcementsMax = 64;
 
 /** Nodes that ask to join. Kept only in memory, because they repeat the request every few seconds. */
 export class Announcements {
-  private readonly byId = new Map<number, { member: Member; said: SaidFacts; atMs: number }>();
+  private readonly byId = new Map<
+    number,
+    { member: Member; said: SaidFacts; atMs: number; wallClockMs: number | undefined }
+  >();
 
   constructor(
     private readonly clock: MonotonicClock,
@@ -80,17 +83,22 @@ export class Announcements {
     this.byId.delete(member.id);
     const [oldest] = this.byId.keys();
     if (oldest !== undefined && this.byId.size >= announcementsMax) this.byId.delete(oldest);
-    const clockOffsetMs = wallClockMs === undefined ? undefined : wallClockMs - this.wallClock();
     // Older versions do not report their abilities.
     const abilities = given ?? { features: [], certificateNames: [] };
-    const said = { ...reported, instance: member.instance, clockOffsetMs, abilities };
-    this.byId.set(member.id, { member, said, atMs: this.clock() });
+    const said = { ...reported, instance: member.instance, abilities };
+    this.byId.set(member.id, { member, said, atMs: this.clock(), wallClockMs });
   }
 
   /** The nodes' reports about themselves. */
   said(): ReadonlyMap<number, SaidFacts> {
     this.forgetOld();
-    return new Map([...this.byId].map(([id, { said }]) => [id, said]));
+    const reports = [...this.byId].map(([id, { said, atMs, wallClockMs }]) => {
+      // This node's wall clock may have jumped since the announcement, so the offset is computed now.
+      const clockOffsetMs =
+        wallClockMs === undefined ? undefined : Math.round(wallClockMs + (this.clock() - atMs) - this.wallClock());
+      return [id, { ...said, clockOffsetMs }] as const;
+    });
+    return new Map(reports);
   }
 
   /** The nodes that are not among `members`, ascending by id. */

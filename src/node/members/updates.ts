@@ -41,7 +41,7 @@ export class MemberUpdates {
     if ('code' in updated) throw new RaftctlError(updated.code, updated.message, { hint: 'raftctl member list' });
     if (updated.text === '') return { member: updated.member, changed: false };
     const { by, reason } = request;
-    const value = { member: change, by, reason, atMs: this.context.options.wallClock() };
+    const value = { member: change, by, reason, atMs: this.context.clusterTimeMs() };
     await this.proposing.proposeControl({ $case: 'setMember', value }, call);
     return { member: this.context.memberById(request.id), changed: true };
   }
@@ -87,7 +87,13 @@ export class MemberUpdates {
       const takesAddress = members.some((other) => other.id !== id && other.address === address);
       if (takesAddress && !quorum.allUnderstand('taken-addresses')) continue;
       const member = Member.create({ id, address });
-      const value = { member, by: `node ${id}`, reason: 'started there', atMs: options.wallClock(), takesAddress };
+      const value = {
+        member,
+        by: `node ${id}`,
+        reason: 'started there',
+        atMs: this.context.clusterTimeMs(),
+        takesAddress,
+      };
       return { $case: 'setMember', value };
     }
     return undefined;
