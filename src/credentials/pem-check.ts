@@ -104,8 +104,9 @@ function checkStrength(name: string, { asymmetricKeyType, asymmetricKeyDetails }
 }
 
 function checkTimes(name: string, { validFrom, validTo }: X509Certificate, nowMs: number): void {
-  if (nowMs > Date.parse(validTo)) throw refusal(`the certificate ${name} has expired on ${validTo}`);
-  if (nowMs < Date.parse(validFrom)) throw refusal(`the certificate ${name} is not valid before ${validFrom}`);
+  const details = { facts: [`the clock of this machine says ${new Date(nowMs).toUTCString()}`] };
+  if (nowMs > Date.parse(validTo)) throw refusal(`the certificate ${name} has expired on ${validTo}`, details);
+  if (nowMs < Date.parse(validFrom)) throw refusal(`the certificate ${name} is not valid before ${validFrom}`, details);
 }
 
 function refusal(message: string, details: ErrorDetails = {}): RaftctlError {

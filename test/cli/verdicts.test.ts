@@ -24,6 +24,12 @@ test('a voter that has just stopped does not count, although the leader heard it
   expect(stoppable(hiding(view, 3))).toEqual([3]);
 });
 
+test('a node may not stop while it cannot use its new certificate, because it would not start again', () => {
+  const view = steady();
+  statusOf(view, 3).credentialsProblem = 'the certificate node-3.pem is not valid before 2027';
+  expect(stoppable(view)).toEqual([1, 2]);
+});
+
 test('the leader may not stop while the followers do not reach each other', () => {
   const view = steady();
   statusOf(view, 2).links = [PeerLink.create({ id: 3, connected: false })];

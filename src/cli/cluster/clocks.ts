@@ -1,3 +1,4 @@
+import { describeSkew, trustedClock } from '../../base/clock-skew.js';
 import type { ClusterView } from '../../client/index.js';
 import { membersIn } from './configuration.js';
 
@@ -25,14 +26,15 @@ export function compareClocks(view: ClusterView, earlier = view): { reference: n
     .flatMap(({ id }) => samples.find((sample) => sample.id === id) ?? [])
     .sort((a, b) => a.clockAheadMs - b.clockAheadMs);
   const reference = readings.find(({ id }) => id === view.ledBy?.id) ?? readings[Math.floor(readings.length / 2)];
+  const witness = members.find(({ id }) => id === reference?.id)?.status ?? view.leader;
 
   const clocks = [...members, { id: null, name: 'this machine' }].map(({ id: node, name }) => {
     const reading = node === null ? { clockAheadMs: 0, rttMs: 0 } : readings.find(({ id }) => id === node);
-    const link = view.leader?.links.find(({ id }) => id === node);
+    const link = witness?.links.find(({ id }) => id === node);
     if (reading === undefined || reference === undefined) {
       return { node, name, aheadMs: link?.clockOffsetMs ?? null, uncertainMs: null };
     }
-    // The leader's pings are often more exact: a reading from here may include connecting and TLS.
+    // The pings of the reference node are often more exact: a reading from here may include connecting and TLS.
     if (link?.clockOffsetMs !== undefined && link.rttMs !== undefined && link.rttMs < reading.rttMs + reference.rttMs) {
       return { node, name, aheadMs: link.clockOffsetMs, uncertainMs: Math.ceil(link.rttMs / 2) };
     }
@@ -41,4 +43,21 @@ export function compareClocks(view: ClusterView, earlier = view): { reference: n
     return { node, name, aheadMs: reading.clockAheadMs - reference.clockAheadMs, uncertainMs };
   });
   return { reference: reference?.id ?? null, clocks };
+}
+
+/** The clocks that could be read, and the one on which most members agree. */
+export function judgeClocks(view: ClusterView, earlier?: ClusterView) {
+  const { reference, clocks } = compareClocks(view, earlier);
+  const readings = clocks.flatMap(({ node, name, aheadMs, uncertainMs }) =>
+    aheadMs === null ? [] : { node, name, aheadMs, uncertainMs: uncertainMs ?? 0 },
+  );
+  return { reference, readings, trusted: trustedClock(readings.filter(({ node }) => node !== null)) };
+}
+
+/** Converts the time of this machine to that of the cluster, so that a wrong clock here does not distort ages. */
+export function clusterTime(view: ClusterView, now: Date): Date {
+  const { readings, trusted } = judgeClocks(view);
+  const here = readings.find(({ node }) => node === null);
+  if (here === undefined || describeSkew(here, trusted) === undefined) return now;
+  return new Date(now.getTime() - here.aheadMs + trusted.aheadMs);
 }

@@ -9,6 +9,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { MAX_LAG_DEFAULT } from '../../base/limits.js';
 import type { ClusterView } from '../../client/index.js';
+import { clusterTime } from '../cluster/clocks.js';
 import { toStatusData } from '../cluster/cluster-data.js';
 import { withNames } from '../command/node-names.js';
 import { clusterRules } from './cluster-rules.js';
@@ -46,7 +47,8 @@ export interface Assessment extends Facts {
 type AssessOptions = Partial<Omit<Facts, 'view' | 'data' | 'members'>>;
 
 /** Runs all rules on a view of the cluster. */
-export function assess(view: ClusterView, { now = new Date(), ...options }: AssessOptions = {}): Assessment {
+export function assess(view: ClusterView, { now: localNow = new Date(), ...options }: AssessOptions = {}): Assessment {
+  const now = clusterTime(view, localNow);
   const data = toStatusData(view, now);
   const members = data.nodes.filter(({ set }) => set !== '-');
   const facts = { view, data, members, now, maxLag: MAX_LAG_DEFAULT, ...options };

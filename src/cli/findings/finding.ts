@@ -44,6 +44,7 @@ export interface Facts {
   readonly data: ClusterStatusData;
   /** The nodes of `data` that belong to the configuration. */
   readonly members: readonly NodeData[];
+  /** By the clocks of the cluster. */
   readonly now: Date;
   /** The number of entries that a member may lag. */
   readonly maxLag: number;

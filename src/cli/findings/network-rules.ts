@@ -1,9 +1,9 @@
-import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
+import { describeSkew, ZERO_CLOCK } from '../../base/clock-skew.js';
 import { PING_INTERVAL_MS } from '../../base/limits.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
-import { compareClocks } from '../cluster/clocks.js';
+import { judgeClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
@@ -137,23 +137,37 @@ export const networkRules: Rules = {
   },
 
   *clockSkew({ view, extra }) {
-    const { reference, clocks } = compareClocks(view, extra?.earlier);
-    const readings = clocks.flatMap(({ node, name, aheadMs, uncertainMs }) =>
-      aheadMs === null ? [] : { node, name, aheadMs, uncertainMs: uncertainMs ?? 0 },
-    );
-    const trusted = trustedClock(readings.filter(({ node }) => node !== null));
+    const { reference, readings, trusted } = judgeClocks(view, extra?.earlier);
     const others = reference === view.ledBy?.id && trusted === ZERO_CLOCK ? 'the leader’s' : 'the others';
     for (const { node, name, ...reading } of readings) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.
       if (node === null && extra === undefined) continue;
       const skew = describeSkew(reading, trusted);
       if (skew === undefined) continue;
-      const what = `the clock of ${name} is ${skew} ${others}`;
-      const next = [`let NTP set the clock of ${name}`];
-      yield { id: 'clock', code: 'W_CLOCK', severity: 'warning', what, next, nodes: node === null ? [] : [node] };
+      const isLockout = node !== null && node === view.ledBy?.id && mayRejectCertificate(node, view);
+      const stop = `or stop ${name}, so that another node takes the writes`;
+      yield {
+        id: 'clock',
+        code: 'W_CLOCK',
+        severity: isLockout ? 'acts-now' : 'warning',
+        what: `the clock of ${name} is ${skew} ${others}`,
+        evidence: usesTls(view) ? ['it may take a valid certificate for expired, or for not valid yet'] : [],
+        next: [`let NTP set the clock of ${name}`, ...(isLockout ? [stop] : [])],
+        nodes: node === null ? [] : [node],
+      };
     }
   },
 };
+
+function usesTls(view: ClusterView): boolean {
+  return statusesOf(view).some(({ certificateEndsMs }) => certificateEndsMs !== undefined);
+}
+
+/** Whether a node refuses this client in a way that a rejected certificate would explain. */
+function mayRejectCertificate(id: number, view: ClusterView): boolean {
+  const code = view.nodes.find((node) => node.id === id)?.error?.code;
+  return usesTls(view) && (code === 'E_CONN_REFUSED' || code === 'E_PERMISSION');
+}
 
 /** The nodes that are connected to node `id`, but cannot open another connection to it. */
 export function dialFailures(id: number, view: ClusterView) {

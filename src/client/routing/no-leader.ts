@@ -14,7 +14,7 @@ import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
-import { startHint } from './status-error.js';
+import { hasHungUp, startHint } from './status-error.js';
 import { answersOf, errorAt, isAnswer, isRunning, leaderIn, newestFirst, type Probe } from './survey.js';
 
 /** Explains why no leader answered a survey. */
@@ -49,6 +49,9 @@ export function isUnavailable({ exitCode, code }: RaftctlError): boolean {
 export function ofRunningNode(name: string, error: RaftctlError): RaftctlError {
   if (isUnconnected(error) && (error.hint === undefined || error.hint === startHint)) {
     return error.with({ hint: `other nodes reach ${name}: run the command on a machine that does too` });
+  }
+  if (isUnconnected(error) && hasHungUp(error)) {
+    return error.with({ hint: `other nodes accept this client: see the log of ${name}, and check its clock` });
   }
   if (error.code !== 'E_PERMISSION' || error.hint !== undefined) return error;
   return error.with({ hint: `if other nodes take the same credentials, compare the files of ${name} with theirs` });

@@ -213,8 +213,8 @@ export class Listener {
         this.#handOver(socket, protocol);
         return;
       }
-      const stranger = `its certificate is not one of our authority: ${socket.authorizationError}`;
-      this.onRefused(nameOf(socket), isBare ? 'it has shown no certificate' : stranger, 'E_TLS');
+      const reason = isBare ? 'it has shown no certificate' : whyUnauthorized(String(socket.authorizationError));
+      this.onRefused(nameOf(socket), reason, 'E_TLS');
       socket.destroy();
     });
     server.on('tlsClientError', (error, socket) => {
@@ -226,6 +226,13 @@ export class Listener {
     });
     return server;
   }
+}
+
+/** @param code of OpenSSL's verification, as Node names it */
+function whyUnauthorized(code: string): string {
+  if (code === 'CERT_HAS_EXPIRED') return 'by the clock of this node, its certificate has expired';
+  if (code === 'CERT_NOT_YET_VALID') return 'by the clock of this node, its certificate is not valid yet';
+  return `its certificate is not one of our authority: ${code}`;
 }
 
 /**
