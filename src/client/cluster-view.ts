@@ -75,6 +75,8 @@ export type ClusterSight = ClusterView | RaftctlError;
 
 /** The interval between probes of a node that is down. */
 const retryMs = 500;
+/** A smaller difference may only be the delay of a status. */
+const clockJumpMsMin = 2000;
 
 /** @throws RaftctlError if no member of the cluster answers */
 export async function viewCluster(context: ClientContext): Promise<ClusterView> {
@@ -139,7 +141,9 @@ async function* watchNode(context: ClientContext, address: string, first: Probe 
       try {
         const updates = context.connect(address).serverStream(Cluster.watchStatus, {}, Infinity, signal);
         for await (const { status } of updates) {
-          if (status !== undefined) yield { ...result, status, isForeign: !context.directory.learn(address, status) };
+          if (status === undefined) continue;
+          if (hasClockJumped(result, status)) break;
+          yield { ...result, status, isForeign: !context.directory.learn(address, status) };
         }
       } catch (thrown) {
         if (!(thrown instanceof RaftctlError)) throw thrown;
@@ -149,6 +153,12 @@ async function* watchNode(context: ClientContext, address: string, first: Probe 
     }
     await sleep(retryMs, undefined, { signal }).catch(() => {});
   }
+}
+
+/** Whether the probe's reading of the clock is outdated. A delayed status is not exact enough to replace it. */
+function hasClockJumped({ clockAheadMs, rttMs }: Answer, { wallClockMs }: NodeStatus): boolean {
+  if (clockAheadMs === undefined || wallClockMs === undefined) return false;
+  return Math.abs(wallClockMs - Date.now() - clockAheadMs) > clockJumpMsMin + rttMs;
 }
 
 function sightOf(probes: readonly Probe[], everyVoterAsked: boolean): ClusterSight {

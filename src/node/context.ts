@@ -100,12 +100,14 @@ export class NodeContext {
    * agree with another one. A voter whose clock is unknown counts for this node's.
    */
   clusterTimeMs(): number {
+    // The wall clock is read only once, because it may jump between two readings.
+    const ownMs = this.options.wallClock();
     const links = this.options.transport.links();
     const readings = [...new Set(voterSets(this.applied.confState).flat())].map((voter) => {
-      const { clockOffsetMs: aheadMs, rttMs = 0 } = links.find(({ id }) => id === voter) ?? {};
-      return aheadMs === undefined ? ZERO_CLOCK : { aheadMs, uncertainMs: rttMs / 2 };
+      const { wallClockMs, rttMs = 0 } = links.find(({ id }) => id === voter) ?? {};
+      return wallClockMs === undefined ? ZERO_CLOCK : { aheadMs: wallClockMs - ownMs, uncertainMs: rttMs / 2 };
     });
-    return Math.max(0, Math.floor(this.options.wallClock() + trustedClock(readings).aheadMs));
+    return Math.max(0, Math.floor(ownMs + trustedClock(readings).aheadMs));
   }
 
   get isLeader(): boolean {

@@ -71,7 +71,7 @@ export interface AppliedCommand<Payload = Uint8Array> {
 export interface StateMachine {
   /** Must be the same on all nodes of a cluster. */
   readonly name: string;
-  /** Whether the leader stamps commands with its time. If not, `timeMs` is 0, and only writes use up a revision. */
+  /** Whether the leader stamps commands with the time. If not, `timeMs` is 0, and only writes use up a revision. */
   readonly isStamped?: boolean;
   /** Why the leader must not append this command; undefined if it may. */
   problemOf?(kind: 'machine' | 'raw', payload: Uint8Array): string | undefined;
@@ -245,6 +245,8 @@ export interface LinkStatus extends Readonly<PeerLink> {
   readonly abilities?: NodeAbilities | undefined;
   /** The commit index in the last ping of a connected peer. */
   readonly commit?: number | undefined;
+  /** The peer's wall clock now, in Unix milliseconds. A jump of this node's wall clock does not affect it. */
+  readonly wallClockMs?: number | undefined;
   readonly electionsPaused?: boolean | undefined;
   /** Whether the peer was restarted with a new address. */
   readonly hasMoved?: boolean | undefined;

@@ -181,6 +181,7 @@ export class PeerLink {
       rttMs: live?.pulse.rttMs,
       baseRttMs: live?.pulse.baseRttMs,
       distances: live?.lastPing?.distances?.peers,
+      wallClockMs: peerClockMs,
       clockOffsetMs:
         peerClockMs === undefined ? undefined : Math.round(peerClockMs - this.context.identity.wallClockMs),
       declinesLeadership: live?.lastPing && (live.lastPing.declinesLeadership ?? false),

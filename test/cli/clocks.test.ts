@@ -4,7 +4,7 @@ import { assess } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { ofRunningNode } from '../../src/client/routing/no-leader.js';
 import { ChangePhase, ChangeRecord } from '../../src/gen/raftctl/v1/member.js';
-import { link, saying, steady } from './views.js';
+import { link, oneDown, saying, steady } from './views.js';
 
 const dayMs = 24 * 3_600_000;
 const nowMs = Date.parse('2026-09-15T10:00:00Z');
@@ -15,26 +15,43 @@ function underTls(view: ClusterView, aheadMs: number): ClusterView {
   return { ...view, nodes: view.nodes.map((node) => ({ ...node, clockAheadMs: node.status && aheadMs })) };
 }
 
-test('a client whose clock is ahead reports no expiring certificate and no stuck change', () => {
+test('a client whose clock is ahead reports no stuck change', () => {
   const times = { startedMs: nowMs - 4000, updatedMs: nowMs - 1000 };
   const change = ChangeRecord.fromPartial({ id: 'ab12', phase: ChangePhase.CATCHING_UP, ...times });
-  const view = underTls(saying(steady(), 1, { runningChange: 'ab12', change }), -30 * dayMs);
-  expect(assess(view, { now: new Date(nowMs + 30 * dayMs) }).findings).toMatchObject([
+  const view = underTls(saying(steady(), 1, { runningChange: 'ab12', change }), -3 * dayMs);
+  expect(assess(view, { now: new Date(nowMs + 3 * dayMs) }).findings).toMatchObject([
     { code: 'W_CHANGE', what: expect.stringContaining('has been running for 4.0s') },
   ]);
 });
 
-test('the followers tell the wrong clock of a leader that refuses this client', () => {
-  const links = [link(1, { clockOffsetMs: -600_000 })];
-  const view = [2, 3, 4].reduce((sight, id) => saying(sight, id, { links }), steady());
+test('a certificate is judged by the later clock, and the warning says which one that is', () => {
+  const [first] = assess(underTls(steady(), -19 * dayMs), { now: new Date(nowMs + 19 * dayMs) }).findings;
+  expect(first?.what).toBe('the certificate of n1 expires in 1d0h, by the clock of this machine');
+});
+
+/** The finding about the clock of a leader that refuses this client. */
+function lockedOut(clockOffsetMs: number, cluster = steady()) {
+  const links = [link(1, { clockOffsetMs })];
+  const view = cluster.nodes
+    .slice(1)
+    .reduce((sight, { id, status }) => (status ? saying(sight, id, { links }) : sight), cluster);
   const refusing = { status: undefined, error: new RaftctlError('E_CONN_REFUSED', 'closed') };
   const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, ...refusing } : node));
-  const [first] = assess(underTls({ ...view, nodes, leader: undefined }, 0), { now: new Date(nowMs) }).findings;
-  expect(first).toMatchObject({
+  const { findings } = assess(underTls({ ...view, nodes, leader: undefined }, 0), { now: new Date(nowMs) });
+  return findings.find(({ code }) => code === 'W_CLOCK');
+}
+
+test('the followers tell the wrong clock of a leader that refuses this client', () => {
+  expect(lockedOut(-600_000)).toMatchObject({
     severity: 'acts-now',
     what: 'the clock of n1 is 10m00s behind the others',
     next: ['let NTP set the clock of n1', expect.stringContaining('stop n1')],
   });
+});
+
+test('a stop of that leader is not suggested for a small skew, or if the majority needs it', () => {
+  expect(lockedOut(-700)).toMatchObject({ severity: 'warning', next: ['let NTP set the clock of n1'] });
+  expect(lockedOut(-600_000, oneDown())).toMatchObject({ severity: 'acts-now', next: ['let NTP set the clock of n1'] });
 });
 
 test('a client is not asked for another certificate if only one node hangs up', () => {

@@ -56,3 +56,22 @@ test('the streams end when the caller aborts or stops iterating', async () => {
   }
   await Promise.all(ends);
 });
+
+test('a clock that jumps during the watch is read again', async () => {
+  const [leader] = nodes;
+  let aheadMs = 0;
+  const status = () => ({ status: { ...leader.status, wallClockMs: Date.now() + aheadMs } });
+  leader.on('getStatus', status);
+  leader.onStream('watchStatus', async function* () {
+    aheadMs = 3_600_000;
+    yield status();
+    await deferred<void>().promise;
+  });
+  let readMs = 0;
+  for await (const sight of client.watch(AbortSignal.timeout(3000))) {
+    if (sight instanceof RaftctlError) throw sight;
+    readMs = sight.nodes[0]?.clockAheadMs ?? 0;
+    if (readMs > aheadMs / 2 && aheadMs > 0) break;
+  }
+  expect(Math.round(readMs / 60_000)).toBe(60);
+});

@@ -141,7 +141,7 @@ export class MemoryTransport implements Transport {
           lastSeenMs: this.network.lastSeenMs.get(id),
           rttMs: this.network.firstRttMs.get(id),
           baseRttMs: this.network.rttMs?.(this.id, id),
-          clockOffsetMs: other && other.wallClockMs - (this.network.ends.get(this.id)?.identity?.wallClockMs ?? 0),
+          wallClockMs: other?.wallClockMs,
           dialError: this.network.dialError(this.id, id),
           distances: other && this.network.distancesOf(id),
           error: obstacle ?? '',

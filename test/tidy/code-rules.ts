@@ -123,6 +123,7 @@ export const wallClockFiles: Readonly<Record<string, string>> = {
   'src/cli/command/connection.ts': 'validity of a certificate',
   'src/client/routing/connection.ts': 'gRPC takes deadlines by the wall clock',
   'src/client/routing/download.ts': 'gRPC takes deadlines by the wall clock',
+  'src/client/cluster-view.ts': 'notices that a clock has jumped during a watch',
   'src/client/routing/survey.ts': 'how far the clocks of nodes are apart',
   'src/control/server/call.ts': 'gRPC gives deadlines by the wall clock',
   'src/daemon/peers.ts': 'gRPC takes deadlines by the wall clock',

@@ -1,5 +1,6 @@
 import { describeSkew, trustedClock } from '../../base/clock-skew.js';
 import type { ClusterView } from '../../client/index.js';
+import { voterSets } from '../../membership/tolerance.js';
 import { membersIn } from './configuration.js';
 
 /** One clock, compared with the reference clock. */
@@ -56,7 +57,10 @@ export function judgeClocks(view: ClusterView, earlier?: ClusterView) {
 
 /** Converts the time of this machine to that of the cluster, so that a wrong clock here does not distort ages. */
 export function clusterTime(view: ClusterView, now: Date): Date {
-  const { readings, trusted } = judgeClocks(view);
+  const { readings } = judgeClocks(view);
+  // As on the leader, only voters decide the time.
+  const voters = voterSets(view.confState).flat();
+  const trusted = trustedClock(readings.filter(({ node }) => node !== null && voters.includes(node)));
   const here = readings.find(({ node }) => node === null);
   if (here === undefined || describeSkew(here, trusted) === undefined) return now;
   return new Date(now.getTime() - here.aheadMs + trusted.aheadMs);

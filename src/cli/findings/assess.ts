@@ -44,14 +44,14 @@ export interface Assessment extends Facts {
   readonly health: 'healthy' | 'degraded' | 'unavailable';
 }
 
-type AssessOptions = Partial<Omit<Facts, 'view' | 'data' | 'members'>>;
+type AssessOptions = Partial<Omit<Facts, 'view' | 'data' | 'members' | 'localNow'>>;
 
 /** Runs all rules on a view of the cluster. */
 export function assess(view: ClusterView, { now: localNow = new Date(), ...options }: AssessOptions = {}): Assessment {
   const now = clusterTime(view, localNow);
   const data = toStatusData(view, now);
   const members = data.nodes.filter(({ set }) => set !== '-');
-  const facts = { view, data, members, now, maxLag: MAX_LAG_DEFAULT, ...options };
+  const facts = { view, data, members, now, localNow, maxLag: MAX_LAG_DEFAULT, ...options };
   const found = (view.etcd ? etcdRules : rules)
     .flatMap((rule) => [...rule(facts)])
     .map(

@@ -46,6 +46,8 @@ export interface Facts {
   readonly members: readonly NodeData[];
   /** By the clocks of the cluster. */
   readonly now: Date;
+  /** By the clock of this machine. */
+  readonly localNow: Date;
   /** The number of entries that a member may lag. */
   readonly maxLag: number;
   /** The number of voter failures that the cluster must tolerate. */

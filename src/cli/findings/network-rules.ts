@@ -10,6 +10,8 @@ import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;
 const hourMs = 3_600_000;
+/** Authorities backdate certificates by a minute or more, so a smaller skew does not affect them. */
+const certificateSkewMsMin = 60_000;
 /** A link counts as broken after this much silence. Followers exchange only pings, whatever their election timeout. */
 const silentMsMax = 2 * PING_INTERVAL_MS;
 
@@ -136,7 +138,7 @@ export const networkRules: Rules = {
     };
   },
 
-  *clockSkew({ view, extra }) {
+  *clockSkew({ view, data, extra }) {
     const { reference, readings, trusted } = judgeClocks(view, extra?.earlier);
     const others = reference === view.ledBy?.id && trusted === ZERO_CLOCK ? 'the leader’s' : 'the others';
     for (const { node, name, ...reading } of readings) {
@@ -144,15 +146,16 @@ export const networkRules: Rules = {
       if (node === null && extra === undefined) continue;
       const skew = describeSkew(reading, trusted);
       if (skew === undefined) continue;
-      const isLockout = node !== null && node === view.ledBy?.id && mayRejectCertificate(node, view);
-      const stop = `or stop ${name}, so that another node takes the writes`;
+      const misjudges = usesTls(view) && Math.abs(reading.aheadMs - trusted.aheadMs) > certificateSkewMsMin;
+      const isLockout = misjudges && node === view.ledBy?.id && refusesClient(node, view);
+      const stop = isLockout && data.quorum.tolerates > 0 ? [`or stop ${name}, so that another node leads`] : [];
       yield {
         id: 'clock',
         code: 'W_CLOCK',
         severity: isLockout ? 'acts-now' : 'warning',
         what: `the clock of ${name} is ${skew} ${others}`,
-        evidence: usesTls(view) ? ['it may take a valid certificate for expired, or for not valid yet'] : [],
-        next: [`let NTP set the clock of ${name}`, ...(isLockout ? [stop] : [])],
+        evidence: misjudges ? ['it may refuse valid certificates'] : [],
+        next: [`let NTP set the clock of ${name}`, ...stop],
         nodes: node === null ? [] : [node],
       };
     }
@@ -164,9 +167,9 @@ function usesTls(view: ClusterView): boolean {
 }
 
 /** Whether a node refuses this client in a way that a rejected certificate would explain. */
-function mayRejectCertificate(id: number, view: ClusterView): boolean {
+function refusesClient(id: number, view: ClusterView): boolean {
   const code = view.nodes.find((node) => node.id === id)?.error?.code;
-  return usesTls(view) && (code === 'E_CONN_REFUSED' || code === 'E_PERMISSION');
+  return code === 'E_CONN_REFUSED' || code === 'E_PERMISSION';
 }
 
 /** The nodes that are connected to node `id`, but cannot open another connection to it. */

@@ -216,17 +216,20 @@ export const nodeRules = {
     }
   },
 
-  *expiringCertificate({ members, now }) {
+  /** Nodes and clients each check certificates by their own clock, so the later time counts. */
+  *expiringCertificate({ members, now, localNow }) {
+    const [nowMs, byClock] =
+      localNow > now ? [localNow.getTime(), ', by the clock of this machine'] : [now.getTime(), ''];
     for (const { id, name, certificateEndsAt } of members) {
       if (certificateEndsAt === null) continue;
-      const leftMs = Date.parse(certificateEndsAt) - now.getTime();
+      const leftMs = Date.parse(certificateEndsAt) - nowMs;
       if (leftMs > certificateNoticeMs) continue;
       const time = formatDuration(Math.abs(leftMs));
       yield {
         id: 'certificate',
         code: 'W_CERTIFICATE',
         severity: leftMs > 0 ? 'warning' : 'acts-now',
-        what: `the certificate of ${name} ${leftMs > 0 ? `expires in ${time}` : `expired ${time} ago`}`,
+        what: `the certificate of ${name} ${leftMs > 0 ? `expires in ${time}` : `expired ${time} ago`}${byClock}`,
         next: [
           'replace the certificate files: the node reloads them automatically',
           'if it is the authority that expires, replace that: see docs/security.md',

@@ -19,7 +19,7 @@ export function toEventData(event: HistoryEvent) {
     seq: event.seq,
     /** Its approximate position in the log. */
     index: event.seq,
-    /** By the clock of the leader at that time. */
+    /** By the cluster's time. */
     ts: isoTime(event.atMs),
     type: eventTypeNames[event.type],
     term: event.term,

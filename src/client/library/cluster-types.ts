@@ -80,7 +80,7 @@ export type EventType =
 export interface ClusterEvent {
   /** The sequence number, which is the same on all nodes. */
   readonly seq: number;
-  /** By the leader's clock. */
+  /** By the cluster's time. */
   readonly at: Date | undefined;
   readonly type: EventType;
   /** A stable keyword, such as `elected` or `unreachable`. */

@@ -1,6 +1,6 @@
 import { RaftctlError } from '../../base/errors.js';
 import type { ChangeRecord } from '../../gen/raftctl/v1/member.js';
-import type { NodeOptions } from '../options.js';
+import type { NodeContext } from '../context.js';
 import type { StateView } from '../ports.js';
 import { isRunning, isUnchanged, newestChange, readChanges } from '../state/change-records.js';
 
@@ -11,7 +11,7 @@ export class AppliedChanges {
   private movedAtMs = 0;
 
   constructor(
-    private readonly options: NodeOptions,
+    private readonly context: NodeContext,
     /** Called for each new or updated record. */
     private readonly onRecord: (record: ChangeRecord) => void,
   ) {}
@@ -45,7 +45,7 @@ export class AppliedChanges {
 
   /** Time since the newest record last changed. */
   get stillMs(): number {
-    return Math.max(0, this.options.clock() - this.movedAtMs);
+    return Math.max(0, this.context.options.clock() - this.movedAtMs);
   }
 
   /** Reloads the records: at the start, and after an entry that may have touched them. */
@@ -55,9 +55,9 @@ export class AppliedChanges {
     if (newest === undefined || progressFields.every((field) => known?.[field] === newest[field])) return;
     if (newest.beginIndex === known?.beginIndex) this.records = [newest, ...this.records.slice(1)];
     else this.records = readChanges(view);
-    // For a record from before this node's start, the leader's wall clock is accurate enough.
-    const ageMs = known === undefined ? Math.max(0, this.options.wallClock() - newest.updatedMs) : 0;
-    this.movedAtMs = this.options.clock() - ageMs;
+    // For a record from before this node's start, the time of day is accurate enough.
+    const ageMs = known === undefined ? Math.max(0, this.context.clusterTimeMs() - newest.updatedMs) : 0;
+    this.movedAtMs = this.context.options.clock() - ageMs;
     this.onRecord(newest);
   }
 }

@@ -51,7 +51,7 @@ export class MembershipChanges {
     private readonly proposing: Proposing,
     private readonly announcements: Announcements,
   ) {
-    this.records = new AppliedChanges(context.options, (record) => this.events.onRecord(record));
+    this.records = new AppliedChanges(context, (record) => this.events.onRecord(record));
     this.events = new ChangeEvents(context, this.records);
     this.executor = new ChangeExecutor(context, this.records, this.events);
     this.steps = new OperatorSteps(context, proposing, this.records, this.executor);

@@ -41,7 +41,7 @@ export function skipRevisions(txn: StateTxn, count: number): void {
 
 /** The state machine's keyspace while one entry is applied. Numbers the commands. */
 export class MachineTxn extends ScopedTxn {
-  /** The time of the entry's commands. It stands still while the leader's clock is behind an earlier stamp. */
+  /** The time of the entry's commands. It stands still while the cluster's time is behind an earlier stamp. */
   readonly timeMs: number;
   /** Set if the entry has the rules of an older format. */
   readonly oldFormat: number | undefined;

@@ -1,5 +1,5 @@
 /**
- * Compaction by age. Writes carry no time. Instead the leader marks the current revision with its time, now and then.
+ * Compaction by age. Writes carry no time. Instead the leader marks the current revision with the time, now and then.
  * The marks are replicated state, so changes of the leader and restarts do not postpone a compaction.
  */
 import type { KvRetain } from '../../gen/raftctl/v1/kv.js';
