@@ -91,6 +91,7 @@ export const settings: Readonly<Record<string, Setting>> = {
     before: { 'ssh n2': 'prints "" grep -xf old-pids ../n?/pid; raftctl node drain 2; crash n2' },
     check: 'raftctl leader transfer 2',
   },
+  'docs/monitoring.md': { before: { '/readyz': 'nodes restart n1 n2 n3; raftctl wait healthy' } },
   'docs/upgrade.md': { given: write, check: read },
   'docs/release.md': {
     follows: null,

@@ -9,7 +9,7 @@ export interface Step {
   readonly exit: number;
 }
 
-const fencedBlock = /^( *)```(.*)\n([\s\S]*?)^\1```$/gm;
+export const fencedBlock = /^( *)```(.*)\n([\s\S]*?)^\1```$/gm;
 /** A line, with its here-documents, and the indented or closing lines after it. Or a whole script. */
 const shellCommand = /^#![\s\S]*|^[^\s#](?:<<'?(\w+)[\s\S]*?\n\1$|.|\n+(?=[ )}]|(?:done|else|fi|esac)\b))*/gm;
 

@@ -176,6 +176,8 @@ describe('recipes for scripts', () => {
     // A failed run keeps the older files and leaves no new file.
     expect(await shell('backup.sh saved 1', { RAFTCTL_ENDPOINTS: '127.0.0.1:1' })).toMatchObject({ exitCode: 3 });
     expect(files()).toEqual(kept);
+    for (const keep of ['0', '-1', '48h']) expect((await shell(`backup.sh saved ${keep}`)).exitCode).toBe(2);
+    expect(files()).toEqual(kept);
     // A file from a clock that was ahead does not displace the new one.
     writeFileSync(join(cluster.folder, 'saved', '29990101T000000Z-1.snap'), '');
     expect(await shell('backup.sh saved 1')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('clock') });

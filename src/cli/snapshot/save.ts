@@ -99,7 +99,7 @@ export async function* withProgress(parts: AsyncIterable<SaveSnapshotResponse>, 
 /** @throws RaftctlError E_USAGE if binary data would go to a terminal */
 export function refuseTerminal({ isTTY }: { readonly isTTY?: boolean }): void {
   if (isTTY !== true) return;
-  const hint = "name a file, or pipe it: raftctl snapshot save - | ssh HOST 'cat >prod.snap'";
+  const hint = 'name a file, or pipe it as in: raftctl snapshot save --help';
   throw usageError('a snapshot is not written to a terminal', hint);
 }
 
