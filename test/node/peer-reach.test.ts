@@ -16,8 +16,8 @@ describe('a peer of the leader', () => {
   it('is unreachable after an election timeout without a link, and reachable again at once', () => {
     const down = (tick: number) => tick < 5 || tick >= 40;
     expect(watch(down, 100)).toEqual([
-      { tick: 15, id: 2, reachable: false, ticks: 10 },
-      { tick: 40, id: 2, reachable: true, ticks: 35 },
+      { tick: 15, id: 2, reachable: false, ticks: 10, hidden: 0 },
+      { tick: 40, id: 2, reachable: true, ticks: 35, hidden: 0 },
     ]);
   });
 
@@ -26,29 +26,34 @@ describe('a peer of the leader', () => {
   });
 
   it('causes only a return event if the history already has it as unreachable', () => {
-    expect(watch((tick) => tick >= 50, 100, [2])).toEqual([{ tick: 50, id: 2, reachable: true, ticks: undefined }]);
+    expect(watch((tick) => tick >= 50, 100, [2])).toEqual([
+      { tick: 50, id: 2, reachable: true, ticks: undefined, hidden: 0 },
+    ]);
     expect(watch(() => false, 100, [2])).toEqual([]);
   });
 
-  it('causes two events at once, then one a minute, and the last one is accurate', () => {
-    const flapping = (tick: number) => tick >= 5000 || Math.floor(tick / 15) % 2 === 0;
-    const told = watch(flapping, 8000);
-    expect(told.slice(0, 3).map(({ tick }) => tick)).toEqual([25, 30, expect.any(Number)]);
-    expect(told.length).toBeLessThanOrEqual(2 + Math.ceil(8000 / times.minute));
-    expect(told.at(-1)?.reachable).toBe(true);
+  it('has each reported outage ended at once, and the others counted after a quiet minute', () => {
+    const fiveOutages = (tick: number) => tick >= 150 || tick % 30 < 15;
+    expect(watch(fiveOutages, 2000)).toMatchObject([
+      { tick: 25, reachable: false },
+      { tick: 30, reachable: true, ticks: 15 },
+      { tick: 55, reachable: false },
+      { tick: 60, reachable: true, ticks: 15 },
+      { tick: 750, reachable: true, ticks: undefined, hidden: 3 },
+    ]);
   });
 
-  it('causes alternating events within the rate limit, whatever the link does', () => {
+  it('has every outage reported or counted within the rate limit, whatever the link does', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 80 }), { minLength: 1, maxLength: 200 }), (spans) => {
         const links = spans.flatMap((span, i) => Array.from({ length: span }, () => i % 2 === 0));
-        const told = watch((tick) => links[tick] ?? false, links.length);
-        told.forEach((news, i) => {
-          expect(news.reachable).toBe(i % 2 === 1);
-          const third = told[i + 2];
-          if (third !== undefined) expect(third.tick - news.tick).toBeGreaterThan(0);
-        });
-        expect(told.length).toBeLessThanOrEqual(2 + links.length / times.minute);
+        const told = watch((tick) => links[tick] ?? true, links.length + times.minute + 1);
+        const reported = told.filter(({ reachable }) => !reachable).length;
+        const hidden = told.reduce((sum, news) => sum + news.hidden, 0);
+        expect(reported + hidden).toBe(spans.filter((span, i) => i % 2 === 1 && span > times.election).length);
+        expect(reported).toBeLessThanOrEqual(2 + links.length / times.minute);
+        expect(told.length).toBeLessThanOrEqual(2 * reported + 1);
+        expect(told.at(-1)?.reachable ?? true).toBe(true);
       }),
     );
   });

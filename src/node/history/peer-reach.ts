@@ -2,8 +2,10 @@
 export interface ReachNews {
   readonly id: number;
   readonly reachable: boolean;
-  /** Length of the outage; undefined if it began under an earlier leader. */
+  /** Length of the outage; undefined if it began under an earlier leader, or if this only reports hidden ones. */
   readonly ticks: number | undefined;
+  /** The outages since the last event that the rate limit has hidden. */
+  readonly hidden: number;
 }
 
 interface Peer {
@@ -13,12 +15,15 @@ interface Peer {
   reportedReachable: boolean;
   /** Start of the reported outage; undefined if an earlier leader reported it. */
   lostAt: number | undefined;
+  /** Outages that have ended without an event. */
+  hidden: number;
   readonly rate: EventRate;
 }
 
 /**
  * Decides when a peer's reachability is worth an event. A peer is unreachable after an election timeout without a link.
- * Events are rate-limited per peer, so that a flapping link does not fill the log.
+ * Outages are rate-limited per peer, so that a flapping link does not fill the log. The end of a reported outage is
+ * never delayed. The others are counted in the next event, or in one of their own after a quiet minute.
  */
 export class PeerReach {
   private readonly peers = new Map<number, Peer>();
@@ -35,14 +40,19 @@ export class PeerReach {
     for (const { id, connected } of links) {
       const peer = this.peers.get(id) ?? this.begin(id, connected, tick);
       if (peer.connected !== connected) {
+        if (connected && peer.reportedReachable && tick - peer.since > this.ticks.election) peer.hidden++;
         peer.connected = connected;
         peer.since = tick;
       }
-      const isLost = !connected && tick - peer.since >= this.ticks.election;
-      if (peer.reportedReachable ? !isLost : !connected) continue;
-      if (!peer.rate.take(tick)) continue;
+      if (!this.isDue(peer, tick)) continue;
       const lostAt = connected ? peer.lostAt : peer.since;
-      news.push({ id, reachable: connected, ticks: lostAt === undefined ? undefined : tick - lostAt });
+      news.push({
+        id,
+        reachable: connected,
+        ticks: lostAt === undefined ? undefined : tick - lostAt,
+        hidden: peer.hidden,
+      });
+      peer.hidden = 0;
       peer.reportedReachable = connected;
       peer.lostAt = connected ? undefined : peer.since;
     }
@@ -51,9 +61,14 @@ export class PeerReach {
     return news;
   }
 
+  private isDue({ connected, since, reportedReachable, hidden, rate }: Peer, tick: number): boolean {
+    if (connected) return !reportedReachable || (hidden > 0 && tick - since >= this.ticks.minute);
+    return reportedReachable && tick - since >= this.ticks.election && rate.take(tick);
+  }
+
   private begin(id: number, connected: boolean, tick: number): Peer {
     const rate = new EventRate(this.ticks.minute);
-    const peer = { connected, since: tick, reportedReachable: !this.lost.has(id), lostAt: undefined, rate };
+    const peer = { connected, since: tick, reportedReachable: !this.lost.has(id), lostAt: undefined, hidden: 0, rate };
     this.peers.set(id, peer);
     return peer;
   }

@@ -1,4 +1,4 @@
-import { formatDuration } from '../../base/words.js';
+import { counted, formatDuration } from '../../base/words.js';
 import { type Message, MessageType } from '../../gen/raft/v1/raft.js';
 import type { SnapshotInfo } from '../../gen/raftctl/v1/cluster.js';
 import { EventType, HistoryEvent } from '../../gen/raftctl/v1/history.js';
@@ -99,13 +99,19 @@ export class HistoryRecording {
     const { context } = this;
     const configured = configuredIds(context.applied.confState);
     const links = context.options.transport.links().filter(({ id }) => configured.has(id));
-    for (const { id, reachable, ticks } of reach.look(context.ticks, links)) {
+    for (const { id, reachable, ticks, hidden } of reach.look(context.ticks, links)) {
       const duration = ticks === undefined ? '' : formatDuration(ticks * context.options.config.tickMs);
       const error = context.linkTo(id)?.error;
-      const text = reachable
+      const earlier = hidden === 0 ? '' : `; it had ${counted(hidden, 'more outage')} since its last event`;
+      const state = reachable
         ? `node ${id} is reachable again${duration && `, after ${duration}`}`
         : `node ${id} has been unreachable for ${duration}${error ? `: ${error}` : ''}`;
-      this.record({ type: EventType.HEALTH, node: id, cause: reachable ? 'reachable' : 'unreachable', text });
+      this.record({
+        type: EventType.HEALTH,
+        node: id,
+        cause: reachable ? 'reachable' : 'unreachable',
+        text: state + earlier,
+      });
     }
   }
 
