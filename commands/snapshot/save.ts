@@ -20,7 +20,7 @@ export default class SnapshotSave extends ClusterCommand<typeof SnapshotSave> {
     'raftctl snapshot save "prod-$(date +%F).snap"',
     'raftctl snapshot save prod.snap --overwrite --reason nightly',
     'raftctl snapshot save last.snap --from 3 --stale',
-    "raftctl snapshot save - | ssh backup 'f=$(mktemp new.XXXXXX) && cat >$f && raftctl snapshot verify $f && mv $f prod.snap'",
+    "raftctl snapshot save - | ssh backup 'f=$(mktemp -p .) && cat >$f && raftctl snapshot verify $f && mv $f a.snap'",
   ];
   static override baseFlags = wholeClusterFlags;
   static override args = { file: Args.string({ description: 'file to write, or - for stdout', required: true }) };

@@ -7,7 +7,7 @@
 export interface MissingVoter {
   /** The code of the error at its address; undefined if a node answers there. */
   readonly errorCode: string | undefined;
-  /** It runs in another incarnation of the same cluster. */
+  /** The voter runs in another incarnation of the same cluster. */
   readonly isOtherIncarnation: boolean;
 }
 

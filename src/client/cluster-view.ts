@@ -8,7 +8,17 @@ import type { Member } from '../gen/raftctl/v1/member.js';
 import type { ClientContext } from './routing/context.js';
 import { explainAbsence, ofRunningNode } from './routing/no-leader.js';
 import type { Answer, LedBy, Probe } from './routing/survey.js';
-import { errorAt, isAnswer, isJoining, isRunning, leaderIn, newestFirst, probe, survey } from './routing/survey.js';
+import {
+  electionPollMs,
+  errorAt,
+  isAnswer,
+  isJoining,
+  isRunning,
+  leaderIn,
+  newestFirst,
+  probe,
+  survey,
+} from './routing/survey.js';
 
 /** One node as this client sees it: its own status, or an error. */
 export interface NodeView {
@@ -75,14 +85,32 @@ export type ClusterSight = ClusterView | RaftctlError;
 
 /** The interval between probes of a node that is down. */
 const retryMs = 500;
+/** A view is taken at most this often while the leader changes. */
+const handOverLooksMax = 4;
 /** A smaller difference may only be the delay of a status. */
 const clockJumpMsMin = 2000;
 
 /** @throws RaftctlError if no member of the cluster answers */
 export async function viewCluster(context: ClientContext): Promise<ClusterView> {
-  const sight = sightOf(await freshSurvey(context), context.settings.discover);
-  if (sight instanceof RaftctlError) throw sight;
-  return sight;
+  let probes = await freshSurvey(context);
+  for (let looks = 1; ; looks++) {
+    const sight = sightOf(probes, context.settings.discover);
+    if (sight instanceof RaftctlError) throw sight;
+    if (looks === handOverLooksMax || !mayBeHandingOver(sight)) return sight;
+    await sleep(electionPollMs);
+    probes = await askAgain(context, probes);
+  }
+}
+
+/** A hand-over takes a few round trips, during which a healthy cluster would seem to have no leader or no majority. */
+function mayBeHandingOver({ leader, absence, nodes }: ClusterView): boolean {
+  if (leader === undefined) return absence?.code === 'E_NO_LEADER';
+  const isNew = (leader.leaderForMs ?? Infinity) < leader.electionTimeoutMs;
+  const term = leader.hardState?.term ?? 0;
+  return (
+    (isNew && leader.progress.some(({ match }) => match === undefined)) ||
+    nodes.some(({ status }) => status?.hardState?.term === term + 1)
+  );
 }
 
 /** Yields the view now and after each change of a node's status, until the signal is aborted. */
@@ -127,7 +155,11 @@ export async function* watchCluster(context: ClientContext, signal: AbortSignal)
 /** A survey waits for silent nodes. After such a wait, the nodes that answered early are asked again. */
 async function freshSurvey(context: ClientContext): Promise<readonly Probe[]> {
   const probes = await survey(context, context.deadline());
-  if (!probes.some(({ address }) => errorAt(address, probes)?.code === 'E_CONN_TIMEOUT')) return probes;
+  const hasWaited = probes.some(({ address }) => errorAt(address, probes)?.code === 'E_CONN_TIMEOUT');
+  return hasWaited ? askAgain(context, probes) : probes;
+}
+
+function askAgain(context: ClientContext, probes: readonly Probe[]): Promise<readonly Probe[]> {
   return Promise.all(probes.map((old) => (isAnswer(old) ? probe(context, old.address, context.dialDeadline()) : old)));
 }
 

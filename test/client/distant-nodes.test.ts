@@ -7,7 +7,7 @@ import { Client } from '../../src/client/client.js';
 import { ClientContext } from '../../src/client/routing/context.js';
 import { toSettings } from '../../src/client/routing/options.js';
 import { roleName } from '../../src/client/wire-names.js';
-import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
+import { NodeStatus, PeerProgress, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { GetResponse } from '../../src/gen/raftctl/v1/kv.js';
 import { TransferLeaderResponse } from '../../src/gen/raftctl/v1/leader.js';
 import { ChangeMembersResponse, ChangePhase } from '../../src/gen/raftctl/v1/member.js';
@@ -163,10 +163,14 @@ describe.concurrent('distant nodes', () => {
     expect(nodes[1].requests('get')).toHaveLength(1);
   });
 
-  test('local reads leave a node that is cut off from the leader', async (story) => {
+  const lagging = [PeerProgress.fromPartial({ id: 2, match: 1, farBehind: true })];
+  test.for([
+    ['is cut off from the leader', (nodes: FakeNode[]) => withoutLeader(nodes.slice(1, 2))],
+    ['hears the leader, but is far behind', (nodes: FakeNode[]) => (nodes[0]!.status.progress = lagging)],
+  ] as const)('local reads leave a node that %s', async ([, fail], story) => {
     const { nodes, reader, directory, expect } = await start(story);
     expect(await reader()).toBe('n2');
-    withoutLeader([nodes[1]]);
+    fail(nodes);
     if (directory.nearest) directory.nearest.reviewedMs -= 6000;
     await vi.waitFor(async () => expect(await reader()).toMatch(/n[13]/), 20_000);
   });

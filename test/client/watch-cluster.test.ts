@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { deferred } from '../../src/base/deferred.js';
 import { RaftctlError } from '../../src/base/errors.js';
 import { type Client, createClient } from '../../src/client/index.js';
+import { Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { type FakeNode, startTrio } from './fake-node.js';
 
 let nodes: [FakeNode, FakeNode, FakeNode];
@@ -74,4 +75,12 @@ test('a clock that jumps during the watch is read again', async () => {
     if (readMs > aheadMs / 2 && aheadMs > 0) break;
   }
   expect(Math.round(readMs / 60_000)).toBe(60);
+});
+
+test('a view that falls into a hand-over is taken again', async () => {
+  for (const node of nodes) {
+    const during = { ...node.status, leader: 0, role: Role.FOLLOWER };
+    node.on('getStatus', () => ({ status: node.requests('getStatus').length === 1 ? during : node.status }));
+  }
+  expect(await client.view()).toMatchObject({ ledBy: { id: 1 }, absence: undefined });
 });

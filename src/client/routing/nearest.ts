@@ -91,12 +91,13 @@ async function find(context: ClientContext, read: LocalRead<unknown>, avoided?: 
   return chosen(found);
 }
 
-/** Moves to a much nearer node. Also leaves a node that is out of service, or has no leader while others have one. */
+/** Moves to a much nearer node. Also leaves a node that is out of service, or is not current while others are. */
 async function review(context: ClientContext, node: NearestNode): Promise<void> {
   node.reviewedMs = performance.now();
-  const members = answersOf(await survey(context, context.dialDeadline())).filter(isInService);
-  const led = members.filter(hasLeader);
-  const candidates = (led.length > 0 ? led : members).sort((a, b) => a.rttMs - b.rttMs);
+  const answers = answersOf(await survey(context, context.dialDeadline()));
+  const members = answers.filter(isInService);
+  const current = members.filter((member) => hasLeader(member) && !isFarBehind(member, answers));
+  const candidates = (current.length > 0 ? current : members).sort((a, b) => a.rttMs - b.rttMs);
   const [best] = candidates;
   if (best === undefined || context.directory.nearest !== node) return;
   const rttMs = candidates.find(({ address }) => address === node.address)?.rttMs ?? Infinity;
@@ -111,6 +112,12 @@ function isInService({ status }: Answer): boolean {
 /** A node without a leader may be cut off, or may have been removed while it was down. */
 function hasLeader({ status }: Answer): boolean {
   return status.leader !== 0;
+}
+
+/** A node may hear heartbeats, and still get or apply no entries. A new leader knows no `match` yet. */
+function isFarBehind({ status }: Answer, answers: readonly Answer[]): boolean {
+  const trackers = answers.flatMap((answer) => answer.status.progress).filter(({ id }) => id === status.id);
+  return status.applyStalled === true || trackers.some(({ farBehind, match }) => farBehind && match !== undefined);
 }
 
 function chosen({ address }: Answer): NearestNode {
