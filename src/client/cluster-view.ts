@@ -85,7 +85,7 @@ export type ClusterSight = ClusterView | RaftctlError;
 
 /** The interval between probes of a node that is down. */
 const retryMs = 500;
-/** A view is taken at most this often while the leader changes. */
+/** The maximum number of views while the leader changes. */
 const handOverLooksMax = 4;
 /** A smaller difference may only be the delay of a status. */
 const clockJumpMsMin = 2000;

@@ -3,7 +3,7 @@ import { RaftctlError } from '../../src/base/errors.js';
 import { startAdvice } from '../../src/base/lost-quorum.js';
 import { toQuorumData } from '../../src/cli/cluster/configuration.js';
 import { parseZonedAddress } from '../../src/cli/command/flag-values.js';
-import { assess } from '../../src/cli/findings/assess.js';
+import { assess, outageOf } from '../../src/cli/findings/assess.js';
 import type { ClusterView } from '../../src/client/index.js';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
 import { leaderless, steady } from './views.js';
@@ -70,6 +70,14 @@ test('if the leader is hidden from this client, a voter that does not follow it 
   const fromAfar = { ...view, nodes, leader: undefined };
   expect(toQuorumData(fromAfar)).toMatchObject({ available: true, tolerates: 0 });
   expect(found(fromAfar)).toContain('n3 does not hear n1, but n2 does');
+});
+
+test('a hidden leader without a majority is an outage, and not only a refusal of this client', () => {
+  const view = steady();
+  const absence = new RaftctlError('E_PERMISSION', 'n1 leads, but does not serve this client');
+  for (const { status } of view.nodes.slice(1, 3)) status!.leader = 0;
+  const nodes = view.nodes.map((node) => (node.id === 1 ? { ...node, status: undefined } : node));
+  expect(outageOf(assess({ ...view, nodes, leader: undefined, absence }))?.exitCode).toBe(6);
 });
 
 test('without a leader, a voter that runs with an empty data directory is not live', () => {

@@ -68,7 +68,7 @@ export function assess(view: ClusterView, { now: localNow = new Date(), ...optio
 /** The error of `status` and `cluster health` if the cluster is unavailable, or its leader does not answer. */
 export function outageOf({ view, findings }: Assessment): RaftctlError | undefined {
   const outage = findings.find(isOutage);
-  if (view.absence !== undefined || outage === undefined) return view.absence;
+  if (outage === undefined || view.ledBy === undefined || view.absence?.code === 'E_NO_QUORUM') return view.absence;
   // A leader that has lost its majority takes an election timeout to step down.
   const details = { facts: outage.evidence ?? [], retryable: true, hint: 'raftctl doctor' };
   return new RaftctlError('E_NO_QUORUM', outage.what, details);

@@ -163,7 +163,7 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   if (!after.writes)
     return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
   const unfit = statusesOf(view).find(({ id, credentialsProblem }) => ids.includes(id) && credentialsProblem);
-  if (unfit) return no(`node ${unfit.id} may not start again with its new files: ${unfit.credentialsProblem}`);
+  if (unfit) return no(`node ${unfit.id} might not start again with its new files: ${unfit.credentialsProblem}`);
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
   if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);
   const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];
