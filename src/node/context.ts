@@ -97,7 +97,7 @@ export class NodeContext {
 
   /**
    * The time that dates records in the log, in Unix milliseconds. It is this node's wall clock, unless more voters
-   * agree with another one. A voter whose clock is unknown counts for this node's.
+   * agree with another one. An unknown clock is assumed to agree with this node's.
    */
   clusterTimeMs(): number {
     // The wall clock is read only once, because it may jump between two readings.

@@ -55,7 +55,7 @@ export interface AppliedCommand<Payload = Uint8Array> {
   readonly term: number;
   /** The command's own number. It rises and is never reused, even after a restore: usable as a fencing token. */
   readonly revision: number;
-  /** The cluster's time when the leader appended the command, in Unix milliseconds. Equal on all nodes; never decreases. */
+  /** The cluster's time at the append, in Unix milliseconds. Equal on all nodes; never decreases. */
   readonly timeMs: number;
   /** `machine`: the payload is in the machine's own format. `raw`: arbitrary bytes. */
   readonly kind: 'machine' | 'raw';

@@ -46,18 +46,18 @@ export function compareClocks(view: ClusterView, earlier = view): { reference: n
   return { reference: reference?.id ?? null, clocks };
 }
 
-/** The clocks that could be read, and the one on which most members agree. */
-export function judgeClocks(view: ClusterView, earlier?: ClusterView) {
+/** `compareClocks`, without the clocks that could not be read. */
+export function readClocks(view: ClusterView, earlier?: ClusterView) {
   const { reference, clocks } = compareClocks(view, earlier);
   const readings = clocks.flatMap(({ node, name, aheadMs, uncertainMs }) =>
     aheadMs === null ? [] : { node, name, aheadMs, uncertainMs: uncertainMs ?? 0 },
   );
-  return { reference, readings, trusted: trustedClock(readings.filter(({ node }) => node !== null)) };
+  return { reference, readings };
 }
 
 /** Converts the time of this machine to that of the cluster, so that a wrong clock here does not distort ages. */
 export function clusterTime(view: ClusterView, now: Date): Date {
-  const { readings } = judgeClocks(view);
+  const { readings } = readClocks(view);
   // As on the leader, only voters decide the time.
   const voters = voterSets(view.confState).flat();
   const trusted = trustedClock(readings.filter(({ node }) => node !== null && voters.includes(node)));

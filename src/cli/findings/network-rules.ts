@@ -1,9 +1,9 @@
-import { describeSkew, ZERO_CLOCK } from '../../base/clock-skew.js';
+import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
 import { PING_INTERVAL_MS } from '../../base/limits.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
-import { judgeClocks } from '../cluster/clocks.js';
+import { readClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
 import { situationOf } from '../cluster/configuration.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
@@ -139,7 +139,8 @@ export const networkRules: Rules = {
   },
 
   *clockSkew({ view, data, extra }) {
-    const { reference, readings, trusted } = judgeClocks(view, extra?.earlier);
+    const { reference, readings } = readClocks(view, extra?.earlier);
+    const trusted = trustedClock(readings.filter(({ node }) => node !== null));
     const others = reference === view.ledBy?.id && trusted === ZERO_CLOCK ? 'the leader’s' : 'the others';
     for (const { node, name, ...reading } of readings) {
       // The clock of this machine is not part of the cluster, so only `doctor` reports it.

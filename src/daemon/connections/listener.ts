@@ -228,7 +228,7 @@ export class Listener {
   }
 }
 
-/** @param code of OpenSSL's verification, as Node names it */
+/** Explains the code of a failed certificate verification. */
 function whyUnauthorized(code: string): string {
   if (code === 'CERT_HAS_EXPIRED') return 'by the clock of this node, its certificate has expired';
   if (code === 'CERT_NOT_YET_VALID') return 'by the clock of this node, its certificate is not valid yet';

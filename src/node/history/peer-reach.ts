@@ -2,9 +2,9 @@
 export interface ReachNews {
   readonly id: number;
   readonly reachable: boolean;
-  /** Length of the outage; undefined if it began under an earlier leader, or if this only reports hidden ones. */
+  /** Length of the outage. Undefined if it began under an earlier leader, or if the event is only a count. */
   readonly ticks: number | undefined;
-  /** The outages since the last event that the rate limit has hidden. */
+  /** The number of outages that the rate limit has hidden since the last event. */
   readonly hidden: number;
 }
 
@@ -23,7 +23,7 @@ interface Peer {
 /**
  * Decides when a peer's reachability is worth an event. A peer is unreachable after an election timeout without a link.
  * Outages are rate-limited per peer, so that a flapping link does not fill the log. The end of a reported outage is
- * never delayed. The others are counted in the next event, or in one of their own after a quiet minute.
+ * never delayed. The next event counts the hidden outages. If none is due, one follows after a quiet minute.
  */
 export class PeerReach {
   private readonly peers = new Map<number, Peer>();

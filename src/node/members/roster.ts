@@ -64,12 +64,18 @@ export class Roster {
 const keptMs = 30_000;
 const announcementsMax = 64;
 
+interface Announcement {
+  readonly member: Member;
+  readonly said: SaidFacts;
+  /** When it arrived, on the monotonic clock. */
+  readonly atMs: number;
+  /** The sender's wall clock at that moment. */
+  readonly wallClockMs: number | undefined;
+}
+
 /** Nodes that ask to join. Kept only in memory, because they repeat the request every few seconds. */
 export class Announcements {
-  private readonly byId = new Map<
-    number,
-    { member: Member; said: SaidFacts; atMs: number; wallClockMs: number | undefined }
-  >();
+  private readonly byId = new Map<number, Announcement>();
 
   constructor(
     private readonly clock: MonotonicClock,
