@@ -138,11 +138,13 @@ describe('kill -9 during a membership change', () => {
       if (phase === 'catching-up' && victim !== 'incoming voter') await kill(roles['incoming voter']);
       const change = begin(id, roles);
       const told = await change.reports(phase);
-      if (told) await killAndRestart(victim, change, roles);
-      await expectEnd(told && victim === 'command' ? spawnCommand('member', 'change', 'watch', id) : change, 0);
+      const hit = told && (victim !== 'command' || (await change.kill()).signal === 'SIGKILL');
+      if (hit && victim !== 'command') await kill(roles[victim]);
+      await startAgain();
+      await expectEnd(hit && victim === 'command' ? spawnCommand('member', 'change', 'watch', id) : change, 0);
       await expectVoters(roles.target);
-      // A phase that passes during a leader change may not be reported. In that case, try again.
-      if (told) return;
+      // Try again if a leader change hid the phase, or if the command ended before the signal.
+      if (hit) return;
     }
   });
 
