@@ -13,6 +13,8 @@ export const TIMEOUT_MS_MAX = 24 * 86_400_000;
 export const PING_INTERVAL_MS = 1000;
 /** After this much silence, a peer has missed a ping. */
 export const MISSED_PING_MS = 1500;
+/** A link that kept breaking counts as repaired after it has worked for this long. */
+export const STEADY_LINK_MS = 30_000;
 
 /** Whether a link is open and has missed no ping. A link to a peer that is cut off stays open for up to 3 s. */
 export function isLinkAlive(link: { connected: boolean; lastSeenMs?: number | undefined }): boolean {

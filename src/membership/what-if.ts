@@ -2,7 +2,7 @@ import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { EntryId } from '../gen/raftctl/v1/transport.js';
 import { ascending, except } from './target.js';
-import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
+import { combinations, liveOf, minimalCuts, quorumSets, tolerance, type VoterSets } from './tolerance.js';
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
 export interface Situation {
@@ -15,7 +15,7 @@ export interface Situation {
   readonly logs: ReadonlyMap<number, EntryId>;
   /** Voters that lead only to hand over, as with paused elections. A drained voter still leads if no other can. */
   readonly declining: ReadonlySet<number>;
-  /** Pairs of nodes that do not reach each other. */
+  /** Pairs of nodes that do not reach each other, or not reliably. */
   readonly brokenLinks?: readonly (readonly [number, number])[];
 }
 
@@ -37,13 +37,12 @@ export interface Outcome {
 export function judgeSituation(situation: Situation): Outcome {
   const { sets, live, leader, declining } = situation;
   const margin = marginOf(situation);
-  const hasMajority = margin.tolerates !== STOPPED;
   const electable = liveVoters(situation).filter((id) => wins(id, situation));
   const willing = electable.filter((id) => !declining.has(id));
   // If only a declining voter has the newest entries, it wins and hands over.
   const canHandOver = electable.length > 0 && willing.length === 0;
   const winners = canHandOver ? possibleLeaders({ ...situation, leader: 0 }) : willing;
-  const keepsLeader = leader !== 0 && live.has(leader) && hasMajority;
+  const keepsLeader = leader !== 0 && live.has(leader) && hasVotes(leader, situation);
   return {
     quorums: quorumSets(sets, live),
     writes: keepsLeader || winners.length > 0,

@@ -124,7 +124,7 @@ export class NodeContext {
     return this.options.transport
       .links()
       .filter(({ connected }) => connected)
-      .map(({ id, baseRttMs, dialError, dialUntested }) => ({ id, baseRttMs, dialError, dialUntested }));
+      .map(({ id, baseRttMs, dialError, dialUntested, flaps }) => ({ id, baseRttMs, dialError, dialUntested, flaps }));
   }
 
   /** The timing of each peer that has reported it. It differs from this node's during a rolling change. */

@@ -31,6 +31,8 @@ export interface TransportContext extends GrpcTransportOptions {
   readonly config: TransportConfig;
   readonly identity: PeerIdentity;
   readonly events: TransportEvents;
+  /** As in `PeerPing`. */
+  readonly runId: number;
   readonly quietLog: QuietLog;
   /** The seeds at which no peer is connected. */
   freeSeeds(): readonly string[];

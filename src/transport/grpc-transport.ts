@@ -60,6 +60,7 @@ export class GrpcTransport implements Transport {
       config: this.config,
       identity,
       events,
+      runId: Math.floor(this.options.random() * 2 ** 32),
       quietLog: new QuietLog(logger, clock),
       freeSeeds: () => seeds.filter((seed) => !live().some(({ addresses }) => addresses.present === seed)),
       movedPeers: () => live().flatMap(({ id, addresses: { elsewhere: address } }) => (address ? { id, address } : [])),

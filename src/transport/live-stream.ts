@@ -8,12 +8,13 @@ import { DialProbe } from './dial-probe.js';
 import type { Frame } from './frame-codec.js';
 import type { Lane, PeerQueue } from './peer-queue.js';
 import type { PeerStream } from './peer-stream.js';
-import { Pulse } from './pulse.js';
+import { Pulse, type Silences } from './pulse.js';
 import type { CallStatus } from './status-error.js';
 
 /** The link that owns the stream. */
 interface Owner {
   readonly queue: PeerQueue;
+  readonly silences: Silences;
   /** The address that it dialled; undefined if the peer dialled. */
   readonly address: string | undefined;
   /** The address of the peer; undefined if it is not a member, or advertises another one. */
@@ -144,6 +145,7 @@ export class LiveStream {
   private onFrame(frame: Frame): void {
     this.lastSeenAt = this.context.clock();
     this.pulse.heard();
+    this.owner.silences.heard(this.lastSeenAt, this.pulse.baseRttMs);
     if (frame.$case === 'batch') this.deliver(frame.value.messages);
     else if (frame.$case === 'ping') this.onPing(frame.value);
     else this.stream.fail(status.INVALID_ARGUMENT, 'a second hello');
@@ -175,6 +177,7 @@ export class LiveStream {
     // The peer may lead soon, and its maintenance may have changed a firewall.
     if (this.lastPing?.declinesLeadership && !ping.declinesLeadership) this.probe.retest();
     this.lastPing = ping;
+    this.owner.silences.onRun(ping.runId);
     if (ping.committed !== undefined) this.owner.onCommitted(ping.committed);
     for (const moved of ping.elsewhere) this.context.onPeerMoved(moved);
     if (ping.members !== undefined) this.context.events.onMembers?.(this.hello.from, ping.members);
@@ -185,7 +188,7 @@ export class LiveStream {
   private ping(): void {
     if (!this.stream.canWrite()) return;
     this.isPingDue = false;
-    const { identity, clock } = this.context;
+    const { identity, clock, runId } = this.context;
     const { declinesLeadership, electionsPaused, space, committed, hasMoved, configIndex } = identity;
     const members = configIndex === this.sentConfigIndex ? undefined : identity.members;
     this.sentConfigIndex = configIndex;
@@ -193,7 +196,7 @@ export class LiveStream {
     const nonce = this.pulse.ping(clock());
     const distances = identity.distances && { peers: identity.distances };
     const state = { declinesLeadership, electionsPaused, space, committed, hasMoved, elsewhere, members, distances };
-    this.stream.write({ $case: 'ping', value: { nonce, echo: false, ...state } });
+    this.stream.write({ $case: 'ping', value: { nonce, echo: false, runId, ...state } });
   }
 }
 

@@ -10,6 +10,7 @@ import { admit, checkHello, makeHello, recheckHello, type ShownCertificate, type
 import { LiveStream } from './live-stream.js';
 import { PeerQueue } from './peer-queue.js';
 import { PeerStream } from './peer-stream.js';
+import { Silences } from './pulse.js';
 import { BackOff, PeerAddresses } from './reconnect.js';
 import type { CallStatus } from './status-error.js';
 
@@ -46,6 +47,7 @@ export class PeerLink {
   private state: LinkState = { kind: 'idle' };
   private readonly queue: PeerQueue;
   private readonly backOff: BackOff;
+  private readonly silences = new Silences();
   /** Whether a message was dropped since the queue was last empty. */
   private overflowing = false;
   /** The current or most recent live stream. */
@@ -173,6 +175,7 @@ export class PeerLink {
       removedAsOf: this.removedAsOf,
       dialError: live?.probe.error,
       dialUntested: (live?.probe.isUntested && this.isMember) || undefined,
+      flaps: this.silences.flapsAt(nowMs),
       isUntried: !live && this.error === undefined,
       lastSeenMs: latest && nowMs - latest.lastSeenAt,
       abilities: latest && (latest.hello.abilities ?? { features: [], certificateNames: [] }),
@@ -279,6 +282,7 @@ export class PeerLink {
     assert(stream.isOpen, 'a stream that goes live is open');
     const live = new LiveStream(stream, hello, this.context, {
       queue: this.queue,
+      silences: this.silences,
       address,
       memberAddress: () => this.addresses.listed,
       onCommitted: (entry) => {

@@ -1,3 +1,5 @@
+import { MISSED_PING_MS, STEADY_LINK_MS } from '../base/limits.js';
+
 /** Weight of the newest measurement in the smoothed round trip, as in TCP (RFC 6298). */
 const newestWeight = 1 / 8;
 /** A slower round trip, as after a process pause, is too imprecise to measure the clock offset. */
@@ -8,6 +10,8 @@ const silentIntervalsMax = 2;
 const unansweredMax = 4;
 /** The base round trip is the shortest of this many. Fewer could all be slowed by the start of a process. */
 const baseSamples = { min: 4, max: 10 };
+/** One or two silences may be an outage and its aftermath. */
+const flapsMin = 3;
 
 /**
  * Tracks the liveness and round-trip time of one stream. Silence is counted in intervals, not in milliseconds: after a
@@ -24,11 +28,8 @@ export class Pulse {
   private wallClockLeadMs: number | undefined;
   /** The smoothed round-trip time; undefined before the first echo. */
   rttMs: number | undefined;
-
   /** The shortest recent round trip, in whole milliseconds: the distance without the load. */
-  get baseRttMs(): number | undefined {
-    return this.recentMs.length < baseSamples.min ? undefined : Math.round(Math.min(...this.recentMs));
-  }
+  baseRttMs: number | undefined;
 
   /** The peer's wall clock at a monotonic time, ± half a round trip; undefined before the first fast echo. */
   wallClockAt(nowMs: number): number | undefined {
@@ -65,7 +66,41 @@ export class Pulse {
       this.wallClockLeadMs = wallClockMs - (sentMs + measured / 2);
     }
     this.recentMs = [...this.recentMs, measured].slice(-baseSamples.max);
+    if (this.recentMs.length >= baseSamples.min) this.baseRttMs = Math.round(Math.min(...this.recentMs));
     const before = this.rttMs ?? measured;
     this.rttMs = before + (measured - before) * newestWeight;
+  }
+}
+
+/** Counts how often in a row a peer has missed a ping and returned, across all its streams. Times are monotonic. */
+export class Silences {
+  private count = 0;
+  private heardAtMs: number | undefined;
+  private returnedAtMs = 0;
+  private runId: number | undefined;
+
+  /** Records that a frame has arrived. @param baseRttMs one lost packet adds this much silence, and does not count */
+  heard(nowMs: number, baseRttMs = 0): void {
+    const { heardAtMs = nowMs } = this;
+    this.heardAtMs = nowMs;
+    if (nowMs - heardAtMs < MISSED_PING_MS + baseRttMs) return;
+    this.count = this.countAt(heardAtMs) + 1;
+    this.returnedAtMs = nowMs;
+  }
+
+  /** Starts the count again if the peer has restarted. */
+  onRun(runId: number | undefined): void {
+    if (runId === undefined || runId !== this.runId) this.count = 0;
+    this.runId = runId;
+  }
+
+  /** The count if the link keeps breaking; otherwise undefined. */
+  flapsAt(nowMs: number): number | undefined {
+    const count = this.countAt(nowMs);
+    return count < flapsMin ? undefined : count;
+  }
+
+  private countAt(nowMs: number): number {
+    return nowMs - this.returnedAtMs < STEADY_LINK_MS ? this.count : 0;
   }
 }

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { assess } from '../../src/cli/findings/assess.js';
 import { toOkToStopData, toWhatIfData } from '../../src/cli/health/what-if.js';
+import { toCheckNetData } from '../../src/cli/measure/net-check.js';
 import type { ClusterView, NodeStatus } from '../../src/client/index.js';
 import { PeerLink, SpaceStatus } from '../../src/gen/raftctl/v1/cluster.js';
 import { SpaceLevel } from '../../src/gen/raftctl/v1/member.js';
-import { steady } from './views.js';
+import { link, steady } from './views.js';
 
 // Scripts stop a node after a yes. Node 1 leads the voters 1, 2 and 3.
 
@@ -22,6 +23,20 @@ test('a voter that has just stopped does not count, although the leader heard it
   expect(stoppable(view)).toEqual([1, 2, 3]);
   view.leader!.links[1]!.connected = false;
   expect(stoppable(hiding(view, 3))).toEqual([3]);
+});
+
+test('a node may not stop if the majority would then need a link that keeps breaking', () => {
+  const view = steady();
+  view.leader!.links[1]!.flaps = 3;
+  expect(stoppable(view)).toEqual([1, 3]);
+  expect(toOkToStopData(view, [2]).reasons).toEqual([expect.stringContaining('node 1 and node 3 keeps breaking')]);
+  expect(toWhatIfData(view, { down: [2] }).verdict).toBe('writes-stop');
+  expect(assess(view)).toMatchObject({
+    health: 'degraded',
+    causes: [{ what: 'the link between n1 and n3 keeps breaking' }, { id: 'no-margin' }],
+  });
+  statusOf(view, 3).links = [link(1)];
+  expect(toCheckNetData([view]).results).toContainEqual(expect.objectContaining({ name: 'links-lost', pass: false }));
 });
 
 test('a node may not stop while it cannot use its new certificate, because it would not start again', () => {

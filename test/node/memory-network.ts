@@ -45,10 +45,23 @@ export class MemoryNetwork {
     this.silenced.clear();
     this.lost.clear();
     this.undialable.clear();
+    this.flapping.clear();
   }
 
   /** The nodes that their peers have not yet tried to dial. */
   readonly untested = new Set<number>();
+
+  /** The links that are up, but keep breaking, as `from-to`. */
+  private readonly flapping = new Set<string>();
+
+  /** Node `from` reports that its link to node `to` keeps breaking. */
+  flap(from: number, to: number): void {
+    this.flapping.add(`${from}-${to}`);
+  }
+
+  flaps(from: number, to: number): number | undefined {
+    return this.flapping.has(`${from}-${to}`) ? 3 : undefined;
+  }
 
   /** New connections in this direction fail. The open link stays. */
   blockDialling(from: number, to: number): void {
@@ -65,6 +78,7 @@ export class MemoryNetwork {
       id,
       baseRttMs: this.rttMs?.(from, id),
       dialError: this.dialError(from, id),
+      flaps: this.flaps(from, id),
       dialUntested: this.untested.has(id),
     }));
   }
@@ -143,6 +157,7 @@ export class MemoryTransport implements Transport {
           baseRttMs: this.network.rttMs?.(this.id, id),
           wallClockMs: other?.wallClockMs,
           dialError: this.network.dialError(this.id, id),
+          flaps: this.network.flaps(this.id, id),
           distances: other && this.network.distancesOf(id),
           error: obstacle ?? '',
           instance: other?.instance,

@@ -108,6 +108,25 @@ describe('a voter that cannot be dialled', () => {
   });
 });
 
+describe('a voter with a link that keeps breaking', () => {
+  it('gets the leadership back only after the repair', async () => {
+    await inZones('abc');
+    cluster.network.flap(2, 3);
+    await prefer('b');
+    expect(await leaderAfter(13)).toBe(1);
+    cluster.network.heal();
+    await leads(2);
+  });
+
+  it('is passed over by a leader that drains', async () => {
+    await inZones('abc');
+    await update({ id: 2, priority: 9 });
+    cluster.network.flap(1, 2);
+    await node(1).drain();
+    expect(await leaderAfter(1)).toBe(3);
+  });
+});
+
 describe('a voter that is cut off from a learner', () => {
   beforeEach(async () => {
     await inZones('abcc');
@@ -138,6 +157,7 @@ describe('a voter that is cut off from a learner', () => {
 describe('the preferred zone', () => {
   it.each([
     ['has a broken link', 'cut'],
+    ['has a link that keeps breaking', 'flap'],
     ['cannot be dialled', 'blockDialling'],
   ] as const)('does not lead in a plan while its voter %s', async (_, fault) => {
     await inZones('abcc');

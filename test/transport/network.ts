@@ -34,6 +34,7 @@ export interface NodeSetup {
   readonly identity?: Partial<PeerIdentity>;
   readonly config?: Partial<TransportConfig>;
   readonly logger?: Logger;
+  readonly clock?: () => number;
   readonly server?: ServerOptions;
   /** Addresses at which members may be. */
   readonly seeds?: readonly string[];
@@ -139,7 +140,7 @@ export class TestNode {
   private newTransport(): GrpcTransport {
     return new GrpcTransport({
       logger: this.setup.logger ?? silentLogger,
-      clock: () => performance.now(),
+      clock: this.setup.clock ?? (() => performance.now()),
       random: seededRandom(this.id),
       tlsFor: () => undefined,
       secured: false,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
-import { Pulse } from '../../src/transport/pulse.js';
+import { Pulse, Silences } from '../../src/transport/pulse.js';
 import { BackOff } from '../../src/transport/reconnect.js';
 
 describe('the pulse of a stream', () => {
@@ -42,6 +42,39 @@ describe('the pulse of a stream', () => {
     expect(pulse.rttMs).toBe(8);
     pulse.echoed(pulse.ping(1000), 1016);
     expect(pulse.rttMs).toBe(9);
+  });
+});
+
+describe('the silences of a peer', () => {
+  /** Hears a ping after each of the gaps, and returns the flaps after each. */
+  function flapsAfter(gapsMs: number[], { baseRttMs = 0, runId = (_at: number): number => 7 } = {}) {
+    const silences = new Silences();
+    let nowMs = 0;
+    silences.heard(nowMs);
+    silences.onRun(7);
+    return gapsMs.map((gapMs, at) => {
+      nowMs += gapMs;
+      silences.heard(nowMs, baseRttMs);
+      silences.onRun(runId(at));
+      return silences.flapsAt(nowMs) ?? 0;
+    });
+  }
+  const steady = (seconds: number) => Array<number>(seconds).fill(1000);
+
+  it('count as flaps from the third in a row', () => {
+    expect(flapsAfter([1500, 1000, 60_000, 1000, 1500, 1500])).toEqual([0, 0, 0, 0, 3, 4]);
+  });
+
+  it('are forgotten after 30 s without one', () => {
+    expect(flapsAfter([2000, 2000, 2000, ...steady(30), 2000]).slice(-3)).toEqual([3, 0, 0]);
+  });
+
+  it('do not include single lost packets of a long link', () => {
+    expect(flapsAfter([1700, 1700, 1700], { baseRttMs: 240 })).toEqual([0, 0, 0]);
+  });
+
+  it('do not include restarts', () => {
+    expect(flapsAfter([3000, 3000, 3000, 3000], { runId: (at) => at })).toEqual([0, 0, 0, 0]);
   });
 });
 

@@ -59,6 +59,26 @@ describe('a peer that falls silent while its connection stays open', () => {
   });
 });
 
+describe('a link that keeps breaking', () => {
+  it('is reported after the third silence, also across connections', async () => {
+    let nowMs = 0;
+    const [one, two] = [nodes.make(1, { clock: () => nowMs }), nodes.make(2)];
+    await Promise.all([one.start(), two.start()]);
+    one.transport.setPeers([two.member]);
+    two.transport.setPeers([one.member]);
+    // The clock stands still, so each jump is one silence.
+    const silence = async () => {
+      nowMs += 2000;
+      await one.until(() => one.link(2).lastSeenMs === 0 && one.link(2).declinesLeadership !== undefined);
+      return one.link(2).flaps;
+    };
+    await silence();
+    expect([await silence(), await silence()]).toEqual([undefined, undefined]);
+    one.transport.reconnect('the test asks for it');
+    expect(await silence()).toBe(3);
+  });
+});
+
 describe('the connection for appends', () => {
   it('is replaced if it goes silent', async () => {
     const { one, two, wire } = await wired();

@@ -126,7 +126,7 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
     logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : [...matched, ...logs]),
     declining: new Set(nodes.filter(({ status }) => status?.electionsPaused).map(({ id }) => id)),
     brokenLinks: nodes.flatMap(({ id, status }) =>
-      (status?.links ?? []).filter(({ connected }) => !connected).map((link) => [id, link.id] as const),
+      (status?.links ?? []).filter(({ connected, flaps }) => !connected || flaps).map((link) => [id, link.id] as const),
     ),
   };
 }

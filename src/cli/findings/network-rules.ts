@@ -1,5 +1,5 @@
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
-import { PING_INTERVAL_MS } from '../../base/limits.js';
+import { PING_INTERVAL_MS, STEADY_LINK_MS } from '../../base/limits.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
@@ -71,6 +71,21 @@ export const networkRules: Rules = {
           next: [`raftctl node show ${node.id}`, `raftctl node show ${peer.id}`],
         };
       }
+    }
+  },
+
+  /** Such a link is often up at the moment of a check. */
+  *flappingLinks({ view, members }) {
+    for (const { a, b, flaps } of flappingLinks(view)) {
+      if (![a, b].every((end) => members.some(({ id }) => id === end))) continue;
+      const names = `${nameOf(a, view)} and ${nameOf(b, view)}`;
+      yield {
+        id: 'flapping-link',
+        ...linkFinding(a, b, view),
+        what: `the link between ${names} keeps breaking`,
+        evidence: [`${flapsText(flaps)}; this clears after ${formatDuration(STEADY_LINK_MS)} without a break`],
+        next: [`check the network between ${names}, and whether their machines pause`],
+      };
     }
   },
 
@@ -171,6 +186,18 @@ function usesTls(view: ClusterView): boolean {
 function refusesClient(id: number, view: ClusterView): boolean {
   const code = view.nodes.find((node) => node.id === id)?.error?.code;
   return code === 'E_CONN_REFUSED' || code === 'E_PERMISSION';
+}
+
+/** The links that keep breaking, each once. */
+export function flappingLinks(view: ClusterView): { a: number; b: number; flaps: number }[] {
+  const reports = statusesOf(view).flatMap((node) =>
+    node.links.flatMap(({ id, flaps }) => (flaps ? { a: Math.min(node.id, id), b: Math.max(node.id, id), flaps } : [])),
+  );
+  return [...new Map(reports.map((link) => [`${link.a} ${link.b}`, link])).values()];
+}
+
+export function flapsText(flaps: number): string {
+  return `went silent ${flaps} times in a row`;
 }
 
 /** The nodes that are connected to node `id`, but cannot open another connection to it. */

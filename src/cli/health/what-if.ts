@@ -11,6 +11,7 @@ import { statusesOf } from '../cluster/cluster-data.js';
 import { shortageOf, situationOf, writeSituationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
 import { votes } from '../findings/finding.js';
+import { flappingLinks } from '../findings/network-rules.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { type Assumption, applyAssumption, describeAssumption, requireNodes, uncheckedVoters } from './assumption.js';
@@ -154,6 +155,11 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   const unchecked = uncheckedVoters(view).join(', ');
   if (unchecked !== '') return no(`cannot tell: this client reaches neither the leader nor ${unchecked}`);
   if (shortageOf(view)?.cause === 'network') return no(`no majority answers here; ${cutHint}`);
+  const flapping = after.writes
+    ? undefined
+    : flappingLinks(view).find(({ a, b }) => [a, b].every((id) => votes(id, view) && !ids.includes(id)));
+  if (flapping && after.tolerates !== null)
+    return no(`the link between node ${flapping.a} and node ${flapping.b} keeps breaking: see raftctl doctor`);
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
   if (after.tolerates === null) return no(`without ${ids} there is no majority${whyUncounted(view, now)}`);

@@ -3,7 +3,7 @@ import type { RaftctlError } from '../../base/errors.js';
 import { counted } from '../../base/words.js';
 import type { ClusterView, NodeView } from '../../client/index.js';
 import { membersIn } from '../cluster/configuration.js';
-import { linkProblem } from '../findings/network-rules.js';
+import { flappingLinks, flapsText, linkProblem } from '../findings/network-rules.js';
 import { judgeTimeout } from '../findings/region-rules.js';
 import { escapeControl } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
@@ -56,7 +56,7 @@ function* judgeLinks(fromHere: Link[], between: Link[]): Iterable<CheckResult> {
     yield judge('links-up', countUp(between), 'count', { least: between.length, advice: connect });
   }
   const inspect = 'connections break and come back: check the network between those nodes, and their load';
-  const broken = [...fromHere, ...between].filter(({ lost }) => lost > 0);
+  const broken = [...fromHere, ...between].filter(({ lost, flaps }) => lost > 0 || flaps);
   yield judge('links-lost', countUp(broken), 'count', { most: 0, advice: inspect });
 }
 
@@ -77,6 +77,9 @@ function toLink(from: NodeView | undefined, to: NodeView, views: readonly Cluste
   const failures = samples.flatMap((ends) => ends.find(({ connected }) => !connected) ?? []);
   const latest = samples.at(-1) ?? [];
   const rtts = samples.flat().flatMap(({ connected, rttMs }) => (connected ? (rttMs ?? []) : []));
+  const flapping = views
+    .flatMap(flappingLinks)
+    .findLast(({ a, b }) => [a, b].every((id) => id === from?.id || id === to.id));
   const medianMs = rtts.sort((a, b) => a - b)[Math.floor(rtts.length / 2)];
   return {
     from: from?.id ?? null,
@@ -86,6 +89,8 @@ function toLink(from: NodeView | undefined, to: NodeView, views: readonly Cluste
     rttMs: medianMs === undefined ? null : toThousandths(medianMs),
     /** The number of samples without a connection. */
     lost: failures.length,
+    /** Null unless the link keeps breaking. The count may have begun before this check. */
+    flaps: flapping?.flaps ?? null,
     /** Null if neither end answers. */
     connected: latest.length === 0 ? null : latest.every(({ connected }) => connected),
     /** The ends that do not hear the other one; null is this machine. */
@@ -145,8 +150,9 @@ export async function netLinksText({ links }: CheckNetData, options: TableOption
 /** A node without any working link is one problem, not one for each link. */
 function problemsOf(links: readonly Link[]): string[] {
   const isDown = (id: number) => links.every(({ from, to, connected }) => (from !== id && to !== id) || !connected);
-  return links.flatMap(({ from, to, fromName, toName, connected, lost, error }) => {
+  return links.flatMap(({ from, to, fromName, toName, connected, lost, flaps, error }) => {
     if (from === null && isDown(to)) return `${toName} is unreachable: ${error}`;
+    if (connected && flaps) return `${fromName} - ${toName}: ${flapsText(flaps)}`;
     if ((connected && lost === 0) || isDown(to) || (from !== null && isDown(from))) return [];
     const reason = error ?? 'neither of them answers';
     return `${fromName} - ${toName}: ${connected ? `up again after ${counted(lost, 'failed sample')}: ` : ''}${reason}`;

@@ -7,6 +7,7 @@ import { type NodeData, toLoadData, toLogData, toStatusData } from '../cluster/c
 import { configText, toConfigData } from '../cluster/configuration.js';
 import type { Output } from '../command/base-command.js';
 import { closest } from '../command/errors.js';
+import { flapsText } from '../findings/network-rules.js';
 import { factsText } from '../terminal/style.js';
 import { type Columns, renderColumns, renderTable, type TableOptions } from '../terminal/table.js';
 import { formatOffset, formatShare, orUnknown } from '../terminal/units.js';
@@ -43,8 +44,8 @@ function toNodeDetailData(status: NodeStatus, log: GetLogInfoResponse | undefine
     /** Without mapped files. */
     memoryBytes: status.load?.memoryBytes ?? null,
     snapshots: status.snapshots.map(toSnapshotData),
-    links: status.links.map(({ id, address, connected, lastSeenMs = null, rttMs = null, error, dialError }) => {
-      const problem = dialError === undefined ? error : `a new connection fails: ${dialError}`;
+    links: status.links.map(({ id, address, connected, lastSeenMs = null, rttMs = null, error, dialError, flaps }) => {
+      const problem = dialError ? `a new connection fails: ${dialError}` : error || (flaps && flapsText(flaps));
       return { id, address, connected, lastSeenMs, rttMs, error: problem || null };
     }),
   };

@@ -53,6 +53,16 @@ export function isDialUntested(facts: Succession, target: number): boolean {
   return liveLinks(facts).some(({ to, dialUntested }) => to === target && dialUntested);
 }
 
+/** The number of live members whose link to `target` keeps breaking. */
+function countFlapping(facts: Succession, target: number): number {
+  if (!facts.live.has(target)) return 0;
+  const peers = liveLinks(facts).flatMap(({ from, to, flaps }) => {
+    const peer = from === target ? to : from;
+    return flaps && [from, to].includes(target) && facts.staying.includes(peer) ? peer : [];
+  });
+  return new Set(peers).size;
+}
+
 /**
  * How many live members would lose service under this leader. They need its stream, and dial it to pass on writes.
  * A voter without a link counts twice, because the quorum loses it too.
@@ -62,12 +72,17 @@ export function countCutOff(facts: Succession, leader: number): number {
   return unreached(facts, { leader, voters }).length + dialFailures(facts, leader).length;
 }
 
+/** Whether a voter would serve all live members without interruption. The leadership returns only to such a voter. */
+export function hasGoodLinks(facts: Succession, voter: number): boolean {
+  return countCutOff(facts, voter) + countFlapping(facts, voter) === 0;
+}
+
 /** Smaller differences between round trips are noise. */
 const noiseMs = 5;
 
 /**
  * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest nodes cut off,
- * fewest failed dials to or from it, in the preferred zone, highest priority, nearest majority, least lag, lowest id.
+ * fewest bad links, in the preferred zone, highest priority, nearest majority, least lag, lowest id.
  */
 export function rankSuccessors(facts: Succession, candidates: readonly number[]): number[] {
   const { voters, members } = facts;
@@ -79,7 +94,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
       id,
       unfit: Number(facts.lag(id) > facts.maxLag || !reachesMajority(facts, { leader: id, voters })),
       cutOff: countCutOff(facts, id),
-      failedDials: failed.filter(({ from, to }) => from === id || to === id).length,
+      badLinks: failed.filter(({ from, to }) => from === id || to === id).length + countFlapping(facts, id),
       outside: Number(!preferred.includes(id)),
       priority: members.find((member) => member.id === id)?.priority ?? 0,
       faster: commits.filter((ms) => ms + noiseMs < commits[at]!).length,
@@ -89,7 +104,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
       (a, b) =>
         a.unfit - b.unfit ||
         a.cutOff - b.cutOff ||
-        a.failedDials - b.failedDials ||
+        a.badLinks - b.badLinks ||
         a.outside - b.outside ||
         b.priority - a.priority ||
         a.faster - b.faster ||
@@ -124,7 +139,7 @@ export function plannedLatency(input: CheckInput): PlanLatency {
   const next = successor(input) ?? facts.leader;
   const preferred = preferredVoters(input);
   const isPinned = request.leaderAfter !== undefined || (facts.isPinned && next === facts.leader);
-  const canReturn = (id: number) => preferred.includes(id) && countCutOff(expected(input), id) === 0;
+  const canReturn = (id: number) => preferred.includes(id) && hasGoodLinks(expected(input), id);
   const returned = isPinned || preferred.includes(next) ? next : rankTarget(input).find(canReturn);
   const after = { leader: returned ?? next, voters: target.voters };
   return writeLatency(expected(input), { leader: facts.leader, voters: now.voters }, after);
