@@ -7,6 +7,8 @@
 export interface MissingVoter {
   /** The code of the error at its address; undefined if a node answers there. */
   readonly errorCode: string | undefined;
+  /** A program at its address has closed a TLS connection, as a node does that does not trust the client. */
+  readonly mayDistrust: boolean;
   /** The voter runs in another incarnation of the same cluster. */
   readonly isOtherIncarnation: boolean;
 }
@@ -15,11 +17,12 @@ export interface MissingVoter {
  * Why a majority is missing. Only `stopped` allows the advice to recover.
  * @param shortfall the number of voters that the majority lacks
  * @returns `incarnations` if enough voters run, but only some have applied the plan of a recovery or restore;
- * `network` if a voter may be running out of reach
+ * `network` if a voter may be running out of reach; `certificates` if it may be running with another authority
  */
 export function causeOfShortage(missing: readonly MissingVoter[], shortfall: number) {
   if (missing.filter(({ isOtherIncarnation }) => isOtherIncarnation).length >= shortfall) return 'incarnations';
-  return missing.some(({ errorCode }) => mayBeCutOff(errorCode)) ? 'network' : 'stopped';
+  if (missing.some(({ errorCode }) => mayBeCutOff(errorCode))) return 'network';
+  return missing.some(({ mayDistrust }) => mayDistrust) ? 'certificates' : 'stopped';
 }
 
 type Identity = { readonly clusterId: string; readonly incarnation: number };
@@ -44,6 +47,9 @@ export function startAdvice(names: readonly string[], count: number): string {
 
 /** The first advice if a majority is silent. */
 export const cutHint = 'the network may be cut: check first whether the other side has a leader';
+
+/** The first advice if a majority closes its connections. */
+export const distrustHint = 'voters that close the connection may be running with another CA file: see their logs';
 
 /** The last advice if a majority may still have its data, at other addresses or out of reach. */
 export const destroyedHint = 'only if their machines are destroyed: see docs/lost-quorum.md';

@@ -119,3 +119,6 @@ export function foundClusterText(id: number, address: string): string {
 export function foundClusterHint(address: string): string {
   return `raftctl doctor --endpoints ${address}`;
 }
+
+/** The error of a link begins with this if TLS has failed. */
+export const notSecured = 'not secured';

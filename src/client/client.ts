@@ -19,7 +19,7 @@ import { backOff, callAny, callLeader, callNode, readLeader, unary } from './rou
 import type { Connection } from './routing/connection.js';
 import { ClientContext, type UnansweredChange } from './routing/context.js';
 import type { KnownLeader } from './routing/directory.js';
-import { type ClientOptions, toSettings } from './routing/options.js';
+import { type ClientOptions, type TlsOptions, toSettings } from './routing/options.js';
 import { getStatus, leaderIn, type Probe, survey } from './routing/survey.js';
 import type { StoreClient } from './store/store-client.js';
 
@@ -59,6 +59,11 @@ export class Client {
   /** The writes in flight. If the program ends now, their outcome is unknown. */
   get unanswered(): readonly UnansweredChange[] {
     return [...this.#context.unanswered];
+  }
+
+  /** Uses renewed credentials for all later connections. */
+  useTls(tls: TlsOptions): void {
+    this.#context.useTls(tls);
   }
 
   /** History, transactions, watches and leases. They are loaded on demand, because most commands do not need them. */

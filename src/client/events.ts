@@ -5,7 +5,7 @@ import { HistoryServiceService as History } from '../gen/raftctl/v1/history.js';
 import { backOff, callAny, unary } from './routing/calls.js';
 import type { ClientContext } from './routing/context.js';
 import { explainAbsence } from './routing/no-leader.js';
-import { type Answer, answersOf, survey } from './routing/survey.js';
+import { type Answer, answersOf, type Probe, survey } from './routing/survey.js';
 
 /** Which events to watch. */
 export interface WatchOptions {
@@ -66,12 +66,15 @@ async function anyNode(context: ClientContext, last: string | undefined): Promis
   const deadlineMs = context.deadline();
   const isReady = ({ status }: Answer) => whyNotReady({ ...status, drained: false }).length === 0;
   const isPreferred = (answer: Answer) => answer.address !== last && isReady(answer);
+  // The last survey has too little time, so its errors are only timeouts.
+  let complete: readonly Probe[] | undefined;
   for (let attempt = 1; ; attempt++) {
     const probes = await survey(context, deadlineMs, (seen) => answersOf(seen).some(isPreferred));
     const answers = answersOf(probes);
     const found = answers.find(isPreferred) ?? answers.find(({ address }) => address === last) ?? answers[0];
     if (found !== undefined) return found.address;
-    if (performance.now() >= deadlineMs) throw explainAbsence(probes, context.settings.discover);
+    if (performance.now() >= deadlineMs) throw explainAbsence(complete ?? probes, context.settings.discover);
+    complete = probes;
     await backOff(context, attempt, deadlineMs);
   }
 }

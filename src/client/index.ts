@@ -13,6 +13,7 @@
 export { RaftctlError } from '../base/errors.js';
 export type { ConfState } from '../gen/raft/v1/raft.js';
 export type {
+  CredentialsSummary,
   GetStateHashResponse,
   LogStatus,
   NodeStatus,

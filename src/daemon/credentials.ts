@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { messageOf, RaftctlError } from '../base/errors.js';
 import { refuseOpenFile } from '../base/file-access.js';
@@ -18,6 +19,8 @@ interface CredentialsSource {
 }
 
 interface CredentialsObserver {
+  /** The HOST:PORT that the node advertises. */
+  readonly address?: string;
   onTls(tls: TlsMaterial): void;
   /** Called after `onTls`, if an authority is no longer trusted. */
   onAuthorityRemoved?(): void;
@@ -73,7 +76,13 @@ export class Credentials {
   }
 
   status(): CredentialsStatus {
-    return { credentialsProblem: this.#problem };
+    const { tls, tokens } = this;
+    const summary = {
+      authorities: shortIds(tls?.authorities),
+      issuers: shortIds(tls?.issuers),
+      tokens: tokens?.digest ?? '',
+    };
+    return { credentials: (tls ?? tokens) && summary, credentialsProblem: this.#problem };
   }
 
   /** Starts polling the files. */
@@ -134,14 +143,26 @@ export class Credentials {
     const [was, is] = [before.identity.clusterId, tls.identity.clusterId];
     if (was !== is) throw new RaftctlError('E_TLS', `the certificate is for cluster ${is} now, and was for ${was}`);
     // If all nodes took such a CA file, they would cut each other off.
-    if (before.isSelfTrusted && !tls.isSelfTrusted) {
+    if (before.issuers.length > 0 && tls.issuers.length === 0) {
       throw new RaftctlError('E_TLS', `no authority in ${files.ca} has signed the certificate ${files.cert}`);
+    }
+    const address = this.#observer?.address;
+    if (address !== undefined && covers(before, address) && !covers(tls, address)) {
+      throw new RaftctlError('E_TLS', `the certificate ${files.cert} does not name this node's address, ${address}`);
     }
     this.loaded = { ...this.loaded, tls };
     this.#observer?.onTls(tls);
     const trusted = new Set(tls.authorities.map(({ fingerprint256 }) => fingerprint256));
     if (before.authorities.some((old) => !trusted.has(old.fingerprint256))) this.#observer?.onAuthorityRemoved?.();
   }
+}
+
+function covers({ shown }: TlsMaterial, address: string): boolean {
+  return shown.mismatch(address, shown.names) === undefined;
+}
+
+function shortIds(certificates: readonly X509Certificate[] = []): string[] {
+  return [...new Set(certificates.map(({ fingerprint256 }) => fingerprint256.replaceAll(':', '').slice(0, 8)))].sort();
 }
 
 async function read({ tls, tokens, nodeId }: CredentialsSource): Promise<Loaded> {

@@ -172,7 +172,8 @@ class RunningDaemon implements Daemon {
     };
     // The listener checks only the connections that it has accepted.
     const onAuthorityRemoved = () => this.#transport.reconnect('an authority is no longer trusted');
-    credentials.watch({ onTls: (tls) => listener.secureWith(tls), onAuthorityRemoved, onPoll }, credentialsPollMs);
+    const onTls = (tls: TlsMaterial) => listener.secureWith(tls);
+    credentials.watch({ address: advertise ?? this.address, onTls, onAuthorityRemoved, onPoll }, credentialsPollMs);
     logger.info('serving', { address: this.address, metrics: this.metricsAddress, tls: credentials.tls !== undefined });
   }
 

@@ -18,8 +18,8 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly key: Buffer;
   /** The certificates in `ca`. */
   readonly authorities: readonly X509Certificate[];
-  /** Whether one of them has signed `cert`. */
-  readonly isSelfTrusted: boolean;
+  /** Those of them that have signed `cert`, or its chain. */
+  readonly issuers: readonly X509Certificate[];
   /** For dialling peers. Creating one blocks the loop for milliseconds, and a dead peer is dialled twice a second. */
   readonly dialContext: SecureContext;
   readonly identity: NodeIdentityOfCertificate;
@@ -49,15 +49,14 @@ export async function readTlsFiles(files: TlsFiles, nodeId: number): Promise<Tls
     });
   }
   const identity = checkIdentity(files.cert, certificate, nodeId);
-  const isSelfTrusted = certificatesIn({ name: files.cert, bytes: cert }).some((link) =>
-    isCertifiedBy(authorities, link),
-  );
+  const chain = certificatesIn({ name: files.cert, bytes: cert });
+  const issuers = authorities.filter((authority) => chain.some((link) => isCertifiedBy([authority], link)));
   return {
     ca,
     cert,
     key,
     authorities,
-    isSelfTrusted,
+    issuers,
     dialContext,
     identity,
     shown: nodeCertificate({ cert, authorities }),

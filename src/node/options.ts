@@ -2,15 +2,13 @@ import { MAX_LAG_DEFAULT } from '../base/limits.js';
 import type { Logger } from '../base/logger.js';
 import { DATA_FORMAT, features } from '../base/peer-facts.js';
 import type { Random } from '../base/random.js';
+import type { NodeStatus } from '../gen/raftctl/v1/cluster.js';
 import type { NodeAbilities } from '../gen/raftctl/v1/member.js';
 import type { Tracer } from '../raft/trace.js';
 import type { LogStore, Metrics, MonotonicClock, StateMachine, Ticker, Transport } from './ports.js';
 
 /** The state of a node's credential files. */
-export interface CredentialsStatus {
-  /** Set if the current files could not be loaded; says why. */
-  readonly credentialsProblem: string | undefined;
-}
+export type CredentialsStatus = Pick<NodeStatus, 'credentials' | 'credentialsProblem'>;
 
 /** The identity, settings and ports of a node. */
 export interface NodeOptions {

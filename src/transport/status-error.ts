@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../base/error-codes.js';
 import { messageOf, RaftctlError } from '../base/errors.js';
-import { linkRefusal } from '../base/peer-facts.js';
+import { linkRefusal, notSecured } from '../base/peer-facts.js';
 
 /** Facts that a node adds when it refuses a peer's hello. */
 export interface RefusalFacts {
@@ -52,7 +52,7 @@ const causes: readonly { readonly pattern: RegExp; readonly code: ErrorCode; rea
   { pattern: /ENOTFOUND|EAI_AGAIN|Name resolution failed/, code: 'E_DNS', text: 'the host name has no address' },
   { pattern: /EHOSTUNREACH|ENETUNREACH/, code: 'E_CONN_TIMEOUT', text: 'no route to the host' },
   { pattern: /ETIMEDOUT|Keepalive|keepalive/, code: 'E_CONN_TIMEOUT', text: 'no answer' },
-  { pattern: /certificate|altnames|CERT_|SSL|TLS|wrong version number/, code: 'E_TLS', text: 'not secured' },
+  { pattern: /certificate|altnames|CERT_|SSL|TLS|wrong version number/, code: 'E_TLS', text: notSecured },
   {
     pattern: /ECONNRESET|EPIPE|Connection dropped|GOAWAY|Stream refused|Write error|RST_STREAM/,
     code: 'E_CONN_REFUSED',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { explainAbsence } from '../../src/client/routing/no-leader.js';
-import { timeoutError } from '../../src/client/routing/status-error.js';
+import { disconnectError, timeoutError } from '../../src/client/routing/status-error.js';
 import { ConfState } from '../../src/gen/raft/v1/raft.js';
 import { NodeStatus, Role } from '../../src/gen/raftctl/v1/cluster.js';
 import { Member } from '../../src/gen/raftctl/v1/member.js';
@@ -32,6 +32,14 @@ test('a second recovery is not suggested while a survivor has only missed the pl
   expect(hintWith('theirs')).toContain('raftctl recover');
   const silent = { address: '10.0.0.3:7400', error: timeoutError('10.0.0.3:7400', 'no') };
   expect(explainAbsence([answer(1, 'ours', 2), answer(2, 'ours', 1), silent], true).hint).toBe(hintWith('ours'));
+});
+
+test('a recovery is not suggested if a majority closes its TLS connections', () => {
+  const asked = answer(1, 'ours', 1);
+  const closing = members.slice(1).map(({ address }) => ({ address, error: disconnectError('closed') }));
+  expect(explainAbsence([asked, ...closing], true).hint).toContain('raftctl recover');
+  asked.status.certificateEndsMs = 1;
+  expect(explainAbsence([asked, ...closing], true).hint).toMatch(/another CA file: .* start n2 or n3$/);
 });
 
 test('a recovery is not suggested to a node that knows of a later incarnation', () => {

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -103,6 +104,33 @@ describe('credentials', () => {
     await credentials.refresh();
     expect(credentials.status().credentialsProblem).toBeUndefined();
     expect(credentials.tls).not.toBe(before);
+  });
+
+  test('a certificate for another address is ignored, because clients would refuse it', async () => {
+    const credentials = await open();
+    credentials.watch({ address: '127.0.0.1:7400', onTls: () => {}, onPoll: () => {} });
+    const { cert, key } = authority.certify(node, 1, ['10.0.0.1']);
+    writeFileSync(tls.cert, cert);
+    writeFileSync(tls.key, key);
+    await credentials.refresh();
+    credentials.stop();
+    expect(credentials.status().credentialsProblem).toContain('127.0.0.1:7400');
+    expect(credentials.certificate?.names).toContain('IP Address:127.0.0.1');
+  });
+
+  test('are summed up so that nodes can be compared', async () => {
+    const lines = [tokenLine('admin', 'ops', newToken()), tokenLine('viewer', 'dana', newToken())];
+    const other = new TestAuthority();
+    writeFileSync(tls.ca, other.cert + authority.cert);
+    const summary = async (...written: string[]) => {
+      writeFileSync(tokens, written.join('\n'));
+      return (await open()).status().credentials;
+    };
+    const idOf = ({ cert }: TestAuthority) => new X509Certificate(cert).fingerprint256.slice(0, 11).replaceAll(':', '');
+    const both = await summary(...lines);
+    expect(both).toMatchObject({ authorities: [authority, other].map(idOf).sort(), issuers: [idOf(authority)] });
+    expect(await summary('# reversed', ...lines.toReversed())).toEqual(both);
+    expect(await summary(lines[0]!)).not.toEqual(both);
   });
 
   test('a bad token file does not block a new certificate', async () => {

@@ -7,7 +7,7 @@ import { silentLogger } from '../../src/base/logger.js';
 import { seededRandom } from '../../src/base/random.js';
 import type { BootstrapSpec } from '../../src/gen/raftctl/v1/cluster.js';
 import type { Member } from '../../src/gen/raftctl/v1/member.js';
-import { defaultNodeConfig, type NodeConfig, noMetrics } from '../../src/node/options.js';
+import { defaultNodeConfig, type NodeCertificate, type NodeConfig, noMetrics } from '../../src/node/options.js';
 import type { LogStore } from '../../src/node/ports.js';
 import { RaftNode } from '../../src/node/raft-node.js';
 import { KvMachine } from '../../src/state-machine/index.js';
@@ -30,6 +30,8 @@ export class MemoryCluster {
   readonly freeBytes = new Map<number, number>();
   /** How far the wall clock of a node is wrong. */
   readonly clockAheadMs = new Map<number, number>();
+  /** The certificates that nodes start with. */
+  readonly certificates = new Map<number, NodeCertificate>();
   /** Settings for the next start of single nodes. */
   readonly configs = new Map<number, Partial<NodeConfig>>();
   private readonly dir = mkdtempSync(join(tmpdir(), 'raftctl-node-'));
@@ -107,6 +109,7 @@ export class MemoryCluster {
       later: (run, delayMs) => clock.later(() => this.nodes.get(id)?.store === store && run(), delayMs),
       // A new seed for each start, because a node tells its proposals from those of earlier runs by a random number.
       random: seededRandom(id + 1000 * ++this.starts),
+      certificate: this.certificates.get(id),
       logger: silentLogger,
       metrics: noMetrics,
     });

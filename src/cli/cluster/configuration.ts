@@ -1,6 +1,7 @@
 import { isSilent } from '../../base/limits.js';
 import { causeOfShortage, runsInOtherIncarnation } from '../../base/lost-quorum.js';
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
+import { hasHungUp } from '../../client/routing/status-error.js';
 import { spaceNames } from '../../client/wire-names.js';
 import { quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
 import { marginOf, type Situation, withLowDisks, without } from '../../membership/what-if.js';
@@ -49,6 +50,11 @@ export function membersIn({ nodes, confState }: ClusterView): NodeView[] {
   return nodes.filter(({ id }) => isMember(id, confState));
 }
 
+/** Whether the nodes that answer have certificates. */
+export function usesTls({ nodes }: ClusterView): boolean {
+  return nodes.some(({ status }) => status?.certificateEndsMs !== undefined);
+}
+
 /** `stable @118`. The index is 0 if the cluster does not tell it. */
 export function phaseText({ phase, index }: ConfigData): string {
   return index === 0 ? phase : `${phase} @${index}`;
@@ -93,6 +99,7 @@ export function shortageOf(view: ClusterView) {
   const shortfall = Math.max(...short.map((set) => set.needed - set.live));
   const missingVoters = missing.map(({ id, error }) => ({
     errorCode: error?.code,
+    mayDistrust: error !== undefined && usesTls(view) && hasHungUp(error),
     isOtherIncarnation: runsInOtherIncarnation(id, view, view.strangers),
   }));
   return { sets: short, missing, shortfall, cause: causeOfShortage(missingVoters, shortfall) } as const;

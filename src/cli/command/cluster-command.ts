@@ -21,6 +21,7 @@ import {
   toEtcdOptions,
   withTrueKind,
 } from './connection.js';
+import { watchTlsFiles } from './credential-files.js';
 import { identityOf, sourceOf } from './documents.js';
 import { connectionFlags, outputFlags, type wholeClusterFlags } from './flags.js';
 import { typedConnection } from './hints.js';
@@ -133,13 +134,15 @@ export abstract class ClusterCommand<C extends typeof Command> extends BaseComma
       if (this.verbose) this.progress(`again: ${escapeControl(error.message)}`);
       else options.onRetry?.(error);
     };
+    const chosen = await toClientOptions(this.#connectionFlags, cluster);
     const client = await openClient({
-      ...(await toClientOptions(this.#connectionFlags, cluster)),
+      ...chosen,
       origin: { user: localUser(), command: this.#name },
       ...options,
       onRetry,
     });
     this.#client = client;
+    if (chosen.tls) this.#cleanUps.push(watchTlsFiles(cluster.credentials, chosen.tls, (tls) => client.useTls(tls)));
     if (this.mutating) this.#cleanUps.push(beforeFatalSignal(() => reportUnanswered(client, this.suggest)));
     this.#cleanUps.push(() => client.close());
     return client;

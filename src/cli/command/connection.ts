@@ -1,20 +1,14 @@
-import type { Stats } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { normalizeAddress } from '../../base/address.js';
 import { messageOf, RaftctlError, usageError } from '../../base/errors.js';
-import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
-import type { ClientOptions, TlsOptions } from '../../client/index.js';
-import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
+import type { ClientOptions } from '../../client/index.js';
 import type { EtcdOptions } from '../../etcd/index.js';
 import { askPassword, etcdctlEndpoints, exportedForEtcd, readEtcdctlVariables } from '../etcd/variables.js';
 import { type ConfigFiles, type Context, configFiles, findContext } from '../files/contexts.js';
-import { readInputFile } from '../files/read-file.js';
+import { type Credentials, readOpenSecret, readSecret, readTls, readToken, tokenPattern } from './credential-files.js';
 import { parseEndpointList } from './flag-values.js';
 import { clusterVariables, credentialFlags, tlsFlags } from './flags.js';
-
-/** Settings that secure a connection and identify the caller. */
-type Credentials = { readonly [Name in (typeof credentialFlags)[number]]?: string | undefined };
 
 interface ClusterName {
   readonly context?: string | undefined;
@@ -291,12 +285,7 @@ export async function toEtcdOptions(
   warn: (message: string) => void,
 ): Promise<EtcdOptions> {
   const { urls, context, credentials, asksForTls, etcd } = cluster;
-  const readKey = (file: string) =>
-    readSecret(file).catch((thrown: unknown) => {
-      if (!(thrown instanceof RaftctlError && isOpenSecret(thrown))) throw thrown;
-      warn(thrown.message);
-      return readInputFile(file, { bytesMax });
-    });
+  const readKey = (file: string) => readOpenSecret(file, warn);
   const withoutToken = { ...cluster, credentials: { ...credentials, 'token-file': undefined } };
   const { tls, insecure, clusterId } = await toClientOptions(flags, withoutToken, readKey);
   const scheme = !insecure && (tls !== undefined || asksForTls) ? 'https' : 'http';
@@ -321,59 +310,6 @@ export async function withTrueKind(flags: ConnectionFlags, cluster: ChosenCluste
   if (token !== undefined && !tokenPattern.test(token)) throw usageError('the password of ETCDCTL_USER is not a token');
   const isPlain = !options.endpoints.some((url) => url.startsWith('https:'));
   return { ...cluster, kind: 'raftctl', asEtcdctl: { token, isPlain } };
-}
-
-/** Size limit of a certificate, a key or a token. */
-const bytesMax = 1024 * 1024;
-
-/** A token must be a valid header value. */
-const tokenPattern = /^[\x21-\x7e]{1,1024}$/;
-
-async function readToken(file: string): Promise<string> {
-  const token = (await readSecret(file)).toString('latin1').trim();
-  if (tokenPattern.test(token)) return token;
-  throw usageError(`${file} holds no token`, 'to make one: raftctl auth token --help');
-}
-
-/** @throws RaftctlError E_USAGE if other users can read the file */
-function readSecret(file: string): Promise<Buffer> {
-  const check = (stats: Stats) => refuseOpenFile(file, stats, process, { code: 'E_USAGE', isSecret: true });
-  return readInputFile(file, { bytesMax, check });
-}
-
-/** Undefined without TLS settings. The client then uses TLS for all addresses outside this machine. */
-async function readTls(
-  credentials: Credentials,
-  isRequired: boolean,
-  readKey: typeof readSecret,
-): Promise<TlsOptions | undefined> {
-  const { cacert: ca, cert, key, 'tls-server-name': serverName } = credentials;
-  if (!isRequired && tlsFlags.every((name) => credentials[name] === undefined)) return undefined;
-  if ((cert === undefined) !== (key === undefined)) {
-    throw usageError('a client certificate needs both: --cert FILE and --key FILE, or their variables');
-  }
-  return {
-    ...(ca === undefined ? {} : { ca: await readAuthorities(ca) }),
-    ...(cert === undefined || key === undefined ? {} : await readCertifiedKey(cert, key, readKey)),
-    ...(serverName === undefined ? {} : { serverName }),
-  };
-}
-
-async function readAuthorities(file: string): Promise<Buffer> {
-  const bytes = await readInputFile(file, { bytesMax });
-  certificatesIn({ name: file, bytes });
-  return bytes;
-}
-
-async function readCertifiedKey(
-  certFile: string,
-  keyFile: string,
-  readKey: typeof readSecret,
-): Promise<Pick<TlsOptions, 'cert' | 'key'>> {
-  const cert = await readInputFile(certFile, { bytesMax });
-  const key = await readKey(keyFile);
-  checkCertifiedKey({ name: certFile, bytes: cert }, { name: keyFile, bytes: key }, Date.now());
-  return { cert, key };
 }
 
 const userCharsMax = 64;

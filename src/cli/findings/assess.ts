@@ -13,6 +13,7 @@ import { clusterTime } from '../cluster/clocks.js';
 import { toStatusData } from '../cluster/cluster-data.js';
 import { withNames } from '../command/node-names.js';
 import { clusterRules } from './cluster-rules.js';
+import { credentialRules } from './credential-rules.js';
 import { etcdMachineRules } from './etcd-machine-rules.js';
 import { etcdMemberRules } from './etcd-member-rules.js';
 import type { Facts, Finding, Rules } from './finding.js';
@@ -22,11 +23,11 @@ import { nodeRules } from './node-rules.js';
 import { regionRules } from './region-rules.js';
 
 /** Causes come before effects: an earlier finding often explains later ones. */
-const rules = [clusterRules, identityRules, networkRules, nodeRules, regionRules].flatMap((set: Rules) =>
-  Object.values(set),
+const rules = [clusterRules, identityRules, networkRules, nodeRules, credentialRules, regionRules].flatMap(
+  (set: Rules) => Object.values(set),
 );
 const { noMargin, tolerance, versionSkew } = clusterRules;
-const { expiringCertificate } = nodeRules;
+const { expiringCertificate } = credentialRules;
 /** etcd has other faults and other remedies. */
 const etcdRules = [
   etcdMemberRules,

@@ -1,4 +1,4 @@
-import { cutHint, destroyedHint, startAdvice } from '../../base/lost-quorum.js';
+import { cutHint, destroyedHint, distrustHint, startAdvice } from '../../base/lost-quorum.js';
 import { sameReleaseHint } from '../../base/peer-facts.js';
 import { counted, formatDuration, quorumShortage } from '../../base/words.js';
 import type { GetChangeResponse } from '../../client/index.js';
@@ -197,6 +197,7 @@ function missingVoters({ view, members, data: { config } }: Facts): Cause | unde
   const advice = {
     incarnations: [...start, 'see the voters of another incarnation, below'],
     network: [cutHint, ...start, destroyedHint],
+    certificates: [distrustHint, ...start, destroyedHint],
     stopped: [...start, 'gone for good? raftctl recover --help'],
   };
   const joint = config.joint ? ['the configuration is joint: every decision needs a majority of both sets'] : [];

@@ -1,8 +1,8 @@
 import { formatBytes, formatDuration } from '../../base/words.js';
 import type { NodeView } from '../../client/index.js';
 import { formatShare, orUnknown } from '../terminal/units.js';
+import { certificateNoticeMs } from './credential-rules.js';
 import type { Rules } from './finding.js';
-import { certificateNoticeMs } from './node-rules.js';
 
 const quotaShareMax = 0.8;
 /** A defragmentation blocks the member, so it must free half of the file, and this much or a quarter of the quota. */

@@ -1,11 +1,12 @@
 import { describeSkew, trustedClock, ZERO_CLOCK } from '../../base/clock-skew.js';
 import { PING_INTERVAL_MS, STEADY_LINK_MS } from '../../base/limits.js';
+import { notSecured } from '../../base/peer-facts.js';
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
 import { movedNodes, movedText } from '../../client/routing/moved-nodes.js';
 import { readClocks } from '../cluster/clocks.js';
 import { type NodeData, nameOf, statusesOf } from '../cluster/cluster-data.js';
-import { situationOf } from '../cluster/configuration.js';
+import { situationOf, usesTls } from '../cluster/configuration.js';
 import { type Finding, type Rules, shutOut, votes } from './finding.js';
 
 const electionsPerHourMax = 3;
@@ -101,10 +102,7 @@ export const networkRules: Rules = {
       const advertised = failures.find(({ saysAddress }) => saysAddress)?.saysAddress;
       const [cause, remedy] = advertised
         ? [movedText({ id, name, address: advertised, listed: address }), updateHint(id, advertised)]
-        : [
-            `new connections to ${name} fail`,
-            `let every node connect to ${address}, or correct --advertise on ${name}`,
-          ];
+        : [`new connections to ${name} fail`, dialRemedy(name, address, failures)];
       yield {
         id: 'undialable',
         code: 'W_LINK',
@@ -178,10 +176,6 @@ export const networkRules: Rules = {
   },
 };
 
-function usesTls(view: ClusterView): boolean {
-  return statusesOf(view).some(({ certificateEndsMs }) => certificateEndsMs !== undefined);
-}
-
 /** Whether a node refuses this client in a way that a rejected certificate would explain. */
 function refusesClient(id: number, view: ClusterView): boolean {
   const code = view.nodes.find((node) => node.id === id)?.error?.code;
@@ -206,6 +200,12 @@ export function dialFailures(id: number, view: ClusterView) {
     const { dialError: error, saysAddress } = from.links.find((link) => link.id === id) ?? {};
     return error === undefined ? [] : { from, error, saysAddress };
   });
+}
+
+function dialRemedy(name: string, address: string, failures: readonly { error: string }[]): string {
+  if (failures.some(({ error }) => error.startsWith(notSecured)))
+    return `check the certificate of ${name}, and the CA files of all nodes`;
+  return `let every node connect to ${address}, or correct --advertise on ${name}`;
 }
 
 /** The harm if the nodes `from` cannot dial a node. Only a voter can lead, and so send a snapshot. */

@@ -1,7 +1,9 @@
 import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
+import { hasHungUp } from '../../client/routing/status-error.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
+import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules, votes } from './finding.js';
@@ -9,12 +11,10 @@ import { isReachedByAll, linkProblem } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;
-/** A certificate is reported this long before it expires. */
-export const certificateNoticeMs = 14 * 24 * 3_600_000;
 /** On a slow line, one chunk of a snapshot takes seconds. */
 const snapshotStillMsMax = 15_000;
 
-/** Findings about single members: down, lagging, disk full, drained, certificates. */
+/** Findings about single members: down, lagging, disk full, drained. */
 export const nodeRules = {
   *unreachable({ view, members, data }) {
     for (const { id, name, role, reachable, running, progress, lastSeenMs, error } of members) {
@@ -25,19 +25,17 @@ export const nodeRules = {
       if (running && progress?.recentActive !== false) {
         const what = `${name} ${progress ? 'answers the leader' : 'runs'}, but does not serve this client${reason}`;
         const next = [view.nodes.find((node) => node.id === id)?.error?.hint ?? `raftctl node show ${id}`];
-        yield { ...finding, id: 'unserved-here', severity: 'warning', what, next };
+        // Other clients probably refuse the same certificate, so none of them can write.
+        const severity = role === 'leader' && error?.code === 'E_TLS' ? 'acts-now' : 'warning';
+        yield { ...finding, id: 'unserved-here', severity, what, next };
       } else {
         // A shorter silence is only the time since the last heartbeat.
         const duration =
           lastSeenMs === null || lastSeenMs < (data.electionTimeoutMs ?? 0) ? '' : ` for ${formatDuration(lastSeenMs)}`;
         const what = `${name} is unreachable${duration}${reason}`;
-        const start =
-          error?.code === 'E_CONN_TIMEOUT'
-            ? `start ${name}, resume it if it hangs, or repair the network to it`
-            : `start ${name}`;
-        const next = [start, `raftctl wait node=${id}:caught-up`];
+        const next = [reviveAdvice(id, view), `raftctl wait node=${id}:caught-up`];
         const replace = data.change === null ? replaceCommand(id) : `first finish or abort change ${data.change}`;
-        if (data.quorum.available) next.push(`gone for good? ${replace}`);
+        if (data.quorum.available && error?.code !== 'E_TLS') next.push(`gone for good? ${replace}`);
         const evidence = progress?.needsSnapshot ? ['it is behind the compacted log and will need a snapshot'] : [];
         yield {
           ...finding,
@@ -206,39 +204,18 @@ export const nodeRules = {
       }
     }
   },
-
-  *unusableCredentials({ members }) {
-    for (const { id, name, credentialsProblem } of members) {
-      if (credentialsProblem === null) continue;
-      const what = `${name} cannot use its new certificate or tokens: ${credentialsProblem}`;
-      const next = ['fix the files: the node reloads them automatically'];
-      yield { id: 'credentials', code: 'W_CREDENTIALS', severity: 'warning', what, next, nodes: [id] };
-    }
-  },
-
-  /** Nodes and clients each check certificates by their own clock, so the later time counts. */
-  *expiringCertificate({ members, now, localNow }) {
-    const [nowMs, byClock] =
-      localNow > now ? [localNow.getTime(), ', by the clock of this machine'] : [now.getTime(), ''];
-    for (const { id, name, certificateEndsAt } of members) {
-      if (certificateEndsAt === null) continue;
-      const leftMs = Date.parse(certificateEndsAt) - nowMs;
-      if (leftMs > certificateNoticeMs) continue;
-      const time = formatDuration(Math.abs(leftMs));
-      yield {
-        id: 'certificate',
-        code: 'W_CERTIFICATE',
-        severity: leftMs > 0 ? 'warning' : 'acts-now',
-        what: `the certificate of ${name} ${leftMs > 0 ? `expires in ${time}` : `expired ${time} ago`}${byClock}`,
-        next: [
-          'replace the certificate files: the node reloads them automatically',
-          'if it is the authority that expires, replace that: see docs/security.md',
-        ],
-        nodes: [id],
-      };
-    }
-  },
 } satisfies Rules;
+
+/** The first advice for a member that neither this client nor the leader hears. */
+function reviveAdvice(id: number, view: ClusterView): string {
+  const { name = '', error } = view.nodes.find((node) => node.id === id) ?? {};
+  const compare = 'compare its certificate and CA file with those of the other nodes';
+  if (error?.code === 'E_TLS') return `${name} runs: ${compare}`;
+  if (error && usesTls(view) && hasHungUp(error)) return `start ${name}; if it runs, ${compare}`;
+  return error?.code === 'E_CONN_TIMEOUT'
+    ? `start ${name}, resume it if it hangs, or repair the network to it`
+    : `start ${name}`;
+}
 
 /** Suggests a transfer if the leader does not hear node `id`, and another voter hears all nodes. */
 function betterLeaderHint(id: number, view: ClusterView): string[] {

@@ -10,6 +10,7 @@ import { describeCuts } from '../../membership/words.js';
 import { statusesOf } from '../cluster/cluster-data.js';
 import { shortageOf, situationOf, writeSituationOf } from '../cluster/configuration.js';
 import { type NamedNode, withNames } from '../command/node-names.js';
+import { restartProblem } from '../findings/credential-rules.js';
 import { votes } from '../findings/finding.js';
 import { flappingLinks } from '../findings/network-rules.js';
 import { escapeControl, type Style } from '../terminal/style.js';
@@ -168,8 +169,10 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
     return no(`a majority needs node ${drained}, which is drained: raftctl node undrain ${drained}`);
   if (!after.writes)
     return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
-  const unfit = statusesOf(view).find(({ id, credentialsProblem }) => ids.includes(id) && credentialsProblem);
-  if (unfit) return no(`node ${unfit.id} might not start again with its new files: ${unfit.credentialsProblem}`);
+  for (const id of ids.filter((id) => !view.etcd && situationOf(view).live.has(id))) {
+    const problem = restartProblem(id, view);
+    if (problem !== undefined) return no(`node ${id} might not come back with its present files: ${problem}`);
+  }
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
   if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);
   const reasons = [after.tolerates === 0 ? `${margin}: no margin is left` : margin];

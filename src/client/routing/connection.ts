@@ -61,7 +61,9 @@ interface Cancellable {
 /** The gRPC channel to one node. Converts every failure to a `RaftctlError`. */
 export class Connection {
   #client: Client;
-  readonly #dial: (options?: ChannelOptions) => Client;
+  #security: Security;
+  /** Whether the channel was created with earlier credentials. */
+  #isOutdated = false;
   /** The time after which an unconnected channel is replaced. Undefined if the address has no host name. */
   readonly #redialMs: number | undefined;
   /** When the channel was created, or last seen connected. */
@@ -88,18 +90,30 @@ export class Connection {
       this.#metadata.set(originKeys.user, Buffer.from(origin.user));
       this.#metadata.set(originKeys.command, Buffer.from(origin.command));
     }
-    const check = token === undefined ? undefined : tokenReceiverCheck(address, directory);
-    const security = this.#secured ? tlsSecurity(address, tls, { check }) : plainText;
-    this.#dial = (options) =>
-      new Client(address, security.credentials, {
-        ...channelOptions,
-        'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * settings.dialTimeoutMs), TIMEOUT_MS_MAX),
-        ...options,
-        ...security.options,
-      });
+    this.#security = this.#securityFor(tls);
     this.#client = this.#dial();
     const host = parseAddress(address)?.host;
     this.#redialMs = host !== undefined && isIP(host) === 0 ? 2 * settings.dialTimeoutMs : undefined;
+  }
+
+  /** Uses these credentials for the next connection. An open one stays. */
+  useTls(tls: TlsOptions): void {
+    this.#security = this.#securityFor(tls);
+    this.#isOutdated = true;
+  }
+
+  #securityFor(tls: TlsOptions | undefined): Security {
+    const check = this.settings.token === undefined ? undefined : tokenReceiverCheck(this.address, this.directory);
+    return this.#secured ? tlsSecurity(this.address, tls, { check }) : plainText;
+  }
+
+  #dial(options?: ChannelOptions): Client {
+    return new Client(this.address, this.#security.credentials, {
+      ...channelOptions,
+      'grpc.keepalive_timeout_ms': Math.min(Math.max(pingTimeoutMs, 2 * this.settings.dialTimeoutMs), TIMEOUT_MS_MAX),
+      ...options,
+      ...this.#security.options,
+    });
   }
 
   /** Names the client's cluster as soon as it is known, because another cluster may take the address later. */
@@ -116,14 +130,16 @@ export class Connection {
    * silent, as that of a deleted container is. So a channel that stays unconnected is replaced.
    */
   #current(): Client {
-    if (this.#redialMs === undefined) return this.#client;
+    if (this.#redialMs === undefined && !this.#isOutdated) return this.#client;
     const state = this.#client.getChannel().getConnectivityState(false);
     const nowMs = performance.now();
+    const isDue = this.#isOutdated || nowMs - this.#freshMs > (this.#redialMs ?? Infinity);
     if (state === connectivityState.READY) {
       this.#freshMs = nowMs;
-    } else if (state !== connectivityState.SHUTDOWN && nowMs - this.#freshMs > this.#redialMs) {
+    } else if (state !== connectivityState.SHUTDOWN && isDue) {
       this.#client.close();
       this.#client = this.#dial();
+      this.#isOutdated = false;
       this.#freshMs = nowMs;
     }
     return this.#client;
@@ -200,7 +216,12 @@ export class Connection {
       await this.settle(performance.now() + this.settings.timeoutMs, client);
       if (signal?.aborted) return;
       const call = client.makeServerStreamRequest(...codecOf(method), request, this.#headers);
-      yield* this.#responses(call, method.path, signal, whileServerAnswers(call, this.#dial));
+      yield* this.#responses(
+        call,
+        method.path,
+        signal,
+        whileServerAnswers(call, () => this.#dial()),
+      );
     } finally {
       client.close();
     }

@@ -1,7 +1,7 @@
 import { RaftctlError } from '../../base/errors.js';
 import { Connection } from './connection.js';
 import { Directory } from './directory.js';
-import type { Settings } from './options.js';
+import type { Settings, TlsOptions } from './options.js';
 import { Sessions } from './sessions.js';
 
 /** A write that was sent and has no response yet. */
@@ -24,6 +24,8 @@ export class ClientContext {
   /** The check that sets `isOneCluster`, while it runs. */
   endpointCheck: Promise<void> | undefined;
   #isClosed = false;
+  /** Replaces `settings.tls`. Set only on the root. */
+  #renewed: { readonly tls: TlsOptions } | undefined;
   readonly #connections: Map<string, Connection>;
 
   constructor(
@@ -46,9 +48,17 @@ export class ClientContext {
   /** The connection to an address, created on first use. @throws RaftctlError E_STOPPED after `close` */
   connect(address: string): Connection {
     if (this.root.#isClosed) throw closedError();
-    const connection = this.#connections.get(address) ?? new Connection(address, this.settings, this.directory);
+    const connection =
+      this.#connections.get(address) ??
+      new Connection(address, { ...this.settings, ...this.root.#renewed }, this.directory);
     this.#connections.set(address, connection);
     return connection;
+  }
+
+  /** Uses these credentials for all later connections. */
+  useTls(tls: TlsOptions): void {
+    this.root.#renewed = { tls };
+    for (const connection of this.#connections.values()) connection.useTls(tls);
   }
 
   /** Fails the calls to an address, so that they are retried. Does nothing while one of them cannot be retried. */

@@ -4,6 +4,7 @@ import {
   causeOfShortage,
   cutHint,
   destroyedHint,
+  distrustHint,
   type MissingVoter,
   runsInOtherIncarnation,
   startAdvice,
@@ -51,7 +52,9 @@ export function ofRunningNode(name: string, error: RaftctlError): RaftctlError {
     return error.with({ hint: `other nodes reach ${name}: run the command on a machine that does too` });
   }
   if (isUnconnected(error) && hasHungUp(error)) {
-    return error.with({ hint: `other nodes accept this client: see the log of ${name}, and check its clock` });
+    return error.with({
+      hint: `other nodes accept this client: compare the CA file and the clock of ${name} with theirs`,
+    });
   }
   if (error.code !== 'E_PERMISSION' || error.hint !== undefined) return error;
   return error.with({ hint: `if other nodes take the same credentials, compare the files of ${name} with theirs` });
@@ -130,6 +133,7 @@ function noLeader(
     const hints = {
       incarnations: 'enough voters run, but in different incarnations: raftctl doctor',
       network: `${cutHint}; if not, ${start}`,
+      certificates: `${distrustHint}; if not, ${start}`,
       stopped: `${start}; quorum lost? raftctl recover --help`,
     };
     return error(hints[causeOfShortage(missingVoters, needed - up)]);
@@ -146,8 +150,10 @@ function noLeader(
 
 function toMissingVoter(id: number, known: NodeStatus, probes: readonly Probe[]): MissingVoter {
   const statuses = probes.filter(isAnswer).map(({ status }) => status);
+  const error = errorAt(memberOf(id, known).address, probes);
   return {
-    errorCode: errorAt(memberOf(id, known).address, probes)?.code,
+    errorCode: error?.code,
+    mayDistrust: error !== undefined && known.certificateEndsMs !== undefined && hasHungUp(error),
     isOtherIncarnation: runsInOtherIncarnation(id, known, statuses),
   };
 }
@@ -191,7 +197,8 @@ function stateText({ supersededBy, lost, hardState, role, electionsPaused }: Nod
 /** Why the probe of a voter's address did not find that voter. */
 function whyMissing(probe: Probe, known: NodeStatus): string {
   if (!isAnswer(probe)) {
-    if (probe.error.code === 'E_CONN_REFUSED') return 'connection refused';
+    if (probe.error.code === 'E_CONN_REFUSED')
+      return hasHungUp(probe.error) ? 'connection closed' : 'connection refused';
     return probe.error.code === 'E_CONN_TIMEOUT' ? 'no answer in time' : probe.error.message;
   }
   const { id, clusterId, incarnation } = probe.status;

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { hostOf, networkOf } from '../../base/address.js';
 import { isClientName } from '../../base/certificate-identity.js';
 import { RaftctlError } from '../../base/errors.js';
@@ -13,8 +14,14 @@ interface TokenOwner {
 
 /** The tokens that a node accepts, as hashes. A plain hash is enough, because tokens are random. */
 export class TokenTable {
+  /** The same for equal tables, whatever the order of their lines. Empty if there is no token. */
+  readonly digest: string;
+
   /** @param owners by the hash of the token, in hex */
-  private constructor(private readonly owners: ReadonlyMap<string, TokenOwner>) {}
+  private constructor(private readonly owners: ReadonlyMap<string, TokenOwner>) {
+    const lines = [...owners].map(([hash, { role, name }]) => `${role} ${name} ${hash}\n`).sort();
+    this.digest = owners.size === 0 ? '' : createHash('sha256').update(lines.join('')).digest('hex').slice(0, 8);
+  }
 
   /**
    * Parses lines of role, name and hash. Empty lines and lines that begin with `#` are ignored.

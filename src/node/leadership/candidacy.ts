@@ -19,9 +19,9 @@ const resignElections = 25;
 const cooldownElections = 3600;
 
 /**
- * Decides whether this node wants to lead. A node that is drained, has a bad disk, or has just stepped down campaigns
- * only as a last resort: it may be the only one with the newest entry. So does a node whose elections are paused, but
- * later, and only if a willing voter is there to take over.
+ * Decides whether this node wants to lead. A node that is drained, has just stepped down, or has a bad disk or an
+ * expired certificate campaigns only as a last resort: it may be the only one with the newest entry. So does a node
+ * whose elections are paused, but later, and only if a willing voter is there to take over.
  * Drain and pause survive a restart; the cooldown does not.
  */
 export class Candidacy {
@@ -43,7 +43,13 @@ export class Candidacy {
     const { ticks, stalls } = this.context;
     const { drained, electionsPaused } = this.settings;
     const isDiskWell = stalls.diskStalledMs === undefined && !stalls.isDiskSlow;
-    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && isDiskWell;
+    return !drained && !electionsPaused && ticks >= this.cooldownEndTick && isDiskWell && !this.isCertificateExpired;
+  }
+
+  /** The node keeps its links then, but no client can connect to it. */
+  private get isCertificateExpired(): boolean {
+    const { certificate, wallClock } = this.context.options;
+    return certificate !== undefined && certificate.endsMs < wallClock();
   }
 
   /** The remaining cooldown. */
@@ -137,7 +143,7 @@ export class Candidacy {
     this.enforce();
   }
 
-  /** A leader with a low, slow or hung disk, or a last resort, hands over once it can. Until then it serves reads. */
+  /** A leader with a `reasonToYield` hands over once it can. Until then it serves reads. */
   private maybeYield(): void {
     const { isLeader, stopping, ticks, options } = this.context;
     const reason = this.reasonToYield;
@@ -189,6 +195,7 @@ export class Candidacy {
     if (stalls.diskStalledMs !== undefined) return 'the disk completes no flush';
     if (stalls.isDiskSlow) return 'each flush takes longer than an election timeout';
     if (space.isLow) return 'the disk is low on space';
+    if (this.isCertificateExpired) return 'the certificate has expired';
     return this.isLastResort ? 'it led only because no other node could' : undefined;
   }
 

@@ -207,7 +207,7 @@ export function whyDeclines(context: NodeContext, id: number): { reason: string;
   }
   if (electionsPaused) return { reason: 'its elections are paused', hint: `raftctl node election resume ${id}` };
   return {
-    reason: 'it is drained, its disk is slow or hung, or it has stepped down',
+    reason: 'it is drained, has stepped down, or has a bad disk or an expired certificate',
     hint: `raftctl node undrain ${id}, or raftctl node election resume ${id}`,
   };
 }

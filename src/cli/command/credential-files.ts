@@ -1,0 +1,98 @@
+import type { Stats } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { RaftctlError, usageError } from '../../base/errors.js';
+import { isOpenSecret, refuseOpenFile } from '../../base/file-access.js';
+import type { TlsOptions } from '../../client/index.js';
+import { certificatesIn, checkCertifiedKey } from '../../credentials/index.js';
+import { readInputFile } from '../files/read-file.js';
+import { type credentialFlags, tlsFlags } from './flags.js';
+
+/** Settings that secure a connection and identify the caller. */
+export type Credentials = { readonly [Name in (typeof credentialFlags)[number]]?: string | undefined };
+
+/** Size limit of a certificate, a key or a token. */
+const bytesMax = 1024 * 1024;
+
+/** A token must be a valid header value. */
+export const tokenPattern = /^[\x21-\x7e]{1,1024}$/;
+
+export async function readToken(file: string): Promise<string> {
+  const token = (await readSecret(file)).toString('latin1').trim();
+  if (tokenPattern.test(token)) return token;
+  throw usageError(`${file} holds no token`, 'to make one: raftctl auth token --help');
+}
+
+/** @throws RaftctlError E_USAGE if other users can read the file */
+export function readSecret(file: string): Promise<Buffer> {
+  const check = (stats: Stats) => refuseOpenFile(file, stats, process, { code: 'E_USAGE', isSecret: true });
+  return readInputFile(file, { bytesMax, check });
+}
+
+/** Like `readSecret`, but only warns if other users can read the file. */
+export function readOpenSecret(file: string, warn: (message: string) => void): Promise<Buffer> {
+  return readSecret(file).catch((thrown: unknown) => {
+    if (!(thrown instanceof RaftctlError && isOpenSecret(thrown))) throw thrown;
+    warn(thrown.message);
+    return readInputFile(file, { bytesMax });
+  });
+}
+
+/** Undefined without TLS settings. The client then uses TLS for all addresses outside this machine. */
+export async function readTls(
+  credentials: Credentials,
+  isRequired: boolean,
+  readKey: typeof readSecret,
+): Promise<TlsOptions | undefined> {
+  const { cacert: ca, cert, key, 'tls-server-name': serverName } = credentials;
+  if (!isRequired && tlsFlags.every((name) => credentials[name] === undefined)) return undefined;
+  if ((cert === undefined) !== (key === undefined)) {
+    throw usageError('a client certificate needs both: --cert FILE and --key FILE, or their variables');
+  }
+  return {
+    ...(ca === undefined ? {} : { ca: await readAuthorities(ca) }),
+    ...(cert === undefined || key === undefined ? {} : await readCertifiedKey(cert, key, readKey)),
+    ...(serverName === undefined ? {} : { serverName }),
+  };
+}
+
+async function readAuthorities(file: string): Promise<Buffer> {
+  const bytes = await readInputFile(file, { bytesMax });
+  certificatesIn({ name: file, bytes });
+  return bytes;
+}
+
+async function readCertifiedKey(
+  certFile: string,
+  keyFile: string,
+  readKey: typeof readSecret,
+): Promise<Pick<TlsOptions, 'cert' | 'key'>> {
+  const cert = await readInputFile(certFile, { bytesMax });
+  const key = await readKey(keyFile);
+  checkCertifiedKey({ name: certFile, bytes: cert }, { name: keyFile, bytes: key }, Date.now());
+  return { cert, key };
+}
+
+/**
+ * Reads the TLS files again at an interval, so that a long command survives their renewal. Ignores unusable files,
+ * which may be half written. Does nothing if one of them is a pipe, which can be read only once.
+ * @returns a function that stops it
+ */
+export function watchTlsFiles(
+  credentials: Credentials,
+  inUse: TlsOptions,
+  onChange: (tls: TlsOptions) => void,
+  pollMs = 10_000,
+): () => void {
+  const files = [credentials.cacert, credentials.cert, credentials.key].filter((file) => file !== undefined);
+  let known = inUse;
+  const poll = async () => {
+    for (const file of files) if (!(await stat(file)).isFile()) return;
+    const tls = await readTls(credentials, true, readSecret);
+    if (tls === undefined || isDeepStrictEqual(tls, known)) return;
+    known = tls;
+    onChange(tls);
+  };
+  const timer = setInterval(() => poll().catch(() => {}), pollMs).unref();
+  return () => clearInterval(timer);
+}

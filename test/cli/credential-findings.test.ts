@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { RaftctlError } from '../../src/base/errors.js';
+import { assess } from '../../src/cli/findings/assess.js';
+import { toOkToStopData } from '../../src/cli/health/what-if.js';
+import type { ClusterView } from '../../src/client/index.js';
+import type { CredentialsSummary } from '../../src/gen/raftctl/v1/cluster.js';
+import { saying, steady } from './views.js';
+
+// Node 1 leads the voters 1, 2 and 3. Node 4 is a learner.
+
+const before = { authorities: ['OLD'], issuers: ['OLD'], tokens: 'a1' };
+
+/** A cluster in which node 3 has missed a step that the others have taken. */
+function missedOnThree(taken: Partial<CredentialsSummary>): ClusterView {
+  const withFiles = (view: ClusterView, id: number) =>
+    saying(view, id, { credentials: id === 3 ? before : { ...before, ...taken } });
+  return [1, 2, 3, 4].reduce(withFiles, steady());
+}
+
+/** The view of a client that refuses the certificate of a node. */
+function expired(id: number): ClusterView {
+  const view = steady();
+  const error = new RaftctlError('E_TLS', 'certificate has expired');
+  const nodes = view.nodes.map((node) => (node.id === id ? { ...node, status: undefined, error } : node));
+  return { ...view, nodes, leader: id === 1 ? undefined : view.leader };
+}
+
+const stoppable = (view: ClusterView) => [1, 2, 3].filter((id) => toOkToStopData(view, [id]).ok);
+
+test('equal files draw no warning', () => {
+  expect(assess(missedOnThree({})).findings).toEqual([]);
+});
+
+test('a token file that was not copied to one node is reported', () => {
+  expect(assess(missedOnThree({ tokens: '' })).findings).toMatchObject([
+    { id: 'different-tokens', evidence: ['n1, n2, n4: none', 'n3: a1'] },
+  ]);
+});
+
+test('a CA file that was not copied to one node is reported, and restarts are still safe', () => {
+  const view = missedOnThree({ authorities: ['NEW', 'OLD'] });
+  expect(assess(view).findings).toMatchObject([
+    { id: 'different-authorities', evidence: ['n1, n2, n4: NEW, OLD', 'n3: OLD'] },
+  ]);
+  expect(stoppable(view)).toEqual([1, 2, 3]);
+});
+
+test('no node may restart once the others have certificates that one node does not trust', () => {
+  expect(stoppable(missedOnThree({ authorities: ['NEW', 'OLD'], issuers: ['NEW'] }))).toEqual([]);
+});
+
+test('a node with an expired certificate may not stop, because it would not start again', () => {
+  expect(stoppable(expired(2))).toEqual([1, 3]);
+});
+
+test('an expired certificate is critical on the leader', () => {
+  const severityOn = (id: number) => assess(expired(id)).findings.find(({ id }) => id === 'unserved-here')?.severity;
+  expect([1, 2].map(severityOn)).toEqual(['acts-now', 'warning']);
+});

@@ -1,0 +1,30 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { MemoryCluster } from './memory-cluster.js';
+
+let cluster: MemoryCluster;
+let certificate: { names: string[]; endsMs: number; mismatch: () => undefined };
+
+const leader = async () => (await cluster.leader()).node;
+
+beforeEach(async () => {
+  cluster = await MemoryCluster.bootstrapped([1, 2, 3]);
+  certificate = { names: [], endsMs: Number.MAX_SAFE_INTEGER, mismatch: () => undefined };
+  cluster.certificates.set(2, certificate);
+  await cluster.crash(2);
+  await cluster.start(2);
+  await cluster.until(() => cluster.at(2).node.status().leader || undefined);
+  await (await leader()).transferLeader(2, undefined);
+});
+afterEach(() => cluster.close());
+
+test('a leader whose certificate expires hands over, and leads again only after the renewal', async () => {
+  certificate.endsMs = 0;
+  await cluster.until(() => !cluster.at(2).node.isLeader() || undefined);
+  await expect((await leader()).transferLeader(2, undefined)).rejects.toMatchObject({
+    message: expect.stringContaining('expired certificate'),
+  });
+  certificate.endsMs = Number.MAX_SAFE_INTEGER;
+  const next = await leader();
+  await cluster.until(() => next.status().links.every((link) => !link.declinesLeadership) || undefined);
+  expect(await next.transferLeader(2, undefined)).toMatchObject({ to: 2 });
+});
