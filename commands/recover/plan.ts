@@ -1,7 +1,13 @@
 import { Args, Flags } from '@oclif/core';
 import { localUser } from '../../src/cli/command/connection.js';
 import { idFlag, idSetFlag, riskFlag } from '../../src/cli/command/flags.js';
-import { checkQuorumLost, probeAddresses, probeFlags, UNIDENTIFIED_NODE } from '../../src/cli/recovery/old-members.js';
+import {
+  checkQuorumLost,
+  probeAddresses,
+  probeFlags,
+  RUNNING_NODE,
+  UNIDENTIFIED_NODE,
+} from '../../src/cli/recovery/old-members.js';
 import { once, PlanCommand, planFileFlags, readSealed } from '../../src/cli/recovery/plan-command.js';
 import { recoveryPlanText } from '../../src/cli/recovery/recover.js';
 import { shellWord } from '../../src/cli/terminal/shell.js';
@@ -10,7 +16,7 @@ import { planRecovery, sealDocument } from '../../src/recovery/index.js';
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';
   static override description =
-    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader may be running, if the survivors can elect one, or if a node is neither collected nor in --lost. Make one plan, and apply that same plan everywhere.';
+    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader or a lost node may be running, if the survivors can elect one, or if a node is neither collected nor in --lost. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --dry-run',
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --out rec.json',
@@ -28,7 +34,7 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
     'from-joint': Flags.option({ options: ['incoming', 'outgoing', 'survivors'] as const })({
       description: 'which voters of a joint configuration to keep (unsafe)',
     }),
-    'accept-risk': riskFlag({ description: 'accept this risk: not-latest-base, unidentified-node' }),
+    'accept-risk': riskFlag({ description: 'accept this risk: not-latest-base, running-node, unidentified-node' }),
   };
   static override kind = 'RecoveryPlan';
 
@@ -41,15 +47,15 @@ export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   async execute() {
     const out = this.outFile(this.flags);
     const { lost, base, voters, reason, 'from-joint': fromJoint, 'accept-risk': risks = [] } = this.flags;
-    const acceptedRisks = risks.filter((risk) => risk !== UNIDENTIFIED_NODE);
+    const acceptedRisks = risks.filter((risk) => risk !== UNIDENTIFIED_NODE && risk !== RUNNING_NODE);
     const nodes = await this.#survivors();
     const origin = { reason, by: localUser(), createdAt: new Date().toISOString() };
     const draft = planRecovery(nodes, { lost, base, voters, fromJoint, acceptedRisks, ...origin });
     const { members } = await this.knownNodes();
     const { found } = await probeAddresses(members, this.flags);
-    const unidentified = checkQuorumLost(draft, found, risks);
-    for (const warning of unidentified) this.caution(warning);
-    const plan = { ...draft, acceptedRisks: unidentified.length > 0 ? risks : acceptedRisks };
+    const warnings = checkQuorumLost(draft, found, risks);
+    for (const warning of warnings) this.caution(warning);
+    const plan = { ...draft, acceptedRisks: warnings.length > 0 ? risks : acceptedRisks };
     const text = recoveryPlanText(plan, out, this.style, this.tableOptions);
     const next = `next: copy the plan to node ${plan.base}, the base, and there:\n  raftctl recover apply ${shellWord(out ?? '')} --data-dir DIR`;
     const output = { data: { ...plan, file: out }, text, next, names: plan.survivors.map(({ id }) => `node/${id}`) };

@@ -33,7 +33,7 @@ export function idReuse(input: CheckInput): Verdict {
     const id = member?.id ?? 0;
     const said = facts.said.get(id)?.instance;
     const left = `${id} was a voter until index ${removedIndex}`;
-    if (member?.instance === undefined) return `${left}, with a data directory that is not known`;
+    if (member?.instance === undefined) return `${left}, and its data directory is unknown or from before a recovery`;
     return said !== undefined && said !== member.instance ? `${left}, and comes back with another data directory` : [];
   });
   if (problems.length > 0) return fail(`${problems.join('; ')}: a new node needs an unused id`);

@@ -114,6 +114,7 @@ export class NodeParts {
       },
       onAdopt: (clusterId, machine, incarnation) => this.joining.adopt(clusterId, machine, incarnation),
       onSuperseded: (by, incarnation, seen) => this.fencing.onSuperseded(by, incarnation, seen),
+      onOutdated: (id, incarnation, address) => this.fencing.remember({ id, incarnation, address }),
       onLost: (lost) => recordLoss(this.context, lost),
       onWiped: (address) => this.context.rememberClusterAt([address]),
       // A follower learns commits from its leader. A fresh node cannot tell which peers to trust.
@@ -143,7 +144,7 @@ export class NodeParts {
       runningChange: change?.id ?? '',
       change,
       cooldownMs: this.candidacy.cooldownMs,
-      laterNodes: this.fencing.laterNodes(),
+      ...this.fencing.refusedNodes(),
     };
   }
 

@@ -266,6 +266,8 @@ export interface TransportEvents {
   onAdopt(clusterId: string, stateMachine: string, incarnation: number): Promise<void>;
   /** A member reports a later incarnation of the cluster. */
   onSuperseded?(by: number, incarnation: number, seen: PeerSighting): void;
+  /** A node of an earlier incarnation has dialled this one. */
+  onOutdated?(id: number, incarnation: number, address: string): void;
   /** A member's hello shows that this node has lost entries. */
   onLost?(lost: LostEntries): void;
   /** The peer at this address knows this node as a member with another data directory. */

@@ -8,7 +8,7 @@ import type { CollectedNode, ConfigurationAt } from './collected-node.js';
 
 /** How to begin again if a plan cannot be applied on all survivors. */
 export const planAgainHint =
-  'stop all survivors, undo the plan where it was just applied, then collect and plan again; see docs/recovery.md';
+  'if a recovered cluster has taken writes, collect its nodes again, and undo nothing; otherwise undo the plan where it was applied, then collect and plan again; see docs/recovery.md';
 
 /**
  * Checks that the survivors share cluster, incarnation and state machine, and that none is fenced off or collected
@@ -37,7 +37,7 @@ export function checkOneCluster(survivors: readonly CollectedNode[]): CollectedN
 export function recoveredWithout(nodeId: number, incarnation: number): RaftctlError {
   return new RaftctlError('E_REFUSED', `the cluster was recovered without node ${nodeId}`, {
     facts: [`node ${nodeId} has heard from a member of incarnation ${incarnation}`],
-    hint: `if a plan names node ${nodeId}, apply that plan; otherwise raftctl node reset --data-dir DIR, and add it under a new id`,
+    hint: `if a plan names node ${nodeId}, apply that plan; if that plan was undone, see raftctl node unfence --help; otherwise raftctl node reset --data-dir DIR, and add it under a new id`,
   });
 }
 

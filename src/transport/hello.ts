@@ -66,7 +66,7 @@ export function isSameProcess(one: PeerHello, other: PeerHello): boolean {
   return one.instance === other.instance && one.address === other.address;
 }
 
-/** Checks a hello, and reports to the node what it reveals: a later incarnation, lost data, or a commit. */
+/** Checks a hello, and reports to the node what it reveals: another incarnation, lost data, or a commit. */
 export function admit(hello: PeerHello, identity: PeerIdentity, events: TransportEvents, facts: SenderFacts = {}) {
   const verdict = checkHello(hello, identity, facts);
   const { from, incarnation, address, committed } = hello;
@@ -78,6 +78,8 @@ export function admit(hello: PeerHello, identity: PeerIdentity, events: Transpor
     events.onWiped?.(address);
   } else if (verdict.incarnations !== undefined && incarnation > identity.incarnation && identity.isKnown(from)) {
     events.onSuperseded?.(from, incarnation, { address, isDialled: facts.dialled !== undefined });
+  } else if (verdict.incarnations !== undefined && incarnation < identity.incarnation) {
+    events.onOutdated?.(from, incarnation, address);
   }
   return verdict;
 }

@@ -23,6 +23,13 @@ describe('a later incarnation', () => {
     expect(withOld(true)).toMatchObject({ health: 'degraded', causes: [{ id: 'second-cluster' }] });
   });
 
+  test('warns of old nodes that keep dialling it, although they are not among the endpoints', () => {
+    const earlierNodes = [{ id: 9, address: '10.0.0.9:7400', incarnation: 1 }];
+    expect(examined(saying({ ...steady(), incarnation: 7 }, 1, { earlierNodes })).findings).toMatchObject([
+      { id: 'old-node-running', next: ['raftctl status --endpoints 10.0.0.9:7400', expect.anything()] },
+    ]);
+  });
+
   test.each([
     ['has missed the plan', 1, 'apply the plan to it'],
     ['has applied another plan', 69_000, 'two different plans'],

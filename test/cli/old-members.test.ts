@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Answering, checkOldMembers } from '../../src/cli/recovery/old-members.js';
+import { type Answering, checkOldMembers, checkQuorumLost } from '../../src/cli/recovery/old-members.js';
 import { checkSuperseded } from '../../src/cli/recovery/reset.js';
 import { certificatesCommand } from '../../src/cli/recovery/restore.js';
 import { planRestore, type SnapshotFacts } from '../../src/recovery/index.js';
@@ -28,6 +28,16 @@ const answer = (id: number, rest: Partial<Answering> = {}): Answering => {
     ...rest,
   };
 };
+
+test('a recovery gives up a running node only if that risk is accepted', () => {
+  const lost = [{ id: 2, name: 'n2', address: '10.0.0.2:7400' }];
+  const plan = { clusterId: oldId, clusterName: 'prod', incarnation: { before: 1, after: 7 }, lost };
+  expect(() => checkQuorumLost(plan, [answer(2)], [])).toThrow(
+    expect.objectContaining({ code: 'E_REFUSED', facts: ['node 2 runs at 10.0.0.2:7400'] }),
+  );
+  expect(checkQuorumLost(plan, [answer(2)], ['running-node'])).toMatchObject([{ code: 'W_STILL_RUNNING' }]);
+  expect(checkQuorumLost(plan, [answer(2, { clusterId: newId })], [])).toEqual([]);
+});
 
 describe('a restore that replaces a cluster', () => {
   test('is refused while a node of it knows a leader', () => {

@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { RaftctlError } from '../../src/base/errors.js';
 import type { StateHash } from '../../src/cli/command/adapter.js';
-import { toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
+import { collectHashes, toVerifyData, verifyError, verifyText } from '../../src/cli/health/verify.js';
 import { GetStateHashResponse, StateHashPhase } from '../../src/gen/raftctl/v1/cluster.js';
+import { Member } from '../../src/gen/raftctl/v1/member.js';
+import { steady } from './views.js';
 
 const done = (nodeId: number, hash: string) =>
   GetStateHashResponse.fromPartial({ nodeId, hash, phase: StateHashPhase.DONE, records: 3, bytes: 2048 });
@@ -10,6 +12,16 @@ const waiting = GetStateHashResponse.fromPartial({ nodeId: 3, phase: StateHashPh
 const away = new RaftctlError('E_CONN_REFUSED', '10.0.0.3:7400 refused the connection');
 const compare = (leader: number, ...answers: (StateHash | RaftctlError)[]) =>
   toVerifyData(50, leader, new Map(answers.map((answer, at) => [at + 1, answer])));
+
+test('a member with an empty data directory is skipped, because it would never reach the index', async () => {
+  const view = steady();
+  const nodes = view.nodes.map((node) => ({ ...node, member: Member.create(node) }));
+  const strangers = [{ id: 3, address: nodes[2]!.address, clusterId: '', incarnation: 0, hasLeader: false }];
+  const client = { awaitStateHash: async (id: number): Promise<StateHash> => done(id, 'ab') };
+  const answers = await collectHashes(client, { ...view, nodes, strangers }, 50, 1000);
+  expect(answers.get(2)).toMatchObject({ hash: 'ab' });
+  expect(answers.get(3)).toMatchObject({ message: expect.stringContaining('its data is gone') });
+});
 
 describe('comparing the states of nodes', () => {
   test('succeeds if all hashes are equal', async () => {

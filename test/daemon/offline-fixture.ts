@@ -32,7 +32,9 @@ const ids = [1, 2, 3, 4, 5];
 export const spec = BootstrapSpec.create({
   clusterId: '0123456789abcdef0123456789abcdef',
   name: 'prod',
-  members: ids.map((id) => Member.create({ id, name: `n${id}`, address: `127.0.0.${id}:1` })),
+  members: ids.map((id) =>
+    Member.create({ id, name: `n${id}`, address: `127.0.0.${id}:1`, instance: id > 2 ? `disk-${id}` : undefined }),
+  ),
   voters: ids,
 });
 

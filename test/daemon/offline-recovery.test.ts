@@ -45,7 +45,7 @@ async function inside(dataDir: string, nodeId: number) {
       applied: store.applied,
       snapshots: store.snapshots.list().map(({ index, term }) => [index, term]),
       members: readMembers(view).map(({ id }) => id),
-      tombstones: readTombstones(view).map(({ member, removedIndex }) => [member?.id, removedIndex]),
+      tombstones: readTombstones(view).map(({ member, removedIndex }) => [member?.id, removedIndex, member?.instance]),
       events: [...eventsAfter(view, 0, [EventType.RECOVERY])],
       keys: pairs.map(({ key, value }) => `${key} ${value}`),
     };
@@ -75,10 +75,11 @@ describe('a plan that is applied to both survivors', () => {
       applied: { index, term: 7, configIndex: index, confState },
       snapshots: [],
       members: [1, 2],
+      // Without their data directories, so that these ids cannot be added again.
       tombstones: [
-        [3, index],
-        [4, index],
-        [5, index],
+        [3, index, undefined],
+        [4, index, undefined],
+        [5, index, undefined],
       ],
     });
     expect(one.events).toMatchObject([

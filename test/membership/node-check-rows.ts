@@ -128,7 +128,7 @@ export const nodeCheckRows: CheckRow[] = [
     three,
     left(4),
     { learners: [4], peers: [4] },
-    'fail: 4 was a voter until index 90, with a data directory that is not known: a new node needs an unused id',
+    'fail: 4 was a voter until index 90, and its data directory is unknown or from before a recovery: a new node needs an unused id',
   ],
 
   ['node-identity', three, {}, { voters: [1, 3] }, 'ok: 0 new nodes, of no other cluster'],

@@ -26,6 +26,7 @@ describe('nodes of two incarnations of a cluster', () => {
       );
       lost.transport.send([message(older, newer)]);
       await survivor.until(() => survivor.link(older).error.startsWith('refused'));
+      expect([new Set(survivor.outdated), lost.outdated]).toEqual([new Set([older]), []]);
       expect([survivor.superseded, survivor.received, lost.received]).toEqual([[], [], []]);
       await nodes.stop();
     }

@@ -53,6 +53,8 @@ export class TestNode {
   readonly staged: Message[] = [];
   /** Reports of later incarnations, with their senders. */
   readonly superseded: ({ readonly by: number; readonly incarnation: number } & PeerSighting)[] = [];
+  /** Nodes of earlier incarnations that have dialled. */
+  readonly outdated: number[] = [];
   /** Received member lists, with their senders. */
   readonly told: { readonly from: number; readonly members: PeerMembers }[] = [];
   /** Lost entries that hellos revealed. */
@@ -168,6 +170,10 @@ export class TestNode {
       },
       onSuperseded: (by, incarnation, seen) => {
         this.superseded.push({ by, incarnation, ...seen });
+        changed();
+      },
+      onOutdated: (id) => {
+        this.outdated.push(id);
         changed();
       },
       onLost: (lost) => {

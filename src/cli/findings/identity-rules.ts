@@ -76,6 +76,28 @@ export const identityRules: Rules = {
     };
   },
 
+  /** After a recovery the endpoints no longer name the lost nodes, so only their attempts to connect reveal them. */
+  *oldNodes({ view }) {
+    const addresses = new Set(
+      statusesOf(view).flatMap(({ earlierNodes }) => earlierNodes.map(({ address }) => address)),
+    );
+    const unseen = [...addresses].filter(
+      (address) => address && !view.strangers.some((node) => node.address === address),
+    );
+    if (unseen.length === 0) return;
+    yield {
+      id: 'old-node-running',
+      code: 'W_INCARNATION',
+      severity: 'warning',
+      what: `nodes from before a recovery or restore run at ${unseen.join(', ')}: they may be a second cluster`,
+      evidence: ['they have tried to connect within the last 30 s'],
+      next: [
+        `raftctl status --endpoints ${unseen[0]}`,
+        'if they have a leader, save a snapshot of them; then stop them',
+      ],
+    };
+  },
+
   *strangers({ view, data }) {
     const reported = [...data.copies, ...rivalsOf(view)];
     for (const { address, id, clusterId, incarnation } of view.strangers) {

@@ -4,6 +4,7 @@ import type { ClusterView, NodeView } from '../../client/index.js';
 import { hashPhaseNames } from '../../client/wire-names.js';
 import type { Adapter, StateHash } from '../command/adapter.js';
 import { assess } from '../findings/assess.js';
+import { shutOut } from '../findings/finding.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { orUnknown } from '../terminal/units.js';
 
@@ -12,10 +13,17 @@ export type VerifyData = ReturnType<typeof toVerifyData>;
 
 type HashAnswer = StateHash | RaftctlError;
 
-/** Waits for the hash of each member. A node that is fenced or has lost entries would never reach the index. */
-export async function collectHashes(client: Adapter, view: ClusterView, index: number, waitMs: number) {
+/** Waits for the hash of each member. A node that is shut out or has lost entries would never reach the index. */
+export async function collectHashes(
+  client: Pick<Adapter, 'awaitStateHash'>,
+  view: ClusterView,
+  index: number,
+  waitMs: number,
+) {
   const deadlineMs = performance.now() + waitMs;
-  const halted = assess(view).findings.filter(({ code }) => code === 'W_FENCED' || code === 'W_LOST_ENTRIES');
+  const halted = assess(view).findings.filter(
+    ({ code, explains }) => code === 'W_LOST_ENTRIES' || shutOut.every((effect) => explains?.includes(effect)),
+  );
   const ask = async ({ id, isRunning, error }: NodeView) => {
     if (!isRunning && error) return error;
     const finding = halted.find(({ nodes }) => nodes?.includes(id));

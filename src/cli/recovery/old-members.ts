@@ -146,19 +146,33 @@ export function checkIdentified(cluster: string, found: readonly Answering[], ac
   return facts.map((fact) => ({ code: 'W_STILL_RUNNING', message: `the cluster may still be running: ${fact}` }));
 }
 
+/** The risk of giving up a node that still answers. */
+export const RUNNING_NODE = 'running-node';
+
 /**
  * The survivors' files cannot show that the other nodes have carried on without them.
- * @throws RaftctlError E_REFUSED if the cluster has a leader, or may have one
+ * @throws RaftctlError E_REFUSED if the cluster has a leader or may have one, or if a lost node is running
  */
 export function checkQuorumLost(
-  { clusterId, clusterName, incarnation }: RecoveryPlan,
+  plan: Pick<RecoveryPlan, 'clusterId' | 'clusterName' | 'incarnation' | 'lost'>,
   found: readonly Answering[],
   accepted: readonly string[],
 ): Warning[] {
+  const { clusterId, clusterName, incarnation, lost } = plan;
   const running = found.filter((one) => one.clusterId === clusterId && one.incarnation >= incarnation.before);
   const hint = 'it needs no recovery; to give up these nodes and their writes, stop them first';
   refuseLeader(clusterName || clusterId, running, hint);
-  return checkIdentified(clusterName || clusterId, found, accepted);
+  const facts = running
+    .filter(({ node }) => lost.some(({ id }) => id === node))
+    .map(({ node, address }) => `node ${node} runs at ${address}`);
+  if (facts.length > 0 && !accepted.includes(RUNNING_NODE)) {
+    throw new RaftctlError('E_REFUSED', 'a node in --lost is running, and may have writes that the survivors lack', {
+      facts,
+      hint: `start the survivors if that makes a majority; otherwise stop it and collect it too; to give up its writes: --accept-risk ${RUNNING_NODE}`,
+    });
+  }
+  const warnings = facts.map((fact): Warning => ({ code: 'W_STILL_RUNNING', message: `${fact}, but counts as lost` }));
+  return [...warnings, ...checkIdentified(clusterName || clusterId, found, accepted)];
 }
 
 function refuseLeader(cluster: string, running: readonly Answering[], hint: string): void {

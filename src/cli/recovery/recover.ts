@@ -234,5 +234,5 @@ function lost(plan: RecoveryPlan, view: ClusterView, found: readonly Answering[]
 export function recoveryError(checks: readonly RecoveryCheck[]): RaftctlError | undefined {
   const facts = checks.filter(({ ok }) => !ok).map(({ id, message }) => `${id}: ${message}`);
   if (facts.length === 0) return undefined;
-  return new RaftctlError('E_UNHEALTHY', 'the cluster is not as it was planned', { facts, hint: 'raftctl status' });
+  return new RaftctlError('E_UNHEALTHY', 'the cluster is not as it was planned', { facts, hint: 'raftctl doctor' });
 }

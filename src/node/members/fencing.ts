@@ -1,12 +1,12 @@
 import { parseAddress } from '../../base/address.js';
 import { messageOf } from '../../base/errors.js';
-import type { LaterNode } from '../../gen/raftctl/v1/cluster.js';
+import type { RefusedNode } from '../../gen/raftctl/v1/cluster.js';
 import { type NodeContext, supersededHint } from '../context.js';
 import type { NodeIdentity, PeerSighting } from '../ports.js';
 
 /** Election timeouts without a leader before a node believes a later incarnation, and again before it stops. */
 const patienceElections = 5;
-/** Nodes of later incarnations are listed for this long after their last contact, up to `heardMax` of them. */
+/** Nodes of other incarnations are listed for this long after their last contact, up to `heardMax` of them. */
 const heardMs = 30_000;
 const heardMax = 64;
 /** The newest copies that are remembered across restarts. */
@@ -23,8 +23,8 @@ const copiesMax = 32;
  *  4. If no leader appears, the node is fenced off, also across restarts. It then only reports its status.
  */
 export class Fencing {
-  /** Nodes of later incarnations, by id and address. */
-  readonly #heard = new Map<string, { node: LaterNode; atMs: number }>();
+  /** Nodes of other incarnations, by id and address. */
+  readonly #heard = new Map<string, { node: RefusedNode; atMs: number }>();
   /** The latest credible incarnation, and the tick of the first such report. */
   #claim: { readonly incarnation: number; readonly sinceTick: number } | undefined;
   /** The last tick at which this node had a leader. */
@@ -44,18 +44,23 @@ export class Fencing {
     return supersededBy !== undefined;
   }
 
-  /** Nodes that recently claimed to be members of a later incarnation. */
-  laterNodes(): LaterNode[] {
+  /** Nodes that recently claimed to be members of another incarnation. */
+  refusedNodes(): { earlierNodes: RefusedNode[]; laterNodes: RefusedNode[] } {
     const now = this.context.options.clock();
     for (const [key, { atMs }] of this.#heard) if (now - atMs > heardMs) this.#heard.delete(key);
-    return [...this.#heard.values()].map(({ node }) => node);
+    const nodes = [...this.#heard.values()].map(({ node }) => node);
+    const own = this.context.options.store.identity.incarnation;
+    return {
+      earlierNodes: nodes.filter(({ incarnation }) => incarnation < own),
+      laterNodes: nodes.filter(({ incarnation }) => incarnation > own),
+    };
   }
 
   /** A node claims to be member `id` of a later incarnation. */
   onSuperseded(id: number, incarnation: number, { address, isDialled }: PeerSighting): void {
     const { context } = this;
     if (context.stopping) return;
-    this.#remember({ id, incarnation, address: parseAddress(address) === undefined ? '' : address });
+    this.remember({ id, incarnation, address });
     const isAtMember = isDialled && address === context.memberById(id)?.address;
     if (!isAtMember || this.#copies.has(incarnation)) return;
     const { sinceTick = context.ticks, incarnation: known = 0 } = this.#claim ?? {};
@@ -63,12 +68,14 @@ export class Fencing {
     this.onTick();
   }
 
-  #remember(node: LaterNode): void {
+  /** Lists a refused node in the status. */
+  remember(claimed: RefusedNode): void {
+    const node = parseAddress(claimed.address) === undefined ? { ...claimed, address: '' } : claimed;
     const { clock, logger } = this.context.options;
     const key = `${node.id} ${node.address} ${node.incarnation}`;
     if (!this.#heard.has(key)) {
       if (this.#heard.size >= heardMax) return;
-      logger.warn('a node of a later incarnation of the cluster was refused', { ...node });
+      logger.warn('a node of another incarnation of the cluster was refused', { ...node });
     }
     this.#heard.set(key, { node, atMs: clock() });
   }

@@ -7,7 +7,14 @@ import type { AppliedMark, StateRecord, StateTxn } from '../ports.js';
 import { applyChangeStep, isRunning, newestChange } from './change-records.js';
 import { appendEvent, decodeHistoryRecord } from './history-records.js';
 import { KeyspacePrefix, readU64 } from './keyspace.js';
-import { applyMembership, decodeTombstoneRecord, putMember, readMembers } from './member-records.js';
+import {
+  addTombstone,
+  applyMembership,
+  decodeTombstoneRecord,
+  putMember,
+  readMembers,
+  readTombstones,
+} from './member-records.js';
 import { skipRevisions } from './revision.js';
 import { decodeSessionRecord } from './session-records.js';
 
@@ -38,6 +45,10 @@ function forceConfiguration(txn: StateTxn, before: AppliedMark, after: AppliedMa
   skipRevisions(txn, index - before.index);
   const members = forced.members.map(({ id, name, address, zone }) => Member.create({ id, name, address, zone }));
   applyMembership(txn, { index, before: before.confState, after: confState, context: { members, atMs } });
+  // Their directories belong to the old incarnation, so removed voters can no longer return with them.
+  for (const { member, removedIndex, removedMs } of readTombstones(txn)) {
+    if (member !== undefined) addTombstone(txn, { ...member, instance: undefined }, removedIndex, removedMs);
+  }
   const change = newestChange(txn);
   if (change !== undefined && isRunning(change)) {
     const errorCode = cause === 'recovered' ? 'E_NO_QUORUM' : 'E_ABORTED';
