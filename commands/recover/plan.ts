@@ -16,7 +16,7 @@ import { planRecovery, sealDocument } from '../../src/recovery/index.js';
 export default class RecoverPlan extends PlanCommand<typeof RecoverPlan> {
   static override summary = 'step 2: plan the recovery from a lost quorum';
   static override description =
-    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader or a lost node may be running, if the survivors can elect one, or if a node is neither collected nor in --lost. Make one plan, and apply that same plan everywhere.';
+    'Reads the files from recover collect of all surviving nodes. Shows which log is kept, which entries become committed, what may be lost, and the new voters. Exits with 9 if a leader or a lost node may be running, or if the survivors can elect a leader. Every node must be collected or in --lost. Make one plan, and apply that same plan everywhere.';
   static override examples = [
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --dry-run',
     'raftctl recover plan n1.json n2.json --lost 3,4,5 --out rec.json',

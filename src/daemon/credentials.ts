@@ -148,7 +148,8 @@ export class Credentials {
     }
     const address = this.#observer?.address;
     if (address !== undefined && covers(before, address) && !covers(tls, address)) {
-      throw new RaftctlError('E_TLS', `the certificate ${files.cert} does not name this node's address, ${address}`);
+      const message = `the certificate ${files.cert} does not name ${address}; if the node moves, name both addresses`;
+      throw new RaftctlError('E_TLS', message);
     }
     this.loaded = { ...this.loaded, tls };
     this.#observer?.onTls(tls);

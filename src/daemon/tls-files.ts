@@ -18,7 +18,7 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly key: Buffer;
   /** The certificates in `ca`. */
   readonly authorities: readonly X509Certificate[];
-  /** Those of them that have signed `cert`, or its chain. */
+  /** The authorities that have signed `cert`, or its chain. */
   readonly issuers: readonly X509Certificate[];
   /** For dialling peers. Creating one blocks the loop for milliseconds, and a dead peer is dialled twice a second. */
   readonly dialContext: SecureContext;

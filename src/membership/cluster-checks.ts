@@ -4,7 +4,7 @@ import { majority } from '../base/majority.js';
 import { counted } from '../base/words.js';
 import { SpaceLevel } from '../gen/raftctl/v1/member.js';
 import { type CheckInput, fail, maxLagOf, ok, type Verdict, warn } from './check-input.js';
-import { idsIn, isSplit } from './placement/distances.js';
+import { flappingLinksOf, idsIn, isSplit } from './placement/distances.js';
 import { dialFailures, expected, preferredVoters, successor } from './placement/successors.js';
 import { lagOf, type PlanningFacts } from './planning-facts.js';
 import { except, memberIds } from './target.js';
@@ -55,7 +55,7 @@ export function evenVoters({ now, target }: CheckInput): Verdict {
 
 /** Whether a majority of the new voters is live, caught up and linked. New nodes count, as the change waits for them. */
 export function incomingQuorumLive(input: CheckInput): Verdict {
-  const { facts, target, awaited } = input;
+  const { facts, now, target, awaited } = input;
   const isCaughtUp = (id: number) => facts.live.has(id) && (lagOf(facts, id) ?? 0) <= maxLagOf(input);
   const ready = target.voters.filter((id) => awaited.includes(id) || isCaughtUp(id));
   const needed = majority(target.voters.length);
@@ -67,7 +67,11 @@ export function incomingQuorumLive(input: CheckInput): Verdict {
   const message = notes.length === 0 ? counts : `${counts}: ${notes.join(', ')}`;
   if (ready.length < needed) return fail(message);
   const cannotElect = `${message}, but they do not reach each other, and could not elect a leader`;
-  return splitsVoters(input) ? fail(cannotElect) : ok(message);
+  if (splitsVoters(input)) return fail(cannotElect);
+  // A change that keeps all voters does not depend on such links more than the cluster does now.
+  const flapping = except(now.voters, target.voters).length > 0 ? flappingLinksOf(facts, ready) : [];
+  const canLead = (id: number) => ready.length - flapping.filter((pair) => pair.includes(id)).length >= needed;
+  return ready.some(canLead) ? ok(message) : fail(`${message}, but their links keep breaking`);
 }
 
 function whyNotLive(facts: PlanningFacts, id: number): string {

@@ -7,7 +7,7 @@ import {
   SpaceLevel,
 } from '../gen/raftctl/v1/member.js';
 import { checkAcceptedRisks, refusalOf, runChecks } from './checks.js';
-import { brokenLinksOf } from './placement/distances.js';
+import { brokenLinksOf, flappingLinksOf } from './placement/distances.js';
 import { plannedLatency } from './placement/successors.js';
 import type { PlanningFacts } from './planning-facts.js';
 import { checkPromotion } from './promotion.js';
@@ -115,10 +115,8 @@ function phaseOf(facts: PlanningFacts, name: Phase['name'], sets: VoterSets): Ph
   const { live, leader, said } = facts;
   const declining = new Set(sets.flat().filter((id) => said.get(id)?.electionsPaused));
   const low = sets.flat().filter((id) => said.get(id)?.space === SpaceLevel.LOW);
-  const brokenLinks = brokenLinksOf(
-    facts,
-    facts.members.map(({ id }) => id),
-  );
+  const ids = facts.members.map(({ id }) => id);
+  const brokenLinks = [...brokenLinksOf(facts, ids), ...flappingLinksOf(facts, ids)];
   return { name, ...withLowDisks({ sets, live, leader, declining, brokenLinks, logs: new Map() }, low) };
 }
 

@@ -78,7 +78,7 @@ export function admit(hello: PeerHello, identity: PeerIdentity, events: Transpor
     events.onWiped?.(address);
   } else if (verdict.incarnations !== undefined && incarnation > identity.incarnation && identity.isKnown(from)) {
     events.onSuperseded?.(from, incarnation, { address, isDialled: facts.dialled !== undefined });
-  } else if (verdict.incarnations !== undefined && incarnation < identity.incarnation) {
+  } else if (verdict.incarnations !== undefined && incarnation > 0 && incarnation < identity.incarnation) {
     events.onOutdated?.(from, incarnation, address);
   }
   return verdict;

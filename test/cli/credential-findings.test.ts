@@ -51,6 +51,7 @@ test('no node may restart once the others have certificates that one node does n
 
 test('a node with an expired certificate may not stop, because it would not start again', () => {
   expect(stoppable(expired(2))).toEqual([1, 3]);
+  expect(stoppable(saying(steady(), 2, { certificateEndsMs: 1000, wallClockMs: 2000 }))).toEqual([1, 3]);
 });
 
 test('an expired certificate is critical on the leader', () => {

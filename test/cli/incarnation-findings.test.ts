@@ -26,7 +26,7 @@ describe('a later incarnation', () => {
   test('warns of old nodes that keep dialling it, although they are not among the endpoints', () => {
     const earlierNodes = [{ id: 9, address: '10.0.0.9:7400', incarnation: 1 }];
     expect(examined(saying({ ...steady(), incarnation: 7 }, 1, { earlierNodes })).findings).toMatchObject([
-      { id: 'old-node-running', next: ['raftctl status --endpoints 10.0.0.9:7400', expect.anything()] },
+      { id: 'old-node-running', what: expect.stringContaining('10.0.0.9:7400') },
     ]);
   });
 

@@ -39,7 +39,9 @@ test('a recovery is not suggested if a majority closes its TLS connections', () 
   const closing = members.slice(1).map(({ address }) => ({ address, error: disconnectError('closed') }));
   expect(explainAbsence([asked, ...closing], true).hint).toContain('raftctl recover');
   asked.status.certificateEndsMs = 1;
-  expect(explainAbsence([asked, ...closing], true).hint).toMatch(/another CA file: .* start n2 or n3$/);
+  expect(explainAbsence([asked, ...closing], true).hint).toMatch(
+    /another CA file: .* start n2 or n3; only if .* destroyed/,
+  );
 });
 
 test('a recovery is not suggested to a node that knows of a later incarnation', () => {

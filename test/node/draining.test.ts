@@ -153,7 +153,7 @@ describe('a drain', () => {
     await expect(leader.node.drain()).rejects.toMatchObject({
       code: 'E_REFUSED',
       message: `no other voter wants to lead: without node ${leader.id}, writes would stop`,
-      hint: `raftctl node undrain ${others[0]}, or raftctl node election resume ${others[0]}`,
+      hint: `raftctl node undrain ${others[0]}, or raftctl node election resume ${others[0]}; otherwise raftctl doctor`,
     });
     expect(leader.node.status()).toMatchObject({ drained: false, leader: leader.id });
   });

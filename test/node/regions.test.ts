@@ -118,6 +118,15 @@ describe('a voter with a link that keeps breaking', () => {
     await leads(2);
   });
 
+  it('may be removed, but the other voter may not', async () => {
+    await inZones('abc');
+    cluster.network.flap(3, 1);
+    await expect(change(cluster.at(1), { voters: sets(1, 3) })).rejects.toMatchObject({
+      facts: expect.arrayContaining([expect.stringContaining('their links keep breaking')]),
+    });
+    await change(cluster.at(1), { voters: sets(1, 2) });
+  });
+
   it('is passed over by a leader that drains', async () => {
     await inZones('abc');
     await update({ id: 2, priority: 9 });

@@ -1,7 +1,7 @@
 import { isSilent } from '../../base/limits.js';
 import { causeOfShortage, runsInOtherIncarnation } from '../../base/lost-quorum.js';
 import type { ChangeRecord, ClusterView, ConfState, NodeStatus, NodeView, PeerProgress } from '../../client/index.js';
-import { hasHungUp } from '../../client/routing/status-error.js';
+import { mayDistrust } from '../../client/routing/status-error.js';
 import { spaceNames } from '../../client/wire-names.js';
 import { quorumSets, STOPPED, tolerance, voterSets } from '../../membership/tolerance.js';
 import { marginOf, type Situation, withLowDisks, without } from '../../membership/what-if.js';
@@ -99,7 +99,7 @@ export function shortageOf(view: ClusterView) {
   const shortfall = Math.max(...short.map((set) => set.needed - set.live));
   const missingVoters = missing.map(({ id, error }) => ({
     errorCode: error?.code,
-    mayDistrust: error !== undefined && usesTls(view) && hasHungUp(error),
+    mayDistrust: mayDistrust(error, usesTls(view)),
     isOtherIncarnation: runsInOtherIncarnation(id, view, view.strangers),
   }));
   return { sets: short, missing, shortfall, cause: causeOfShortage(missingVoters, shortfall) } as const;

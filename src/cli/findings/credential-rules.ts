@@ -1,6 +1,6 @@
 import { formatDuration } from '../../base/words.js';
 import type { ClusterView, CredentialsSummary, NodeStatus } from '../../client/index.js';
-import { membersIn } from '../cluster/configuration.js';
+import { membersIn, situationOf } from '../cluster/configuration.js';
 import type { Rules } from './finding.js';
 
 /** A certificate is reported this long before it expires. */
@@ -77,11 +77,14 @@ function differences(view: ClusterView, pick: (summary: CredentialsSummary) => s
   return groups.size < 2 ? [] : [...groups].map(([value, names]) => `${names.join(', ')}: ${value}`);
 }
 
-/** Why a running member might not join the cluster again after a restart; undefined if there is no known reason. */
+/** Why a member might not join the cluster again after a restart; undefined if there is no known reason. */
 export function restartProblem(id: number, view: ClusterView): string | undefined {
   const members = membersIn(view);
   const { status, error } = members.find((member) => member.id === id) ?? {};
-  if (status === undefined) return error?.code === 'E_TLS' ? error.message : undefined;
+  if (status === undefined)
+    return error?.code === 'E_TLS' && situationOf(view).live.has(id) ? error.message : undefined;
+  const { certificateEndsMs = Infinity, wallClockMs = 0 } = status;
+  if (certificateEndsMs < wallClockMs) return 'its certificate or its authority has expired';
   const peer = members.find(
     (other) => other.status && (distrusts(other.status, status) || distrusts(status, other.status)),
   );

@@ -91,10 +91,8 @@ export const identityRules: Rules = {
       severity: 'warning',
       what: `nodes from before a recovery or restore run at ${unseen.join(', ')}: they may be a second cluster`,
       evidence: ['they have tried to connect within the last 30 s'],
-      next: [
-        `raftctl status --endpoints ${unseen[0]}`,
-        'if they have a leader, save a snapshot of them; then stop them',
-      ],
+      // The nodes chose these addresses themselves, so no suggested command may send a token there.
+      next: ['stop them; if they may have taken writes, see docs/recovery.md first'],
     };
   },
 

@@ -1,7 +1,7 @@
 import { replaceCommand } from '../../base/peer-facts.js';
 import { counted, formatBytes, formatDuration } from '../../base/words.js';
 import type { ClusterView, NodeStatus } from '../../client/index.js';
-import { hasHungUp } from '../../client/routing/status-error.js';
+import { mayDistrust } from '../../client/routing/status-error.js';
 import { nameOf, type ProgressData, statusesOf, toStatusData } from '../cluster/cluster-data.js';
 import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
@@ -211,7 +211,7 @@ function reviveAdvice(id: number, view: ClusterView): string {
   const { name = '', error } = view.nodes.find((node) => node.id === id) ?? {};
   const compare = 'compare its certificate and CA file with those of the other nodes';
   if (error?.code === 'E_TLS') return `${name} runs: ${compare}`;
-  if (error && usesTls(view) && hasHungUp(error)) return `start ${name}; if it runs, ${compare}`;
+  if (mayDistrust(error, usesTls(view))) return `start ${name}; if it runs, ${compare}`;
   return error?.code === 'E_CONN_TIMEOUT'
     ? `start ${name}, resume it if it hangs, or repair the network to it`
     : `start ${name}`;

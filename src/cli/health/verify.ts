@@ -4,7 +4,6 @@ import type { ClusterView, NodeView } from '../../client/index.js';
 import { hashPhaseNames } from '../../client/wire-names.js';
 import type { Adapter, StateHash } from '../command/adapter.js';
 import { assess } from '../findings/assess.js';
-import { shutOut } from '../findings/finding.js';
 import { renderTable, type TableOptions } from '../terminal/table.js';
 import { orUnknown } from '../terminal/units.js';
 
@@ -13,7 +12,10 @@ export type VerifyData = ReturnType<typeof toVerifyData>;
 
 type HashAnswer = StateHash | RaftctlError;
 
-/** Waits for the hash of each member. A node that is shut out or has lost entries would never reach the index. */
+/** A member with one of these findings would never reach the index. */
+const haltedCodes = ['W_FENCED', 'W_LOST_ENTRIES', 'W_WIPED', 'W_FORMAT'];
+
+/** Waits for the hash of each member. */
 export async function collectHashes(
   client: Pick<Adapter, 'awaitStateHash'>,
   view: ClusterView,
@@ -21,9 +23,7 @@ export async function collectHashes(
   waitMs: number,
 ) {
   const deadlineMs = performance.now() + waitMs;
-  const halted = assess(view).findings.filter(
-    ({ code, explains }) => code === 'W_LOST_ENTRIES' || shutOut.every((effect) => explains?.includes(effect)),
-  );
+  const halted = assess(view).findings.filter(({ code }) => haltedCodes.includes(code));
   const ask = async ({ id, isRunning, error }: NodeView) => {
     if (!isRunning && error) return error;
     const finding = halted.find(({ nodes }) => nodes?.includes(id));

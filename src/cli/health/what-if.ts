@@ -169,9 +169,9 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
     return no(`a majority needs node ${drained}, which is drained: raftctl node undrain ${drained}`);
   if (!after.writes)
     return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
-  for (const id of ids.filter((id) => !view.etcd && situationOf(view).live.has(id))) {
+  for (const id of view.etcd ? [] : ids) {
     const problem = restartProblem(id, view);
-    if (problem !== undefined) return no(`node ${id} might not come back with its present files: ${problem}`);
+    if (problem !== undefined) return no(`node ${id} might not come back after a restart: ${problem}`);
   }
   const margin = `the cluster would tolerate ${counted(after.tolerates, 'more failure')}`;
   if (after.tolerates < requireTolerance) return no(`${margin}, ${requireTolerance} required`);

@@ -168,7 +168,7 @@ export function checkQuorumLost(
   if (facts.length > 0 && !accepted.includes(RUNNING_NODE)) {
     throw new RaftctlError('E_REFUSED', 'a node in --lost is running, and may have writes that the survivors lack', {
       facts,
-      hint: `start the survivors if that makes a majority; otherwise stop it and collect it too; to give up its writes: --accept-risk ${RUNNING_NODE}`,
+      hint: `start the survivors if that makes a majority; otherwise stop it, and collect it too unless it is fenced or has lost entries; to give up its writes: --accept-risk ${RUNNING_NODE}`,
     });
   }
   const warnings = facts.map((fact): Warning => ({ code: 'W_STILL_RUNNING', message: `${fact}, but counts as lost` }));

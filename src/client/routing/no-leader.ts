@@ -15,7 +15,7 @@ import { nameOrDefault, quorumShortage } from '../../base/words.js';
 import type { ConfState } from '../../gen/raft/v1/raft.js';
 import { type NodeStatus, Role } from '../../gen/raftctl/v1/cluster.js';
 import { joinHint, movedNodes, movedText } from './moved-nodes.js';
-import { hasHungUp, startHint } from './status-error.js';
+import { hasHungUp, mayDistrust, startHint } from './status-error.js';
 import { answersOf, errorAt, isAnswer, isRunning, leaderIn, newestFirst, type Probe } from './survey.js';
 
 /** Explains why no leader answered a survey. */
@@ -133,7 +133,7 @@ function noLeader(
     const hints = {
       incarnations: 'enough voters run, but in different incarnations: raftctl doctor',
       network: `${cutHint}; if not, ${start}`,
-      certificates: `${distrustHint}; if not, ${start}`,
+      certificates: `${distrustHint}; if not, ${start}; ${destroyedHint}`,
       stopped: `${start}; quorum lost? raftctl recover --help`,
     };
     return error(hints[causeOfShortage(missingVoters, needed - up)]);
@@ -153,7 +153,7 @@ function toMissingVoter(id: number, known: NodeStatus, probes: readonly Probe[])
   const error = errorAt(memberOf(id, known).address, probes);
   return {
     errorCode: error?.code,
-    mayDistrust: error !== undefined && known.certificateEndsMs !== undefined && hasHungUp(error),
+    mayDistrust: mayDistrust(error, known.certificateEndsMs !== undefined),
     isOtherIncarnation: runsInOtherIncarnation(id, known, statuses),
   };
 }

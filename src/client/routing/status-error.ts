@@ -167,6 +167,11 @@ export function hasHungUp({ code, message, changed }: RaftctlError): boolean {
   return code === 'E_CONN_REFUSED' && (changed === 'unknown' || message.includes(hungUp));
 }
 
+/** Whether the node at an address may be running, and refuse the certificate of this client. */
+export function mayDistrust(error: RaftctlError | undefined, usesTls: boolean): boolean {
+  return usesTls && error !== undefined && hasHungUp(error);
+}
+
 /** Whether this client did not send its token, because it expected another certificate. */
 export function isTokenWithheld(thrown: unknown): thrown is RaftctlError {
   return thrown instanceof RaftctlError && thrown.message.includes(tokenWithheld);

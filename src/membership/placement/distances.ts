@@ -33,6 +33,13 @@ export function brokenLinksOf(topology: Topology, ids: readonly number[]): (read
   return ids.flatMap((a) => ids.filter((b) => a < b && lacks(a, b) && lacks(b, a)).map((b) => [a, b] as const));
 }
 
+/** The pairs of live nodes whose link keeps breaking. One report is enough, because only one direction may be affected. */
+export function flappingLinksOf({ distances, live }: Topology, ids: readonly number[]): (readonly [number, number])[] {
+  const flaps = (from: number, to: number) => distances.get(from)?.some((link) => link.id === to && link.flaps);
+  const ends = ids.filter((id) => live.has(id));
+  return ends.flatMap((a) => ends.filter((b) => a < b && (flaps(a, b) || flaps(b, a))).map((b) => [a, b] as const));
+}
+
 /** False if a node reports that it is not connected to a majority of `voters`. */
 export function reachesMajority(topology: Topology, led: Led): boolean {
   return led.voters.length - unreached(topology, led).length >= majority(led.voters.length);

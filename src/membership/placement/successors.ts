@@ -5,6 +5,7 @@ import { memberIds } from '../target.js';
 import {
   brokenLinksOf,
   commitMs,
+  flappingLinksOf,
   idsIn,
   reachesMajority,
   type Topology,
@@ -55,12 +56,7 @@ export function isDialUntested(facts: Succession, target: number): boolean {
 
 /** The number of live members whose link to `target` keeps breaking. */
 function countFlapping(facts: Succession, target: number): number {
-  if (!facts.live.has(target)) return 0;
-  const peers = liveLinks(facts).flatMap(({ from, to, flaps }) => {
-    const peer = from === target ? to : from;
-    return flaps && [from, to].includes(target) && facts.staying.includes(peer) ? peer : [];
-  });
-  return new Set(peers).size;
+  return flappingLinksOf(facts, facts.staying).filter((pair) => pair.includes(target)).length;
 }
 
 /**

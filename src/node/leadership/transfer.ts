@@ -208,7 +208,7 @@ export function whyDeclines(context: NodeContext, id: number): { reason: string;
   if (electionsPaused) return { reason: 'its elections are paused', hint: `raftctl node election resume ${id}` };
   return {
     reason: 'it is drained, has stepped down, or has a bad disk or an expired certificate',
-    hint: `raftctl node undrain ${id}, or raftctl node election resume ${id}`,
+    hint: `raftctl node undrain ${id}, or raftctl node election resume ${id}; otherwise raftctl doctor`,
   };
 }
 

@@ -6,7 +6,7 @@ import type { NodeIdentity, PeerSighting } from '../ports.js';
 
 /** Election timeouts without a leader before a node believes a later incarnation, and again before it stops. */
 const patienceElections = 5;
-/** Nodes of other incarnations are listed for this long after their last contact, up to `heardMax` of them. */
+/** Nodes of other incarnations are listed for this long after their last contact, up to `heardMax` in each list. */
 const heardMs = 30_000;
 const heardMax = 64;
 /** The newest copies that are remembered across restarts. */
@@ -71,10 +71,11 @@ export class Fencing {
   /** Lists a refused node in the status. */
   remember(claimed: RefusedNode): void {
     const node = parseAddress(claimed.address) === undefined ? { ...claimed, address: '' } : claimed;
-    const { clock, logger } = this.context.options;
+    const { clock, logger, store } = this.context.options;
     const key = `${node.id} ${node.address} ${node.incarnation}`;
     if (!this.#heard.has(key)) {
-      if (this.#heard.size >= heardMax) return;
+      const { earlierNodes, laterNodes } = this.refusedNodes();
+      if ((node.incarnation < store.identity.incarnation ? earlierNodes : laterNodes).length >= heardMax) return;
       logger.warn('a node of another incarnation of the cluster was refused', { ...node });
     }
     this.#heard.set(key, { node, atMs: clock() });
