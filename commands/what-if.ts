@@ -7,7 +7,7 @@ import { toWhatIfData, whatIfError, whatIfText } from '../src/cli/health/what-if
 export default class WhatIf extends ClusterCommand<typeof WhatIf> {
   static override summary = 'simulate failures: would writes continue?';
   static override description =
-    'Applies the assumed failures to the current state of the cluster. Shows whether writes continue, which nodes could lead, and which further losses would stop writes. Changes nothing. Exits with 5 if writes would stop or the tolerance is less than required. For a partition, the result is that of the side with a quorum.';
+    'Applies the assumed failures to the current state of the cluster. Shows whether writes continue, which nodes could lead, and which further losses would stop writes. Changes nothing. Exits with 5 if writes would stop or need a link that keeps breaking, or if the tolerance is too low. For a partition, the result is that of the side with a quorum.';
   static override examples = [
     'raftctl what-if --down 3',
     'raftctl what-if --partition 1,2/3',

@@ -24,7 +24,7 @@ export type { CheckId } from './checks.js';
 export { type ChangeSituation, isBeyondAbort, isTarget, type NextStep, nextStep, wayOf } from './next-step.js';
 export { idsIn, isSplit, lacksRoundTrips, reachesMajority, unreached } from './placement/distances.js';
 export { judgeMove, roundTripLimits } from './placement/election-timeout.js';
-export { dialFailures, hasGoodLinks, isDialUntested, rankSuccessors, type Succession } from './placement/successors.js';
+export { countCutOff, dialFailures, isDialUntested, rankSuccessors, type Succession } from './placement/successors.js';
 export { type PlannedChange, planChange } from './plan-change.js';
 export type { PlanningFacts, SaidFacts } from './planning-facts.js';
 export { differingOptions, sparesOf, waitsForPromotion, watchedVoters } from './promotion.js';

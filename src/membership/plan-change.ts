@@ -116,8 +116,8 @@ function phaseOf(facts: PlanningFacts, name: Phase['name'], sets: VoterSets): Ph
   const declining = new Set(sets.flat().filter((id) => said.get(id)?.electionsPaused));
   const low = sets.flat().filter((id) => said.get(id)?.space === SpaceLevel.LOW);
   const ids = facts.members.map(({ id }) => id);
-  const brokenLinks = [...brokenLinksOf(facts, ids), ...flappingLinksOf(facts, ids)];
-  return { name, ...withLowDisks({ sets, live, leader, declining, brokenLinks, logs: new Map() }, low) };
+  const links = { brokenLinks: brokenLinksOf(facts, ids), flappingLinks: flappingLinksOf(facts, ids) };
+  return { name, ...withLowDisks({ sets, live, leader, declining, ...links, logs: new Map() }, low) };
 }
 
 function safetyOf(phase: Phase): PlanSafety {

@@ -2,7 +2,7 @@ import { majority } from '../base/majority.js';
 import type { QuorumSet } from '../gen/raftctl/v1/member.js';
 import type { EntryId } from '../gen/raftctl/v1/transport.js';
 import { ascending, except } from './target.js';
-import { combinations, liveOf, minimalCuts, quorumSets, tolerance, type VoterSets } from './tolerance.js';
+import { combinations, liveOf, minimalCuts, quorumSets, STOPPED, tolerance, type VoterSets } from './tolerance.js';
 
 /** The real or assumed state of a cluster, as far as elections and writes depend on it. */
 export interface Situation {
@@ -15,8 +15,10 @@ export interface Situation {
   readonly logs: ReadonlyMap<number, EntryId>;
   /** Voters that lead only to hand over, as with paused elections. A drained voter still leads if no other can. */
   readonly declining: ReadonlySet<number>;
-  /** Pairs of nodes that do not reach each other, or not reliably. */
+  /** Pairs of nodes that do not reach each other. */
   readonly brokenLinks?: readonly (readonly [number, number])[];
+  /** Links that keep breaking. Writes can pass them, but the tolerance does not rely on them. */
+  readonly flappingLinks?: Situation['brokenLinks'];
 }
 
 /** The availability of the cluster in a situation. */
@@ -24,6 +26,8 @@ export interface Outcome {
   readonly quorums: readonly QuorumSet[];
   /** Whether writes continue, after an election if the leader is down. */
   readonly writes: boolean;
+  /** Whether writes continue only over links that keep breaking. */
+  readonly isUnsteady: boolean;
   readonly keepsLeader: boolean;
   /** Voters that can win an election, ascending. */
   readonly winners: readonly number[];
@@ -37,15 +41,19 @@ export interface Outcome {
 export function judgeSituation(situation: Situation): Outcome {
   const { sets, live, leader, declining } = situation;
   const margin = marginOf(situation);
+  const hasMajority = margin.tolerates !== STOPPED;
   const electable = liveVoters(situation).filter((id) => wins(id, situation));
   const willing = electable.filter((id) => !declining.has(id));
   // If only a declining voter has the newest entries, it wins and hands over.
   const canHandOver = electable.length > 0 && willing.length === 0;
   const winners = canHandOver ? possibleLeaders({ ...situation, leader: 0 }) : willing;
-  const keepsLeader = leader !== 0 && live.has(leader) && hasVotes(leader, situation);
+  const keepsLeader = leader !== 0 && live.has(leader) && hasMajority;
+  const writes = keepsLeader || winners.length > 0;
+  const canLeadOver = (links: Situation) => possibleLeaders(links).length > 0;
   return {
     quorums: quorumSets(sets, live),
-    writes: keepsLeader || winners.length > 0,
+    writes,
+    isUnsteady: writes && canLeadOver(situation) && !canLeadOver(withSteadyLinks(situation)),
     keepsLeader,
     winners,
     ...margin,
@@ -75,10 +83,15 @@ function toleranceWith(losses: readonly number[][], { sets, live }: Situation): 
 }
 
 /** The sets of voters whose loss leaves no possible leader. If no voter can lead now, only the empty set. */
-function leaderlessLosses(situation: Situation): number[][] {
+function leaderlessLosses(actual: Situation): number[][] {
+  const situation = withSteadyLinks(actual);
   const leaders = possibleLeaders(situation);
   if (leaders.length === 0) return [[]];
   return [leaders, ...dividingLosses(situation, tolerance(situation.sets, situation.live))];
+}
+
+function withSteadyLinks({ brokenLinks = [], flappingLinks = [], ...situation }: Situation): Situation {
+  return { ...situation, brokenLinks: [...brokenLinks, ...flappingLinks] };
 }
 
 /** The live voters that may lead, and reach a majority. */

@@ -47,7 +47,7 @@ export class PeerLink {
   private state: LinkState = { kind: 'idle' };
   private readonly queue: PeerQueue;
   private readonly backOff: BackOff;
-  private readonly silences = new Silences();
+  private readonly silences: Silences;
   /** Whether a message was dropped since the queue was last empty. */
   private overflowing = false;
   /** The current or most recent live stream. */
@@ -66,6 +66,8 @@ export class PeerLink {
   ) {
     const { config, random } = context;
     this.addresses = new PeerAddresses(address);
+    const { tickMs = 0, electionTicks = 0 } = context.identity.abilities ?? {};
+    this.silences = new Silences(tickMs * electionTicks);
     this.queue = new PeerQueue(config);
     this.backOff = new BackOff(config.backOffMinMs, config.backOffMaxMs, random);
   }

@@ -79,11 +79,14 @@ export class Silences {
   private returnedAtMs = 0;
   private runId: number | undefined;
 
+  /** @param electionTimeoutMs a shorter silence does no harm, and does not count */
+  constructor(private readonly electionTimeoutMs: number) {}
+
   /** Records that a frame has arrived. @param baseRttMs one lost packet adds this much silence, and does not count */
   heard(nowMs: number, baseRttMs = 0): void {
     const { heardAtMs = nowMs } = this;
     this.heardAtMs = nowMs;
-    if (nowMs - heardAtMs < MISSED_PING_MS + baseRttMs) return;
+    if (nowMs - heardAtMs < Math.max(MISSED_PING_MS + baseRttMs, this.electionTimeoutMs)) return;
     this.count = this.countAt(heardAtMs) + 1;
     this.returnedAtMs = nowMs;
   }

@@ -29,14 +29,22 @@ test('a node may not stop if the majority would then need a link that keeps brea
   const view = steady();
   view.leader!.links[1]!.flaps = 3;
   expect(stoppable(view)).toEqual([1, 3]);
-  expect(toOkToStopData(view, [2]).reasons).toEqual([expect.stringContaining('node 1 and node 3 keeps breaking')]);
-  expect(toWhatIfData(view, { down: [2] }).verdict).toBe('writes-stop');
+  expect(toOkToStopData(view, [2]).reasons).toEqual([expect.stringContaining('a link that keeps breaking')]);
+  expect(toWhatIfData(view, { down: [2] }).verdict).toBe('unsteady');
   expect(assess(view)).toMatchObject({
     health: 'degraded',
     causes: [{ what: 'the link between n1 and n3 keeps breaking' }, { id: 'no-margin' }],
   });
   statusOf(view, 3).links = [link(1)];
   expect(toCheckNetData([view]).results).toContainEqual(expect.objectContaining({ name: 'links-lost', pass: false }));
+});
+
+test('writes that pass a link that keeps breaking have not stopped, and a dead node may be stopped', () => {
+  const view = steady();
+  view.leader!.links[0]!.connected = false;
+  view.leader!.links[1]!.flaps = 3;
+  expect(stoppable(hiding(view, 2))).toEqual([2]);
+  expect(toWhatIfData(hiding(view, 2), {})).toMatchObject({ verdict: 'unsteady', phases: [{ writes: true }] });
 });
 
 test('a node may not stop while it cannot use its new certificate, because it would not start again', () => {

@@ -112,10 +112,19 @@ describe('a voter with a link that keeps breaking', () => {
   it('gets the leadership back only after the repair', async () => {
     await inZones('abc');
     cluster.network.flap(2, 3);
+    await expect(node(1).transferLeader(2, undefined)).rejects.toMatchObject({
+      facts: ['from node 3: the link keeps breaking'],
+    });
     await prefer('b');
     expect(await leaderAfter(13)).toBe(1);
     cluster.network.heal();
     await leads(2);
+  });
+
+  it('may take over from a leader whose links all keep breaking', async () => {
+    await inZones('abc');
+    for (const to of [2, 3]) cluster.network.flap(1, to);
+    expect(await node(1).transferLeader(2, undefined)).toMatchObject({ to: 2 });
   });
 
   it('may be removed, but the other voter may not', async () => {
@@ -166,7 +175,6 @@ describe('a voter that is cut off from a learner', () => {
 describe('the preferred zone', () => {
   it.each([
     ['has a broken link', 'cut'],
-    ['has a link that keeps breaking', 'flap'],
     ['cannot be dialled', 'blockDialling'],
   ] as const)('does not lead in a plan while its voter %s', async (_, fault) => {
     await inZones('abcc');

@@ -47,8 +47,11 @@ describe('the pulse of a stream', () => {
 
 describe('the silences of a peer', () => {
   /** Hears a ping after each of the gaps, and returns the flaps after each. */
-  function flapsAfter(gapsMs: number[], { baseRttMs = 0, runId = (_at: number): number => 7 } = {}) {
-    const silences = new Silences();
+  function flapsAfter(
+    gapsMs: number[],
+    { baseRttMs = 0, electionTimeoutMs = 1000, runId = (_at: number): number => 7 } = {},
+  ) {
+    const silences = new Silences(electionTimeoutMs);
     let nowMs = 0;
     silences.heard(nowMs);
     silences.onRun(7);
@@ -71,6 +74,10 @@ describe('the silences of a peer', () => {
 
   it('do not include single lost packets of a long link', () => {
     expect(flapsAfter([1700, 1700, 1700], { baseRttMs: 240 })).toEqual([0, 0, 0]);
+  });
+
+  it('do not include those that are shorter than a long election timeout', () => {
+    expect(flapsAfter([9000, 9000, 9000], { electionTimeoutMs: 10_000 })).toEqual([0, 0, 0]);
   });
 
   it('do not include restarts', () => {

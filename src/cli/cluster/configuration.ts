@@ -125,6 +125,8 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
   const logs = nodes.flatMap(({ id, status }) =>
     status?.log === undefined ? [] : [[id, { term: status.log.lastTerm, index: status.log.last }] as const],
   );
+  const pairsWith = (test: (link: NodeStatus['links'][number]) => boolean) =>
+    nodes.flatMap(({ id, status }) => (status?.links ?? []).filter(test).map((link) => [id, link.id] as const));
   return {
     sets: voterSets(confState),
     live: new Set(live.map(({ id }) => id)),
@@ -132,9 +134,8 @@ export function situationOf({ confState, leader, ledBy, nodes, strangers, etcd }
     // etcd does not tell where its logs end. Any of its voters may lead, so a majority always finds a winner.
     logs: new Map(etcd ? nodes.map(({ id }) => [id, { term: 0, index: 0 }] as const) : [...matched, ...logs]),
     declining: new Set(nodes.filter(({ status }) => status?.electionsPaused).map(({ id }) => id)),
-    brokenLinks: nodes.flatMap(({ id, status }) =>
-      (status?.links ?? []).filter(({ connected, flaps }) => !connected || flaps).map((link) => [id, link.id] as const),
-    ),
+    brokenLinks: pairsWith(({ connected }) => !connected),
+    flappingLinks: pairsWith(({ flaps }) => flaps !== undefined),
   };
 }
 

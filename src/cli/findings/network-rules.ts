@@ -217,10 +217,12 @@ function dialEffect(from: readonly number[], leads: boolean, view: ClusterView):
   return `if it led, writes through ${names(from)} would fail`;
 }
 
-/** Whether every live member has a link to node `id`, and can open another connection to it. */
+/** Whether every live member has a steady link to node `id`, and can open another connection to it. */
 export function isReachedByAll(id: number, view: ClusterView): boolean {
-  const { live, brokenLinks = [] } = situationOf(view);
-  const isCut = brokenLinks.some((pair) => pair.includes(id) && pair.every((end) => live.has(end)));
+  const { live, brokenLinks = [], flappingLinks = [] } = situationOf(view);
+  const isCut = [...brokenLinks, ...flappingLinks].some(
+    (pair) => pair.includes(id) && pair.every((end) => live.has(end)),
+  );
   return !isCut && dialFailures(id, view).length === 0;
 }
 

@@ -7,7 +7,7 @@ import { usesTls } from '../cluster/configuration.js';
 import { shellWord } from '../terminal/shell.js';
 import { formatTime, orUnknown } from '../terminal/units.js';
 import { type Finding, nodeLine, type Rules, votes } from './finding.js';
-import { isReachedByAll, linkProblem } from './network-rules.js';
+import { flappingLinks, flapsText, isReachedByAll, linkProblem } from './network-rules.js';
 
 /** The free space that the disk of a node should have. */
 export const diskFreeBytesMin = 1024 ** 3;
@@ -236,6 +236,9 @@ function* linkProblems(id: number, view: ClusterView): Iterable<string> {
       const problem = linkProblem(node, peer);
       if (problem !== undefined) yield `${nameOf(node.id, view)} does not hear ${nameOf(peer.id, view)}: ${problem}`;
     }
+  }
+  for (const { a, b, flaps } of flappingLinks(view)) {
+    if (a === id || b === id) yield `${nameOf(a, view)} - ${nameOf(b, view)}: ${flapsText(flaps)}`;
   }
 }
 

@@ -12,12 +12,13 @@ import { shortageOf, situationOf, writeSituationOf } from '../cluster/configurat
 import { type NamedNode, withNames } from '../command/node-names.js';
 import { restartProblem } from '../findings/credential-rules.js';
 import { votes } from '../findings/finding.js';
-import { flappingLinks } from '../findings/network-rules.js';
 import { escapeControl, type Style } from '../terminal/style.js';
 import { fitSentence, renderTable, type TableOptions, usualWidth } from '../terminal/table.js';
 import { type Assumption, applyAssumption, describeAssumption, requireNodes, uncheckedVoters } from './assumption.js';
 
 type WhatIfData = ReturnType<typeof toWhatIfData>;
+
+const unsteadyText = 'writes need a link that keeps breaking';
 
 /** `data` of `what-if`. `tolerates` is null if writes stop. @throws RaftctlError as `applyAssumption` */
 export function toWhatIfData(view: ClusterView, assumption: Assumption, { matrix = false, requireTolerance = 0 } = {}) {
@@ -29,7 +30,7 @@ export function toWhatIfData(view: ClusterView, assumption: Assumption, { matrix
     assume: [...describeAssumption(view, assumption)],
     phases: phases.flat().map((side) => ({ name: side.name, ...toOutcomeData(side) })),
     matrix: matrix ? lossMatrix(deciding) : [],
-    verdict: verdictOf(tolerates, requireTolerance),
+    verdict: verdictOf(tolerates, requireTolerance, deciding),
     tolerates,
   };
 }
@@ -52,8 +53,9 @@ function worstTolerance(situations: readonly Situation[]): number | null {
   return outcomes.every(({ writes }) => writes) ? Math.min(...outcomes.map(({ tolerates }) => tolerates)) : null;
 }
 
-function verdictOf(tolerates: number | null, required: number) {
+function verdictOf(tolerates: number | null, required: number, situations: readonly Situation[]) {
   if (tolerates === null) return 'writes-stop';
+  if (situations.some((situation) => judgeSituation(situation).isUnsteady)) return 'unsteady';
   if (tolerates < required) return 'too-little-margin';
   return tolerates === 0 ? 'no-margin' : 'safe';
 }
@@ -74,6 +76,7 @@ function lossMatrix(situations: readonly Situation[]) {
 /** The error to exit with, if writes would stop or the margin is too small. */
 export function whatIfError({ verdict, tolerates }: WhatIfData, required: number): RaftctlError | undefined {
   if (verdict === 'writes-stop') return new RaftctlError('E_UNHEALTHY', 'writes would stop');
+  if (verdict === 'unsteady') return new RaftctlError('E_UNHEALTHY', unsteadyText, { hint: 'raftctl doctor' });
   if (verdict !== 'too-little-margin') return undefined;
   return new RaftctlError('E_UNHEALTHY', `would tolerate ${tolerates} more failures, ${required} required`);
 }
@@ -81,6 +84,7 @@ export function whatIfError({ verdict, tolerates }: WhatIfData, required: number
 /** The verdict in words. */
 export function verdictText({ verdict, tolerates }: WhatIfData): string {
   if (tolerates === null) return 'WRITES STOP';
+  if (verdict === 'unsteady') return `UNSTEADY: ${unsteadyText}`;
   if (verdict === 'no-margin') return 'Writes continue; the next failure stops them';
   const margin = `the cluster tolerates ${counted(tolerates, 'more failure')}`;
   return verdict === 'safe' ? `Writes continue; ${margin}` : `TOO LITTLE MARGIN: ${margin}`;
@@ -156,11 +160,6 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
   const unchecked = uncheckedVoters(view).join(', ');
   if (unchecked !== '') return no(`cannot tell: this client reaches neither the leader nor ${unchecked}`);
   if (shortageOf(view)?.cause === 'network') return no(`no majority answers here; ${cutHint}`);
-  const flapping = after.writes
-    ? undefined
-    : flappingLinks(view).find(({ a, b }) => [a, b].every((id) => votes(id, view) && !ids.includes(id)));
-  if (flapping && after.tolerates !== null)
-    return no(`the link between node ${flapping.a} and node ${flapping.b} keeps breaking: see raftctl doctor`);
   if (!before.writes) return no('writes have stopped already');
   if (statusesOf(view).every(({ id }) => ids.includes(id))) return no('no other node is reachable');
   if (after.tolerates === null) return no(`without ${ids} there is no majority${whyUncounted(view, now)}`);
@@ -169,6 +168,8 @@ export function toOkToStopData(view: ClusterView, ids: readonly number[], requir
     return no(`a majority needs node ${drained}, which is drained: raftctl node undrain ${drained}`);
   if (!after.writes)
     return no('no remaining node can lead: see raftctl status for paused elections, low disks and broken links');
+  if (judgeSituation(without(now, ids)).isUnsteady && ids.some((id) => votes(id, view) && now.live.has(id)))
+    return no('the remaining majority needs a link that keeps breaking: see raftctl doctor');
   for (const id of view.etcd ? [] : ids) {
     const problem = restartProblem(id, view);
     if (problem !== undefined) return no(`node ${id} might not come back after a restart: ${problem}`);

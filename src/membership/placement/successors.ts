@@ -35,7 +35,7 @@ function liveLinks({ staying, live, distances }: Succession) {
 }
 
 /**
- * The live voters and learners that have no link to `target`, or cannot open another connection to it.
+ * The live voters and learners that have no steady link to `target`, or cannot open another connection to it.
  * A failed dial does not count if that member cannot dial the present leader either.
  */
 export function dialFailures(facts: Succession, target: number): { from: number; error: string }[] {
@@ -46,17 +46,25 @@ export function dialFailures(facts: Succession, target: number): { from: number;
   const failed = links.flatMap(({ from, to, dialError: error }) =>
     to === target && error && !cutOff.includes(from) ? { from, error } : [],
   );
-  return [...unlinked.map((from) => ({ from, error: 'no connection' })), ...failed];
+  const unsteady = unsteadyPeers(facts, target).filter((from) => !unlinked.includes(from));
+  return [
+    ...unlinked.map((from) => ({ from, error: 'no connection' })),
+    ...unsteady.map((from) => ({ from, error: 'the link keeps breaking' })),
+    ...failed,
+  ];
+}
+
+/** The members whose link to `target` keeps breaking, unless their other links show that the fault is on their side. */
+function unsteadyPeers(facts: Succession, target: number): number[] {
+  const pairs = flappingLinksOf(facts, facts.staying);
+  const peersOf = (id: number) => pairs.flatMap(([a, b]) => (a === id ? b : b === id ? a : []));
+  const peers = peersOf(target);
+  return peers.filter((peer) => peersOf(peer).length < Math.max(2, peers.length));
 }
 
 /** Whether a live member has not yet found out if it can dial `target`. */
 export function isDialUntested(facts: Succession, target: number): boolean {
   return liveLinks(facts).some(({ to, dialUntested }) => to === target && dialUntested);
-}
-
-/** The number of live members whose link to `target` keeps breaking. */
-function countFlapping(facts: Succession, target: number): number {
-  return flappingLinksOf(facts, facts.staying).filter((pair) => pair.includes(target)).length;
 }
 
 /**
@@ -68,17 +76,12 @@ export function countCutOff(facts: Succession, leader: number): number {
   return unreached(facts, { leader, voters }).length + dialFailures(facts, leader).length;
 }
 
-/** Whether a voter would serve all live members without interruption. The leadership returns only to such a voter. */
-export function hasGoodLinks(facts: Succession, voter: number): boolean {
-  return countCutOff(facts, voter) + countFlapping(facts, voter) === 0;
-}
-
 /** Smaller differences between round trips are noise. */
 const noiseMs = 5;
 
 /**
  * Orders possible leaders, best first. Every hand-over uses this order: able to take over now, fewest nodes cut off,
- * fewest bad links, in the preferred zone, highest priority, nearest majority, least lag, lowest id.
+ * fewest failed dials to or from it, in the preferred zone, highest priority, nearest majority, least lag, lowest id.
  */
 export function rankSuccessors(facts: Succession, candidates: readonly number[]): number[] {
   const { voters, members } = facts;
@@ -90,7 +93,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
       id,
       unfit: Number(facts.lag(id) > facts.maxLag || !reachesMajority(facts, { leader: id, voters })),
       cutOff: countCutOff(facts, id),
-      badLinks: failed.filter(({ from, to }) => from === id || to === id).length + countFlapping(facts, id),
+      failedDials: failed.filter(({ from, to }) => from === id || to === id).length,
       outside: Number(!preferred.includes(id)),
       priority: members.find((member) => member.id === id)?.priority ?? 0,
       faster: commits.filter((ms) => ms + noiseMs < commits[at]!).length,
@@ -100,7 +103,7 @@ export function rankSuccessors(facts: Succession, candidates: readonly number[])
       (a, b) =>
         a.unfit - b.unfit ||
         a.cutOff - b.cutOff ||
-        a.badLinks - b.badLinks ||
+        a.failedDials - b.failedDials ||
         a.outside - b.outside ||
         b.priority - a.priority ||
         a.faster - b.faster ||
@@ -135,7 +138,7 @@ export function plannedLatency(input: CheckInput): PlanLatency {
   const next = successor(input) ?? facts.leader;
   const preferred = preferredVoters(input);
   const isPinned = request.leaderAfter !== undefined || (facts.isPinned && next === facts.leader);
-  const canReturn = (id: number) => preferred.includes(id) && hasGoodLinks(expected(input), id);
+  const canReturn = (id: number) => preferred.includes(id) && countCutOff(expected(input), id) === 0;
   const returned = isPinned || preferred.includes(next) ? next : rankTarget(input).find(canReturn);
   const after = { leader: returned ?? next, voters: target.voters };
   return writeLatency(expected(input), { leader: facts.leader, voters: now.voters }, after);

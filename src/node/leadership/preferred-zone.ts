@@ -1,6 +1,6 @@
 import { messageOf, RaftctlError } from '../../base/errors.js';
 import type { PreferZoneResponse } from '../../gen/raftctl/v1/leader.js';
-import { dialFailures, hasGoodLinks, idsIn, isDialUntested } from '../../membership/index.js';
+import { countCutOff, dialFailures, idsIn, isDialUntested } from '../../membership/index.js';
 import type { CallOptions, TransferResult } from '../api.js';
 import type { NodeContext } from '../context.js';
 import type { Control } from '../state/keyspace.js';
@@ -110,7 +110,7 @@ export class PreferredZone {
       const { connected, declinesLeadership, lastSeenMs = 0 } = context.linkTo(id) ?? {};
       if (!voters.includes(id) || !connected || declinesLeadership || lastSeenMs > context.electionTimeoutMs)
         return false;
-      return context.matchOf(id) >= index && hasGoodLinks(facts, id);
+      return context.matchOf(id) >= index && countCutOff(facts, id) === 0;
     });
   }
 
